@@ -14,7 +14,10 @@ internal sealed class EpochProtocol(Quorum quorum, LeaderDiscovery discovery)
             return BeginAnswer(error);
         if (!discovery.TryFollow(request.LeaderId, request.Epoch, request.LeaderEndpoints))
             return BeginAnswer(ErrorCode.InvalidRequest);
-        return BeginAnswer(discovery.IsMeantForLocal(request.Voter) ? ErrorCode.None : ErrorCode.InvalidVoterKey);
+        if (!discovery.IsMeantForLocal(request.Voter))
+            return BeginAnswer(ErrorCode.InvalidVoterKey);
+        // A replica without its votes may have elected a newer leader, and must not confirm this one (LeaderReads).
+        return BeginAnswer(quorum.Losses.Current.Votes ? ErrorCode.BrokerNotAvailable : ErrorCode.None);
     }
 
     public RaftEndEpochResponse Handle(RaftEndEpochRequest request)
@@ -28,8 +31,15 @@ internal sealed class EpochProtocol(Quorum quorum, LeaderDiscovery discovery)
         return EndAnswer(ErrorCode.None);
     }
 
-    public bool HandleAnswer(int voterId, RaftBeginEpochResponse response) =>
-        discovery.TryHandle(response) ?? response.Error == ErrorCode.None;
+    public bool HandleAnswer(int voterId, RaftBeginEpochResponse response)
+    {
+        if (discovery.TryHandle(response) is { } handled)
+            return handled;
+        if (response.Error != ErrorCode.None)
+            return false;
+        (quorum.Role as LeaderRole)?.Reads.Accepted(voterId);
+        return true;
+    }
 
     public bool HandleAnswer(int voterId, RaftEndEpochResponse response)
     {

@@ -384,11 +384,11 @@ internal sealed class Quorum
                     }
                 )
             );
-        foreach (ParkedFetch fetch in leader.Parked.TakeAll())
+        foreach (long waiting in leader.Parked.TakeAll().Select(static fetch => fetch.Token).Concat(leader.Reads.TakeAll()))
         {
             Effects.Add(
                 new SendResponse(
-                    fetch.Token,
+                    waiting,
                     new RaftFetchResponse(ErrorCode.NotLeaderOrFollower, Role.LeaderId, Epoch, -1, Log.StartOffset, FetchCheck.Valid, null)
                     {
                         LeaderEndpoints = LeaderEndpoints,

@@ -16,6 +16,7 @@ public sealed class RaftCore
     private readonly VoteProtocol votes;
     private readonly EpochProtocol epochs;
     private readonly LeaderFetches leaderFetches;
+    private readonly LeaderReads leaderReads;
     private readonly FollowerFetches followerFetches;
     private readonly SnapshotFetches snapshotFetches;
     private readonly LeaderVoterChanges voterChanges;
@@ -43,6 +44,7 @@ public sealed class RaftCore
         votes = new VoteProtocol(quorum, discovery);
         epochs = new EpochProtocol(quorum, discovery);
         leaderFetches = new LeaderFetches(quorum);
+        leaderReads = new LeaderReads(quorum);
         ownChanges = new FollowerVoterChanges(quorum, discovery);
         followerFetches = new FollowerFetches(quorum, discovery, ownChanges);
         snapshotFetches = new SnapshotFetches(quorum, discovery);
@@ -125,6 +127,9 @@ public sealed class RaftCore
                 break;
             case RaftEndEpochRequest end:
                 Respond(token, epochs.Handle(end));
+                break;
+            case RaftFetchRequest { Replica.Id: RaftFetchRequest.ReadIndexReplicaId }:
+                leaderReads.Handle(token);
                 break;
             case RaftFetchRequest fetch:
                 leaderFetches.Handle(token, fetch);
@@ -347,6 +352,7 @@ public sealed class RaftCore
             epochs.Poll(schedule);
             voterChanges.Poll();
             leaderFetches.Poll(schedule);
+            leaderReads.Poll(schedule);
             followerFetches.Poll(schedule);
             if (!ReferenceEquals(before, quorum.Role))
                 continue;

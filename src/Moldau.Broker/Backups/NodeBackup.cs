@@ -169,7 +169,7 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
             (isDone, isWanted) = (isLast, false);
             long beganMs = services.NowMs,
                 nextMs = (beganMs / intervalMs + 1) * intervalMs;
-            // Without a session the node may no longer lead what it would confirm.
+            // Without a session the node has probably been replaced, and would save what its successors save.
             bool isWritten = !session.HasEnded && await TryRoundAsync(isDone);
             Review();
             if (isWritten && !isDone && await WaitAsync(nextMs - intervalMs / 6))
@@ -182,7 +182,9 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     private async Task<bool> TryRoundAsync(bool isFinal)
     {
         TimeSpan patience = isFinal ? StopTime / 2 : TimeSpan.FromMilliseconds(services.Options.IntervalMs * 2.0 / 3);
-        bool isWritten = await TryAsync("A round of the backup", () => writer.WriteAsync(observed, patience, isFinal, stopping.Token));
+        bool isWritten = await TryAsync("A round of the backup", () =>
+            writer.WriteAsync(() => observed, patience, isFinal, stopping.Token)
+        );
         roundFailure = isWritten ? null : services.LastFailure?.Message;
         failedRounds = isWritten ? 0 : failedRounds + 1;
         string? objection = services.Claim.Objection;

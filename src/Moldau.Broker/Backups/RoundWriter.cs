@@ -1,3 +1,4 @@
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
@@ -30,6 +31,9 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
     /// <summary>Gets the security features of the node.</summary>
     public required Protections Protections { get; init; }
 
+    /// <summary>Gets what confirms that this node still leads.</summary>
+    public required LeadershipCheck Leadership { get; init; }
+
     /// <summary>Gets the partitions that this node leads and saves.</summary>
     public IEnumerable<HostedPartition> Led => hosted.All.Where(partition => CutOf(partition, 0) is not null);
 
@@ -40,18 +44,20 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
     public async Task RefreshAsync(CancellationToken cancellation) => state = await services.Reader.RefreshAsync(state, cancellation);
 
     /// <summary>Writes a round.</summary>
-    /// <param name="image">The metadata.</param>
+    /// <param name="published">Returns the current metadata.</param>
     /// <param name="patience">How long the round waits for partitions. The work of the others goes on, for a later round.</param>
     /// <param name="isLast">Whether the node is stopping.</param>
     /// <param name="cancellation">Ends the round and the work of the partitions.</param>
-    public async Task WriteAsync(MetadataImage image, TimeSpan patience, bool isLast, CancellationToken cancellation)
+    public async Task WriteAsync(Func<MetadataImage> published, TimeSpan patience, bool isLast, CancellationToken cancellation)
     {
         var header = new RoundHeader(nodeId, run, lastTimeMs = Math.Max(services.NowMs, lastTimeMs + 1))
         {
             Traits = new WriterTraits(services.Options.IntervalMs, Protections, isLast),
         };
         ReleaseExpiredFinals(header.TimeMs);
-        List<(LogSaver Saver, LogCut Cut)> cuts = Cut(image, header.TimeMs);
+        bool isConfirmed = await Leadership.CatchUpAsync(cancellation, patience / 2);
+        MetadataImage image = published();
+        List<(LogSaver Saver, LogCut Cut)> cuts = Cut(image, header.TimeMs, isConfirmed);
         await services.Claim.EnsureAsync(cancellation);
         await RefreshAsync(cancellation);
         state = await metadata.SaveAsync(state, image, header, cancellation);
@@ -119,7 +125,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
             : null;
 
     // The offsets of groups first: a consumer had better read records again than skip some.
-    private List<(LogSaver, LogCut)> Cut(MetadataImage image, long timeMs)
+    private List<(LogSaver, LogCut)> Cut(MetadataImage image, long timeMs, bool isConfirmed)
     {
         List<(LogSaver Saver, LogCut Cut)> cuts = [];
         lock (gate)
@@ -130,6 +136,9 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
                     continue;
                 // The backup of such a partition would be lost with another cluster's store, so it has no time at which it is complete.
                 if (services.NeedsOrigin(partition))
+                    cut = cut with { TimeMs = null };
+                // The records are worth saving, but a successor may have more.
+                if (!isConfirmed || !Leadership.IsCurrent(partition.Name, (LeaderEpoch)cut.Epoch))
                     cut = cut with { TimeMs = null };
                 cuts.Add((savers.GetValueOrDefault(partition) ?? (savers[partition] = new LogSaver(partition, services)), cut));
             }

@@ -166,6 +166,11 @@ internal sealed class NodeContext(
     /// <summary>Gets the session of the broker at the controller.</summary>
     public BrokerSession Session { get; } = new(scheduler.Time, options.Values);
 
+    /// <summary>
+    /// Gets or sets what confirms the leaderships of the broker. Set by the start of the quorum, before the parts that use it start.
+    /// </summary>
+    public LeadershipCheck Leadership { get; set; } = null!;
+
     /// <summary>Gets or sets the epoch of the broker's registration; -1 before the registration.</summary>
     public long BrokerEpoch
     {

@@ -78,7 +78,7 @@ internal sealed class OrphanedSegments(TierServices services, MetadataCache meta
         foreach (RemoteSegment[] some in due.Chunk(services.Settings.Get(RemoteStorageKeys.RemoteLogManagerExpirationThreadPoolSize)))
         {
             // The replicas of a topic that is tiered again rely on the segments that are left.
-            if (OrphanedAtMs(topicId, remote) is null)
+            if (!await services.Leadership.CatchUpAsync(cancellation) || OrphanedAtMs(topicId, remote) is null)
                 return;
             await Task.WhenAll(some.Select(each => DeleteAsync(each, cancellation)));
         }
@@ -117,11 +117,11 @@ internal sealed class OrphanedSegments(TierServices services, MetadataCache meta
         return IsNewer(image, remote) ? LastChangeMs(remote) : null;
     }
 
-    // A key that cannot be read may have been meant to keep the segments. A node without a session may not know the current keys.
+    // A key that cannot be read may have been meant to keep the segments.
     private bool IsUntiered(Uuid topicId)
     {
         MetadataImage image = metadata.Image;
-        if (services.Session.HasEnded || image.Topics.Find(topicId) is not { } topic)
+        if (image.Topics.Find(topicId) is not { } topic)
             return false;
         IReadOnlyDictionary<string, string> keys = image.Configs.Of(ConfigResource.Topic(topic.Name));
         return IsOff(TopicKeys.RemoteStorageEnable) && IsOff(TopicKeys.RemoteLogDeleteOnDisable);

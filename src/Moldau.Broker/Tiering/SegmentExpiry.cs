@@ -38,13 +38,12 @@ internal sealed class SegmentExpiry(TieredPartition partition)
     /// <exception cref="TierException">The store, the metadata topic or the disk has failed.</exception>
     public async Task RunAsync(LeaderEpoch epoch, CancellationToken cancellation)
     {
-        // A broker without a session may have been replaced as the leader.
-        if (services.Session.HasEnded || partition.View is not { } view)
+        if (!IsDue(epoch) || !await LeadsAsync(epoch, cancellation) || partition.View is not { } view)
             return;
         PartitionLog log = partition.Log;
         bool hasMoved = log.Config.IsTiered && MoveStart(view, epoch);
         TierView latest = partition.View ?? view;
-        RemoteSegment[] garbage = [.. Garbage(latest, log, epoch).Where(each => !MayBeReplacement(latest, each)).Take(DeletionsPerTurn)];
+        RemoteSegment[] garbage = [.. Deletable(latest, epoch).Take(DeletionsPerTurn)];
         if ((!hasMoved && garbage.Length == 0) || services.KeepsSegments(partition.Hosted))
             return;
         await services.Deletions.RunAsync(() => DeleteAsync(garbage, epoch, cancellation), cancellation);
@@ -62,6 +61,19 @@ internal sealed class SegmentExpiry(TieredPartition partition)
         }
     }
 
+    // Most turns have nothing to delete, and need not ask the KRaft quorum.
+    private bool IsDue(LeaderEpoch epoch) =>
+        partition.View is { } view
+        && ((partition.Log.Config.IsTiered && NextStart(view).Next > partition.Log.LogStartOffset) || Deletable(view, epoch).Any());
+
+    // A leader that has been replaced does not know the current retention, nor which segments its successor relies on.
+    private async Task<bool> LeadsAsync(LeaderEpoch epoch, CancellationToken cancellation) =>
+        await services.Leadership.LeadsAsync(partition.Hosted.Name, partition.Hosted.Leadership, cancellation)
+        && partition.Hosted.CheckLeader(epoch) == ErrorCode.None;
+
+    private IEnumerable<RemoteSegment> Deletable(TierView view, LeaderEpoch epoch) =>
+        Garbage(view, partition.Log, epoch).Where(each => !MayBeReplacement(view, each));
+
     // The unfinished copy of a former leader began before those that have made it needless. A replacement begins well after them.
     private bool MayBeReplacement(TierView view, RemoteSegment copy) =>
         partition.Log.Config.IsTiered
@@ -71,7 +83,8 @@ internal sealed class SegmentExpiry(TieredPartition partition)
         && view.CopiesOf(copy.StartOffset, copy.EndOffset + 1)
             .All(each => copy.EventTimeMs - each.EventTimeMs > CopyReadBack.LeaderWaitMs / 2);
 
-    private bool MoveStart(TierView view, LeaderEpoch epoch)
+    // Returns the first offset that the tier or the disk has, and the start of the log after retention.
+    private (long Available, long Next) NextStart(TierView view)
     {
         PartitionLog log = partition.Log;
         LogConfig config = log.Config;
@@ -90,7 +103,14 @@ internal sealed class SegmentExpiry(TieredPartition partition)
             next = TierRetention.NextStart(view.Chain, available, localOnlyBytes, config.RetentionBytes, expiredBeforeMs);
         }
 
-        next = Math.Min(next, log.HighWatermark);
+        return (available, Math.Min(next, log.HighWatermark));
+    }
+
+    private bool MoveStart(TierView view, LeaderEpoch epoch)
+    {
+        PartitionLog log = partition.Log;
+        long start = log.LogStartOffset;
+        (long available, long next) = NextStart(view);
         if (next <= start || partition.Hosted.CheckLeader(epoch) != ErrorCode.None || log.DeleteRecords((Offset)next) != ErrorCode.None)
             return false;
         if (available > start)
@@ -106,7 +126,8 @@ internal sealed class SegmentExpiry(TieredPartition partition)
             throw new TierException($"the start of the log could not be saved: {error}");
         foreach (RemoteSegment segment in garbage)
         {
-            if (partition.Hosted.CheckLeader(epoch) != ErrorCode.None)
+            // Again for each segment: the wait for a slot and the store can take any time.
+            if (!await LeadsAsync(epoch, cancellation))
                 return;
             await services.DeleteAsync(segment, epoch, cancellation);
             partition.Counts.Deletions.Succeeded(segment.SizeBytes);

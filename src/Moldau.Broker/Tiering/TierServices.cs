@@ -29,7 +29,7 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
 
     public required CopyProbe Probe { get; init; }
 
-    public required BrokerSession Session { get; init; }
+    public required LeadershipCheck Leadership { get; init; }
 
     public required TierRepair Repair { get; init; }
 

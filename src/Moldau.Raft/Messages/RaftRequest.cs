@@ -52,8 +52,19 @@ public sealed record RaftFetchRequest(
     long HighWatermark
 ) : RaftRequest
 {
+    /// <summary>The replica id of a request for the read index.</summary>
+    public const int ReadIndexReplicaId = -4;
+
     /// <summary>Gets the maximum size of the records in the response, unless the first batch is larger.</summary>
     public int MaxBytes { get; init; } = Limits.FetchBytes;
+
+    /// <summary>
+    /// Returns a request for the read index: the leader answers with its high watermark once a majority has confirmed its epoch. For Apache
+    /// Kafka and earlier releases it is a fetch beyond the end of the log, which they answer with the high watermark at once.
+    /// </summary>
+    /// <param name="epoch">The sender's current epoch.</param>
+    public static RaftFetchRequest ForReadIndex(int epoch) =>
+        new(new ReplicaKey(ReadIndexReplicaId, Uuid.Zero), epoch, long.MaxValue, epoch, 0, long.MaxValue);
 }
 
 /// <summary>Requests a part of a snapshot from the leader (KIP-630).</summary>

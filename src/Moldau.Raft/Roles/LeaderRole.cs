@@ -43,6 +43,8 @@ internal sealed class LeaderRole(int epoch, ReplicaKey local, long epochStartOff
 
     public ParkedFetches Parked { get; } = new();
 
+    public ReadRounds Reads { get; } = new();
+
     public override long DeadlineMs
     {
         get

@@ -15,6 +15,9 @@ internal sealed class ModelCluster
     private readonly Dictionary<int, int> leaders = [];
     private readonly List<ModelEntry> committed = [];
     private readonly Dictionary<long, Envelope> asked = [];
+
+    // For each request for the read index, the number of records that were committed before it.
+    private readonly Dictionary<long, int> reads = [];
     private long lastToken;
     private bool isCalm;
 
@@ -92,8 +95,11 @@ internal sealed class ModelCluster
             network.Add(envelope);
     }
 
+    /// <summary>Sends a response, or checks that a read index covers everything that was committed before its request.</summary>
     public void Answer(long token, RaftResponse response)
     {
+        if (reads.Remove(token, out int before) && response is RaftFetchResponse { Error: ErrorCode.None } read)
+            Assert.True(read.HighWatermark >= before, $"the read index is {read.HighWatermark}, but {before} records were committed");
         if (asked.Remove(token, out Envelope? request))
             Send(new Envelope(request.To, request.From, request.CorrelationId, null, response));
     }
@@ -190,10 +196,20 @@ internal sealed class ModelCluster
             case 94 when replica.Core.TakesRefill:
                 replica.RefillFrom(Replicas[random.Next(Replicas.Length)], NowMs);
                 break;
+            case 95 when replica.Core.IsLeader:
+                Read(replica);
+                break;
             default:
                 Advance(1);
                 break;
         }
+    }
+
+    private void Read(ModelReplica leader)
+    {
+        reads[++lastToken] = committed.Count;
+        leader.Core.Receive(NowMs, lastToken, RaftFetchRequest.ForReadIndex(leader.Core.Epoch));
+        leader.Run();
     }
 
     private void ChangeVoters(ModelReplica leader)

@@ -196,6 +196,8 @@ internal sealed class FetchHandler(
 
         if (plan.HasCold)
             await ReadColdAsync(plan, byId, maxBytes, minBytes, origin, context.Cancellation);
+        if (plan.HasBeyondEnd)
+            await reader.ConfirmEndsAsync(plan, byId, context.Cancellation);
     }
 
     // A session has the memory of its partitions already. Without room, a consumer is answered at once.
@@ -240,7 +242,7 @@ internal sealed class FetchHandler(
     {
         long bytes = 0;
         bool isUrgent = false;
-        plan.HasCold = false;
+        plan.HasCold = plan.HasBeyondEnd = false;
         for (FetchTarget? target = plan.First; target is not null; target = target.Next)
         {
             await reader.ReadAsync(target, byId, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0, origin, threads);
@@ -252,6 +254,7 @@ internal sealed class FetchHandler(
 
             bytes += target.Result.Available = target.Result.Records.Length;
             isUrgent |= target.Result.IsUrgent;
+            plan.HasBeyondEnd |= target.Result.IsBeyondEnd;
         }
 
         return isUrgent || bytes >= minBytes;

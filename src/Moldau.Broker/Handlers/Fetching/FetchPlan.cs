@@ -23,6 +23,9 @@ internal sealed class FetchPlan
     /// <summary>Gets or sets whether the last read has found a partition that is <see cref="FetchResult.IsCold"/>.</summary>
     public bool HasCold { get; set; }
 
+    /// <summary>Gets or sets whether the last read has found a partition that is <see cref="FetchResult.IsBeyondEnd"/>.</summary>
+    public bool HasBeyondEnd { get; set; }
+
     /// <summary>Gets whether there are no partitions to read.</summary>
     public bool IsEmpty => First is null;
 

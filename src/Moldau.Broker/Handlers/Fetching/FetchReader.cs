@@ -52,7 +52,12 @@ internal readonly record struct FetchOrigin(
 /// Reads the partitions of a Fetch request. The result refers to a region of a log file, and no record is read into memory. Allocates only
 /// for aborted transactions.
 /// </summary>
-internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottle? throttle = null, BrokerSession? session = null)
+internal sealed class FetchReader(
+    PartitionFinder partitions,
+    ReplicationThrottle? throttle = null,
+    BrokerSession? session = null,
+    LeadershipCheck? leadership = null
+)
 {
     /// <summary>
     /// Reads a partition into <see cref="FetchTarget.Result"/>. The file region of the records stays open until it has been sent or
@@ -86,7 +91,11 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         }
 
         if (target.LastFetchedEpoch >= 0 && HasDiverged(target, partition, readableEnd))
+        {
+            MarkIfBeyondEnd(target, partition, origin, epoch);
             return ValueTask.CompletedTask;
+        }
+
         if (origin is { IsFollower: true, IsRepeated: false })
             partition.Damage.Fetching(origin.ReplicaId, target.FetchOffset);
         int bytes = Math.Min(maxBytes, target.MaxBytes);
@@ -100,6 +109,28 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         return ValueTask.CompletedTask;
     }
 
+    /// <summary>
+    /// Replaces the results that are <see cref="FetchResult.IsBeyondEnd"/> by NOT_LEADER_OR_FOLLOWER, unless their leader epoch is confirmed.
+    /// A leader that has been replaced lacks the records that the consumer has read from its successor. The consumer would reset its
+    /// position, and commit that.
+    /// </summary>
+    public async Task ConfirmEndsAsync(FetchPlan plan, bool byId, CancellationToken cancellation)
+    {
+        if (leadership is null)
+            return;
+        bool isCaughtUp = await leadership.CatchUpAsync(cancellation);
+        for (FetchTarget? target = plan.First; target is not null; target = target.Next)
+        {
+            if (target.Result is not { IsBeyondEnd: true, Source: { } partition })
+                continue;
+            if (isCaughtUp && !partition.IsGone && leadership.IsCurrent(partition.Name, target.Result.EndEpoch))
+                continue;
+            target.Result = FetchResult.Failed(ErrorCode.NotLeaderOrFollower);
+            if (isCaughtUp)
+                AddLeader(target, byId);
+        }
+    }
+
     // Returns null, and sets the result, if the sender may not read the partition here.
     private IPartition? Admit(FetchTarget target, bool byId, in FetchOrigin origin, out LeaderEpoch epoch)
     {
@@ -108,7 +139,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             : partitions.Find(target.Topic!, target.Partition, out partition);
         if (origin.Access is not null && Check(origin.Access, target, byId, partition) is not ErrorCode.None and var refusal)
             error = refusal;
-        epoch = LeaderEpoch.None;
+        epoch = error == ErrorCode.None && !origin.IsFollower ? partition!.Leadership.Epoch : LeaderEpoch.None;
         if (error == ErrorCode.None)
             error = origin.IsFollower
                 ? partition!.CheckFollower(origin.ReplicaId, target.CurrentLeaderEpoch, out epoch)
@@ -149,6 +180,8 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             // The follower rebuilds its log from the tier, from this start on (KIP-405). Kafka sends the error in every version.
             if (error == ErrorCode.OffsetMovedToTieredStorage)
                 (target.Result.HighWatermark, target.Result.LogStart) = (partition.HighWatermark, read.LogStart);
+            if (error == ErrorCode.OffsetOutOfRange)
+                MarkIfBeyondEnd(target, partition, origin, begun.Epoch);
             return;
         }
 
@@ -178,14 +211,16 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
                 when origin is { IsFollower: false, IsRepeated: true }
                     && target.FetchOffset >= begun.End
                     && MayHaveSuccessor(begun.Partition) => ErrorCode.NotLeaderOrFollower,
-            // A leader that is cut off may lack the records that the consumer has read from its successor. The consumer would begin again
-            // at the start of the log, and commit that.
-            ErrorCode.OffsetOutOfRange
-                when !origin.IsFollower && target.FetchOffset > begun.Partition.LogEndOffset && session?.MayHaveEnded == true =>
-                ErrorCode.NotLeaderOrFollower,
             ErrorCode.CorruptMessage => begun.Partition.Damage.ErrorAt(target.FetchOffset),
             _ => error,
         };
+
+    // Followers name their epoch, and are refused by a leader that has another one.
+    private static void MarkIfBeyondEnd(FetchTarget target, IPartition partition, in FetchOrigin origin, LeaderEpoch readIn)
+    {
+        if (!origin.IsFollower && target.FetchOffset >= partition.LogStartOffset)
+            (target.Result.IsBeyondEnd, target.Result.Source, target.Result.EndEpoch) = (true, partition, readIn);
+    }
 
     // A node that is cut off, or whose metadata log hangs with the disk, does not learn of new leaders. A consumer that has waited for
     // records in vain may find some at another node. Without a successor it comes back, and continues.
@@ -301,6 +336,6 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         target.Result.LeaderEpoch = epoch;
     }
 
-    // What was known when a read began: the leader epoch for a follower, and the end of the readable records.
+    // What was known when a read began: the leader epoch, and the end of the readable records.
     private readonly record struct BegunRead(IPartition Partition, LeaderEpoch Epoch, long End, bool HasNegativeSize);
 }

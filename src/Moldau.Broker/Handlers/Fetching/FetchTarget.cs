@@ -101,6 +101,15 @@ internal struct FetchResult
 
     /// <summary>Whether a consumer asks for records that only the tier has (<see cref="ColdTargets"/>).</summary>
     public bool IsCold;
+
+    /// <summary>
+    /// Whether the result tells a consumer that this log does not have its position. That is true only if <see cref="EndEpoch"/> is the
+    /// current leader epoch.
+    /// </summary>
+    public bool IsBeyondEnd;
+
+    /// <summary>The leader epoch in which a result that <see cref="IsBeyondEnd"/> was read.</summary>
+    public LeaderEpoch EndEpoch;
     public long HighWatermark;
     public long LastStableOffset;
     public long LogStart;

@@ -1,6 +1,7 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Coordination.Sharing;
+using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 
@@ -15,9 +16,11 @@ internal static class GroupHandlerList
         GroupTopics topics,
         ServedProtocols protocols,
         ShareOffsetEditor shareOffsets,
-        BrokerSession session,
+        PartitionFinder partitions,
+        LeadershipCheck leadership,
         TableChangeAudit tables
-    ) => [.. Classic(groups), .. Consumer(groups, protocols), .. ForEveryType(groups, topics, shareOffsets, session, tables)];
+    ) =>
+        [.. Classic(groups), .. Consumer(groups, protocols), .. ForEveryType(groups, topics, shareOffsets, partitions, leadership, tables)];
 
     /// <summary>Creates the handlers of the APIs for share groups.</summary>
     public static IEnumerable<ApiHandler> Share(
@@ -59,12 +62,13 @@ internal static class GroupHandlerList
         GroupCoordinator groups,
         GroupTopics topics,
         ShareOffsetEditor shareOffsets,
-        BrokerSession session,
+        PartitionFinder partitions,
+        LeadershipCheck leadership,
         TableChangeAudit tables
     ) =>
         [
             new OffsetCommitHandler(groups, topics, tables),
-            new OffsetFetchHandler(groups, topics, session),
+            new OffsetFetchHandler(groups, topics, partitions, leadership),
             new OffsetDeleteHandler(groups, topics),
             new ListGroupsHandler(groups),
             new DeleteGroupsHandler(groups, shareOffsets),

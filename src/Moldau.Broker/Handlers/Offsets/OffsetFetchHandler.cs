@@ -1,6 +1,8 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Coordination.Groups;
+using Moldau.Broker.Partitions;
 using Moldau.Broker.Requests;
+using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -20,8 +22,12 @@ namespace Moldau.Broker.Handlers;
 /// NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH.
 /// In v1 each partition has the error of the group.
 /// </remarks>
-internal sealed class OffsetFetchHandler(GroupCoordinator coordinator, GroupTopics topics, BrokerSession session)
-    : ApiHandler<OffsetFetchRequest, OffsetFetchResponse>(ApiKey.OffsetFetch, 1, 10)
+internal sealed class OffsetFetchHandler(
+    GroupCoordinator coordinator,
+    GroupTopics topics,
+    PartitionFinder partitions,
+    LeadershipCheck leadership
+) : ApiHandler<OffsetFetchRequest, OffsetFetchResponse>(ApiKey.OffsetFetch, 1, 10)
 {
     private const short SeveralGroupsSince = 8,
         GroupErrorSince = 2;
@@ -46,6 +52,9 @@ internal sealed class OffsetFetchHandler(GroupCoordinator coordinator, GroupTopi
         if (refusal != ErrorCode.None)
             return new GroupResponse { GroupId = asked.GroupId, ErrorCode = (short)refusal };
         bool requireStable = context.Request.RequireStable;
+        // Transactions may have moved the offsets on at the next coordinator, and the client would copy the same records again.
+        if (requireStable && !await IsCoordinatorAsync(asked.GroupId, context.Cancellation))
+            return new GroupResponse { GroupId = asked.GroupId, ErrorCode = (short)ErrorCode.NotCoordinator };
         var unavailable = new List<OffsetFetchResponse.OffsetFetchResponseTopics>();
         GroupRequest request =
             context.Version < GroupTopics.ByIdSince && !context.Access.IsRestricted ? asked : SelectAvailable(context, asked, unavailable);
@@ -54,15 +63,18 @@ internal sealed class OffsetFetchHandler(GroupCoordinator coordinator, GroupTopi
             (shard, now, token) => shard.Offsets.OffsetFetch(now, request, requireStable, topics.IdOf, token),
             error => new GroupResponse { GroupId = asked.GroupId, ErrorCode = (short)error }
         );
-        // Transactions may have moved the offsets on at the next coordinator, and the client would copy the same records again.
-        if (requireStable && session.MayHaveEnded)
-            return new GroupResponse { GroupId = asked.GroupId, ErrorCode = (short)ErrorCode.NotCoordinator };
         if (response.ErrorCode != (short)ErrorCode.None)
             return response;
         if (request.Topics is null)
             response = SelectVisible(context, response);
         response.Topics.AddRange(unavailable);
         return response;
+    }
+
+    private Task<bool> IsCoordinatorAsync(string groupId, CancellationToken cancellation)
+    {
+        var offsets = new TopicPartition(TopicNames.ConsumerOffsets, coordinator.Shards.PartitionOf(groupId));
+        return leadership.LeadsAsync(offsets, partitions.LeaderOf(offsets.Topic, offsets.Partition), cancellation);
     }
 
     /// <summary>

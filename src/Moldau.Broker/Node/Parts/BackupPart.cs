@@ -52,6 +52,7 @@ internal sealed class BackupPart(
             new RoundWriter(Services, metadata, storage.Partitions, nodeId, node.IncarnationId)
             {
                 Protections = NodeProtections.Of(node.Options),
+                Leadership = node.Leadership,
             },
             metadata,
             node.Session,

@@ -44,7 +44,7 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             return
             [
                 new FindCoordinatorHandler(Coordinators, node.Metadata, creation, node.Options.NodeId),
-                .. GroupHandlerList.All(groups, known, protocols, Coordinators.ShareOffsets, node.Session, tables),
+                .. GroupHandlerList.All(groups, known, protocols, Coordinators.ShareOffsets, finder, node.Leadership, tables),
                 .. GroupHandlerList.Share(groups, protocols, Coordinators.ShareOffsets, latest, node.Metadata),
                 .. GroupHandlerList.Streams(groups, protocols, topics.ApplicationCreation),
                 new InitProducerIdHandler(producerIds!, transactions, node.Options.Values.Get(NodeKeys.UnstableApiVersionsEnable)),

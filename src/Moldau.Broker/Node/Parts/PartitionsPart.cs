@@ -58,7 +58,7 @@ internal sealed class PartitionsPart(
                 ),
                 new FetchHandler(
                     sessions,
-                    new FetchReader(finder, leaderThrottle, node.Session),
+                    new FetchReader(finder, leaderThrottle, node.Session, node.Leadership),
                     new FetchResponseWriter(node.Metadata, leaderThrottle),
                     new FetchWait(node.Purgatory, TierTimeouts.Of(node.DynamicConfig)),
                     () => node.Options.Values.Get(ReplicationKeys.FetchMaxBytes),

@@ -3,6 +3,7 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Membership;
+using Moldau.Broker.Quorum.Network;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Broker.Requests;
 using Moldau.Metadata.Configuration;
@@ -17,6 +18,7 @@ namespace Moldau.Broker.Node.Parts;
 internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRoles roles) : NodePart
 {
     private MembershipWatch? membership;
+    private ReadIndexClient? reads;
 
     /// <summary>Gets the replica. Set by the start.</summary>
     public RaftNode Raft { get; private set; } = null!;
@@ -59,16 +61,10 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
 
     public override async Task StartAsync(CancellationToken cancellation)
     {
-        Raft = new RaftNode(
-            OptionsOf(node.Options, storage.Identity) with
-            {
-                Security = () => node.PeerSecurity.ToControllers,
-            },
-            storage.Store.Files,
-            node.Transport,
-            node.Scheduler,
-            node.Logger
-        );
+        RaftNodeOptions options = OptionsOf(node.Options, storage.Identity) with { Security = () => node.PeerSecurity.ToControllers };
+        Raft = new RaftNode(options, storage.Store.Files, node.Transport, node.Scheduler, node.Logger);
+        reads = new ReadIndexClient(Raft, options, node.Transport, node.Scheduler);
+        node.Leadership = new LeadershipCheck(ReadIndexAsync, node.Metadata, node.Session, node.Options.NodeId, node.Scheduler);
         storage.MetadataLogFlushed += Raft.LogFlushed;
         storage.MetadataLogDamaged += Raft.SuspectDamage;
         await Raft.StartAsync(storage.Store, cancellation);
@@ -86,6 +82,7 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
             return;
         if (membership is not null)
             await membership.StopAsync();
+        await reads!.CloseAsync();
         try
         {
             await Raft.StopAsync();
@@ -102,6 +99,14 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
         if (Raft.Status is { Voters.Count: > 1 } status && status.LeaderId == node.Options.NodeId)
             Raft.Resign(status.Epoch);
     }
+
+    // Nobody can replace a single node. Its requests need not wait while it creates partitions, or while its metadata disk is slow.
+    private Task<long?> ReadIndexAsync() =>
+        Raft.Status is { Voters.Count: 1 } status
+        && status.LeaderId == node.Options.NodeId
+        && node.Metadata.Image.Cluster.Brokers.Count == 1
+            ? Task.FromResult<long?>(0)
+            : reads!.AskAsync();
 
     private async Task WatchAsync()
     {

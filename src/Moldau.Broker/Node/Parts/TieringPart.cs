@@ -50,7 +50,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
                     ? store
                     : null,
             Probe = new CopyProbe(objects, node.Scheduler.Time),
-            Session = node.Session,
+            Leadership = node.Leadership,
             Memory = node.Memory,
             Repair = new TierRepair(node.Damage, node.Scheduler),
             CopyQuota = Quota(

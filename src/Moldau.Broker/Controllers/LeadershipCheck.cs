@@ -1,0 +1,109 @@
+using Moldau.Broker.Publishing;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Controllers;
+
+/// <summary>
+/// Confirms that this broker has not been replaced as a leader, for answers and deletions that would be wrong otherwise. It asks the KRaft
+/// quorum what is committed, and waits until that is published here (docs/adr/0035). Concurrent checks share a round trip. Thread-safe.
+/// </summary>
+/// <param name="readIndex">Returns the offset below which the metadata are needed; null if the quorum has not answered.</param>
+/// <param name="metadata">The published metadata.</param>
+/// <param name="session">The session of this broker.</param>
+/// <param name="nodeId">This node's <c>node.id</c>.</param>
+/// <param name="scheduler">Measures the time.</param>
+internal sealed class LeadershipCheck(
+    Func<Task<long?>> readIndex,
+    MetadataCache metadata,
+    BrokerSession session,
+    int nodeId,
+    IScheduler scheduler
+)
+{
+    /// <summary>How long a check waits by default. Enough for the election of a controller.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    /// <summary>The time is counted in steps, so that a pause of the process or a leap of a test's clock does not use it up.</summary>
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lock gate = new();
+    private TaskCompletionSource<bool>? nextRound;
+    private bool isRunning;
+
+    /// <summary>Returns whether this node has published all metadata that were committed before the call; false if that is unknown.</summary>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <param name="patience">How long to wait; null for the default.</param>
+    public async Task<bool> CatchUpAsync(CancellationToken cancellation, TimeSpan? patience = null)
+    {
+        Task<bool>? round = null;
+        // Controllers of Apache Kafka and of earlier releases answer without asking the voters. They fence no broker that has a session.
+        for (double steps = (patience ?? Patience) / Step; steps > 0 && !session.MayHaveEnded; steps--)
+        {
+            round ??= JoinNextRound();
+            if (await round.EndsWithinAsync(Step, scheduler))
+            {
+                if (await round)
+                    return !session.MayHaveEnded;
+                round = null;
+                await scheduler.PauseAsync(Step, cancellation);
+            }
+
+            if (cancellation.IsCancellationRequested)
+                break;
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns whether the published metadata have a leader epoch of a partition as its current one.</summary>
+    public bool IsCurrent(TopicPartition partition, LeaderEpoch epoch) =>
+        metadata.Image.Topics.Find(partition.Topic)?.Partition(partition.Partition)?.LeaderEpoch == epoch.Value;
+
+    /// <summary>Returns whether this broker led a partition at the time of the call; false if that is unknown.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="known">The leader and its epoch, as the replica on this node has them.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public async Task<bool> LeadsAsync(
+        TopicPartition partition,
+        (BrokerId Leader, LeaderEpoch Epoch) known,
+        CancellationToken cancellation
+    ) => known.Leader == nodeId && await CatchUpAsync(cancellation) && IsCurrent(partition, known.Epoch);
+
+    // Not the round in progress, whose answer may be from before the call.
+    private Task<bool> JoinNextRound()
+    {
+        Task<bool> joined;
+        lock (gate)
+        {
+            joined = (nextRound ??= new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            if (isRunning)
+                return joined;
+            isRunning = true;
+        }
+
+        _ = scheduler.Start("leadership check", RunAsync);
+        return joined;
+    }
+
+    private async Task RunAsync()
+    {
+        while (TakeNextRound() is { } round)
+        {
+            long? index = await readIndex();
+            if (index is { } end)
+                await metadata.WaitForAsync(end - 1);
+            round.SetResult(index is not null);
+        }
+    }
+
+    private TaskCompletionSource<bool>? TakeNextRound()
+    {
+        lock (gate)
+        {
+            TaskCompletionSource<bool>? taken = nextRound;
+            (nextRound, isRunning) = (null, taken is not null);
+            return taken;
+        }
+    }
+}

@@ -1,0 +1,53 @@
+namespace Moldau.Raft.Roles;
+
+/// <summary>
+/// Holds the requests for the read index that wait at a leader. One round of questions to the voters serves all requests that have arrived
+/// before it began. Their number is limited.
+/// </summary>
+internal sealed class ReadRounds
+{
+    private readonly SortedSet<int> asked = [],
+        confirmed = [];
+    private List<long> current = [],
+        next = [];
+
+    /// <summary>Gets whether a round is in progress.</summary>
+    public bool IsOpen => current.Count > 0;
+
+    /// <summary>Adds the token of a request to the next round. Returns false if there are too many.</summary>
+    public bool TryAdd(long token)
+    {
+        if (next.Count >= Limits.ParkedFetches)
+            return false;
+        next.Add(token);
+        if (!IsOpen)
+            EndRound();
+        return true;
+    }
+
+    /// <summary>Called when a voter is asked in this round.</summary>
+    public void Asked(int voterId) => asked.Add(voterId);
+
+    /// <summary>Called when a voter has accepted the epoch. The response to a request from before the round proves nothing.</summary>
+    public void Accepted(int voterId)
+    {
+        if (asked.Contains(voterId))
+            confirmed.Add(voterId);
+    }
+
+    /// <summary>Returns whether a voter was in the leader's epoch at some time in this round.</summary>
+    public bool HasConfirmed(int voterId) => confirmed.Contains(voterId);
+
+    /// <summary>Begins the next round, and returns the tokens of the one that has ended.</summary>
+    public List<long> EndRound()
+    {
+        List<long> ended = current;
+        (current, next) = (next, []);
+        asked.Clear();
+        confirmed.Clear();
+        return ended;
+    }
+
+    /// <summary>Removes and returns the tokens of all rounds.</summary>
+    public List<long> TakeAll() => [.. EndRound(), .. EndRound()];
+}

@@ -1,0 +1,91 @@
+using Moldau.Broker.Configuration;
+using Moldau.Broker.Controllers;
+using Moldau.Broker.Publishing;
+using Moldau.Metadata.Image;
+using Moldau.Simulation;
+
+namespace Moldau.Broker.Tests.Controllers;
+
+public sealed class LeadershipCheckTests : IDisposable
+{
+    private readonly SimulatedWorld world = new(1);
+    private readonly MetadataCache metadata = new();
+    private readonly List<TaskCompletionSource<long?>> questions = [];
+    private readonly BrokerSession session;
+    private readonly LeadershipCheck check;
+
+    public LeadershipCheckTests()
+    {
+        NodeOptions options = NodeOptions.Parse([new("node.id", "1"), new("log.dirs", "/data"), new("broker.session.timeout.ms", "60000")]);
+        session = new BrokerSession(world.Driver.Scheduler.Time, options.Values);
+        session.Prolong(world.Driver.Scheduler.Time.GetTimestamp());
+        check = new LeadershipCheck(Ask, metadata, session, 1, world.Driver.Scheduler);
+        Publish(9);
+    }
+
+    public void Dispose() => world.Dispose();
+
+    [Fact]
+    public void Fails_if_the_quorum_does_not_answer() => world.Run(async () => Assert.False(await check.CatchUpAsync(default)));
+
+    [Fact]
+    public void Fails_without_a_session_because_earlier_controllers_do_not_ask_the_voters() =>
+        world.Run(async () =>
+        {
+            await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(31));
+            Assert.False(await check.CatchUpAsync(default));
+            Assert.Empty(questions);
+        });
+
+    [Fact]
+    public void Asks_again_after_a_refusal() =>
+        world.Run(async () =>
+        {
+            Task<bool> checking = check.CatchUpAsync(default);
+            await AnswerAsync(0, null);
+            await AnswerAsync(1, 10);
+            Assert.True(await checking);
+        });
+
+    [Fact]
+    public void Waits_until_the_committed_metadata_are_published() =>
+        world.Run(async () =>
+        {
+            Task<bool> checking = check.CatchUpAsync(default);
+            await AnswerAsync(0, 11);
+            Assert.False(checking.IsCompleted);
+            Publish(10);
+            Assert.True(await checking);
+        });
+
+    [Fact]
+    public void Checks_that_begin_during_a_round_trip_share_the_next_one() =>
+        world.Run(async () =>
+        {
+            Task<bool> first = check.CatchUpAsync(default);
+            await SettleAsync();
+            Task<bool>[] later = [check.CatchUpAsync(default), check.CatchUpAsync(default)];
+            await AnswerAsync(0, 10);
+            Assert.True(await first);
+            Assert.DoesNotContain(later, static each => each.IsCompleted);
+            await AnswerAsync(1, 10);
+            Assert.Equal((true, true, 2), (await later[0], await later[1], questions.Count));
+        });
+
+    private Task<long?> Ask()
+    {
+        questions.Add(new TaskCompletionSource<long?>(TaskCreationOptions.RunContinuationsAsynchronously));
+        return questions[^1].Task;
+    }
+
+    private async Task AnswerAsync(int question, long? index)
+    {
+        await SettleAsync();
+        questions[question].SetResult(index);
+        await SettleAsync();
+    }
+
+    private Task SettleAsync() => world.Driver.Scheduler.Delay(TimeSpan.FromMilliseconds(200));
+
+    private void Publish(long offset) => metadata.Publish(new MetadataDelta(metadata.Image).Apply(new MetadataProvenance(offset, 1, 0)));
+}
