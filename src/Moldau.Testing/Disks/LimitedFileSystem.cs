@@ -9,6 +9,9 @@ namespace Moldau.Testing.Disks;
 /// </summary>
 internal sealed class LimitedFileSystem(IFileSystem inner) : IFileSystem
 {
+    /// <summary>The text in the message of each failure that this disk causes.</summary>
+    public const string NoSpace = "no space left on the disk, as the test has set";
+
     private volatile bool isFull;
 
     /// <summary>Gets or sets whether there is no space left.</summary>
@@ -69,7 +72,7 @@ internal sealed class LimitedFileSystem(IFileSystem inner) : IFileSystem
     private void CheckSpace(string path)
     {
         if (isFull)
-            throw new DiskException(DiskFailure.Full, path, $"{path}: no space left on the disk, as the test has set");
+            throw new DiskException(DiskFailure.Full, path, $"{path}: {NoSpace}");
     }
 
     private sealed class LimitedFile(LimitedFileSystem disk, string path, IFile inner) : IFile

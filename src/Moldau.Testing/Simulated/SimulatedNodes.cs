@@ -163,8 +163,8 @@ internal sealed class SimulatedNodes
             return;
         serving[node - 1] = null;
         ended.Add(process);
-        // A node that cannot write metadata ends. Everything else is a finding.
-        if (!areFull[node - 1])
+        // A node that cannot write metadata ends, which may take until the disk has space again. Everything else is a finding.
+        if (!areFull[node - 1] && running.Failure?.Message.Contains(LimitedFileSystem.NoSpace, StringComparison.Ordinal) != true)
             world.Fail(new InvalidOperationException($"node {node} has ended by itself: {running.Failure?.Message}", running.Failure));
     }
 }
