@@ -7,6 +7,12 @@ namespace Moldau.Raft;
 /// <summary>The follower's side of Fetch: appends the records of the leader and truncates records that the leader does not have.</summary>
 internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, FollowerVoterChanges changes)
 {
+    /// <summary>
+    /// The time between the elections that the voters start after a crash of their leader. Enough for the others to notice the crash, and
+    /// usually for the votes.
+    /// </summary>
+    private const int SuccessionStepMs = 50;
+
     private int nextToAsk;
 
     public bool HandleAnswer(RaftFetchResponse response)
@@ -43,6 +49,16 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
         return true;
     }
 
+    /// <summary>Called when the host of another replica has refused a connection.</summary>
+    public void Refused(int nodeId)
+    {
+        // Not before the first fetch: the address may be wrong, or the whole cluster may be starting.
+        if (!quorum.IsVoter || quorum.Role is not FollowerRole { HasFetched: true } follower || follower.LeaderId != nodeId)
+            return;
+        int position = quorum.Voters.Current.Nodes.Count(voter => voter.Id != nodeId && voter.Id <= quorum.Local.Id);
+        follower.SuspectLeader(quorum.NowMs + position * SuccessionStepMs);
+    }
+
     /// <summary>Gets whether the replica seeks records, and has no leader that sends them.</summary>
     public bool TakesRefill =>
         quorum.Losses.SeeksRecords && quorum.Role is UnattachedRole or ResignedRole or FollowerRole { HasFetched: false };
@@ -68,12 +84,24 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
                 quorum.BecomeProspective();
                 break;
             case FollowerRole follower when follower.DeadlineMs <= quorum.NowMs && !quorum.IsElectable && !quorum.IsInstalling:
-                quorum.BecomeUnattached(quorum.Epoch);
+                LeaveSilentLeader(follower);
                 break;
             case FollowerRole or UnattachedRole:
                 Fetch(quorum.Role as FollowerRole, schedule);
                 break;
         }
+    }
+
+    // The leader is asked last: a paused one would take the whole request timeout again.
+    private void LeaveSilentLeader(FollowerRole follower)
+    {
+        if (follower.HasFetched)
+        {
+            nextToAsk = quorum.Voters.Current.Nodes.Count(voter => voter.Id != quorum.Local.Id && voter.Id <= follower.LeaderId);
+            quorum.LeaderMissed();
+        }
+
+        quorum.BecomeUnattached(quorum.Epoch);
     }
 
     // A fetch acknowledges everything below its offset, so it must wait until that is durable. There is one at a time: a late response must

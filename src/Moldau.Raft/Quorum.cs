@@ -11,7 +11,8 @@ internal sealed class Quorum
     private ElectionState persisted;
     private readonly SortedSet<int> strangers = [];
     private bool isRemembered;
-    private int endedEpoch = -1;
+    private int endedEpoch = -1,
+        missedEpoch = -1;
     private (int LeaderId, int Epoch) announced;
 
     public Quorum(RaftOptions options, ElectionState persisted, LogState log, VoterHistory voters, Func<int, int> random, ReplicaLoss loss)
@@ -229,6 +230,9 @@ internal sealed class Quorum
         (Role as FollowerRole)?.LeaderEnds(electionMs);
     }
 
+    /// <summary>Called when the fetch timeout has ended on a replica that starts no election.</summary>
+    public void LeaderMissed() => missedEpoch = Epoch;
+
     /// <summary>
     /// Updates log, voter history and leader for a batch of control records at the end of the log. Returns its base offset.
     /// </summary>
@@ -348,6 +352,10 @@ internal sealed class Quorum
         // A leader that has resigned never returns in its epoch. Kafka waits a whole fetch timeout for it after a lost pre-vote.
         if (epoch == endedEpoch)
             follower.LeaderEnds(RandomElectionDeadline());
+        // The voters miss their leader at the same moment, and name it until they have elected another. It gets the time of one fetch.
+        if (epoch == missedEpoch)
+            follower.SuspectLeader(NowMs + Options.FetchMaxWaitMs + Options.FetchMaxWaitMs / 2);
+        missedEpoch = -1;
         return follower;
     }
 

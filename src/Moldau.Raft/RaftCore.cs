@@ -188,6 +188,18 @@ public sealed class RaftCore
     }
 
     /// <summary>
+    /// Handles a request whose connection the other node's host has refused. If that was the leader, it has probably crashed, and a voter
+    /// does not wait for its fetch timeout.
+    /// </summary>
+    public void Refused(long nowMs, int nodeId, int correlationId)
+    {
+        quorum.NowMs = nowMs;
+        if (quorum.Requests.IsExpected(nodeId, correlationId))
+            followerFetches.Refused(nodeId);
+        Unanswered(nowMs, nodeId, correlationId);
+    }
+
+    /// <summary>
     /// Appends one batch of records on the leader. The shell writes the batch at the returned offset before it performs the effects.
     /// </summary>
     /// <param name="nowMs">Current time.</param>

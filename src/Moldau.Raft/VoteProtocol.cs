@@ -6,6 +6,8 @@ namespace Moldau.Raft;
 /// <summary>Sends and answers requests for votes and pre-votes.</summary>
 internal sealed class VoteProtocol(Quorum quorum, LeaderDiscovery discovery)
 {
+    private int yieldedEpoch = -1;
+
     public RaftVoteResponse Handle(RaftVoteRequest request)
     {
         (long logEnd, int lastEpoch) = (request.LogEnd.Offset, request.LogEnd.Epoch);
@@ -24,6 +26,8 @@ internal sealed class VoteProtocol(Quorum quorum, LeaderDiscovery discovery)
             quorum.MayVoteFor(request.Candidate, request.LogEnd) && quorum.Role.Grants(request.Candidate, isUpToDate, request.PreVote);
         if (granted && !request.PreVote)
             quorum.GiveVote(request.Candidate);
+        if (request.PreVote && quorum.Role is ProspectiveRole { LeaderId: >= 0 } own && quorum.Log.EndOffset > 0)
+            Contend(own, request, granted);
         return Answer(ErrorCode.None, granted);
     }
 
@@ -95,6 +99,20 @@ internal sealed class VoteProtocol(Quorum quorum, LeaderDiscovery discovery)
                 Ask(candidate.Tally, quorum.Epoch, preVote: false, schedule);
                 break;
         }
+    }
+
+    // Followers lose their leader at about the same time. If two of them became candidates, each would wait a whole election timeout for
+    // the vote of the leader. So the one with less log, or the higher id, yields: once in an epoch, because the other may be unable to win.
+    private void Contend(ProspectiveRole own, RaftVoteRequest rival, bool isGranted)
+    {
+        int order = rival.LogEnd.CompareTo(quorum.Log.End);
+        if (isGranted && (order > 0 || rival.Candidate.Id < quorum.Local.Id) && yieldedEpoch != quorum.Epoch)
+        {
+            yieldedEpoch = quorum.Epoch;
+            quorum.BecomeUnattached(quorum.Epoch, own.LeaderId);
+        }
+        else
+            own.Tally.AskAgain(rival.Candidate.Id);
     }
 
     private void GiveUp(ProspectiveRole prospective)

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Scheduling;
+using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.Metadata.Control;
 using Moldau.Protocol;
@@ -71,6 +72,12 @@ internal sealed class ControllerLoop
         loop = new EventLoop("controller", scheduler, deadlines, timers);
     }
 
+    /// <summary>Gets what tests whether a broker that seems to be gone has crashed; null if nothing does.</summary>
+    public CrashProbe? Probe { get; init; }
+
+    /// <summary>Gets what receives the events of the controller; null if nothing does.</summary>
+    public Action<Occurrence>? Report { get; init; }
+
     // Without room, something is uncommitted: the next commit resumes the waiting operations.
     private bool HasRoom => log.HasRoom && controller.UncommittedBatches < UncommittedMetadataBatches;
 
@@ -80,6 +87,7 @@ internal sealed class ControllerLoop
     /// <summary>Stops the loop. Uncommitted operations fail with NOT_CONTROLLER.</summary>
     public async Task StopAsync()
     {
+        Probe?.Stop();
         await loop.StopAsync();
         if (controller.IsActive)
             controller.Deactivate();
@@ -162,7 +170,12 @@ internal sealed class ControllerLoop
         });
 
     /// <summary>Called when the connection on which a broker has sent its heartbeats was closed.</summary>
-    public void BrokerDisconnected(int broker) => loop.Post(() => controller.BrokerDisconnected(broker, loop.NowMs));
+    public void BrokerDisconnected(int broker) =>
+        loop.Post(() =>
+        {
+            controller.BrokerDisconnected(broker, loop.NowMs);
+            ProbeIfSuspect(broker);
+        });
 
     /// <summary>Returns <see cref="Controller.CutOffSinceMs"/> of a broker, without waiting for a commit.</summary>
     public async Task<long?> CutOffSinceMsAsync(int broker)
@@ -222,9 +235,22 @@ internal sealed class ControllerLoop
         // Without an offset, this node has already lost the epoch; the leader change that says so follows.
         if (log.NextOffset(epoch) is not { } nextOffset)
             return;
+        controller.QuorumNodeIds = log.VoterIds;
         ControllerResult<string> first = controller.Activate(loop.NowMs, nextOffset, bootstrap, previousController);
         logger.ControllerActive(nodeId, epoch, first.Response);
         Append(first.Records, first.IsAtomic, out _);
+        ProbeIfSuspect(previousController);
+    }
+
+    private void ProbeIfSuspect(int broker)
+    {
+        if (Probe is null || controller.FindSuspect(broker) is not { } suspect)
+            return;
+        _ = scheduler.Start("crash probe", async () =>
+        {
+            if (await Probe.IsRefusedAsync(suspect))
+                loop.Post(() => controller.BrokerRefused(suspect, loop.NowMs));
+        });
     }
 
     private void Resign()
@@ -345,7 +371,14 @@ internal sealed class ControllerLoop
     private void Tick(long nowMs)
     {
         ControllerResult<PeriodicTask> result = controller.Tick(nowMs);
-        Append(result.Records, result.IsAtomic, out _);
+        if (!Append(result.Records, result.IsAtomic, out long offset) || FencingEvents.Of(result) is not { } fenced)
+            return;
+        // A controller that has been replaced finds every broker silent, and commits nothing.
+        WhenCommitted(offset, isCommitted =>
+        {
+            if (isCommitted)
+                Report?.Invoke(fenced);
+        });
     }
 
     private static CommittedResult<T> Failed<T>(ErrorCode error)

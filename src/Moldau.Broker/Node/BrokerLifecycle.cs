@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Node.Tails;
 using Moldau.Broker.Partitions;
@@ -81,6 +82,9 @@ internal sealed class BrokerLifecycle(
 
     /// <summary>Gets what runs when the broker has the metadata up to its registration, and is still fenced; null for nothing.</summary>
     public Func<CancellationToken, Task>? BeforeFirstHeartbeat { get; init; }
+
+    // The only broker is never fenced early, and stays idle.
+    private bool IsWatched => FastFailover.MayBeFencedEarly(node.Options.Values) && node.Metadata.Image.Cluster.Brokers.Count > 1;
 
     /// <summary>Registers the broker. Completes when the broker is unfenced and the node has published that metadata.</summary>
     /// <exception cref="NodeStartException">The controller did not accept the registration within
@@ -275,7 +279,8 @@ internal sealed class BrokerLifecycle(
     {
         if (wantsShutDown && !canShutDown.IsDone)
             return ShutdownPoll;
-        var interval = TimeSpan.FromMilliseconds(node.Options.Values.Get(NodeKeys.BrokerHeartbeatIntervalMs));
+        int intervalMs = node.Options.Values.Get(NodeKeys.BrokerHeartbeatIntervalMs);
+        var interval = TimeSpan.FromMilliseconds(IsWatched ? Math.Min(intervalMs, FastFailover.HeartbeatIntervalMs) : intervalMs);
         return response is null && interval > HeartbeatRetry ? HeartbeatRetry : interval;
     }
 
@@ -317,7 +322,7 @@ internal sealed class BrokerLifecycle(
             return;
         }
 
-        node.Session.Prolong(sentAt);
+        node.Session.Prolong(sentAt, IsWatched);
         reports.Acknowledge(offline);
         if (!response.IsFenced)
             unfenced.TryEnd(true);

@@ -18,6 +18,8 @@ internal sealed class RegistrationRequestFactory(
     Uuid incarnation
 )
 {
+    private static readonly KeyValuePair<string, LevelRange> Failover = new(FeatureCatalog.FastFailover, new LevelRange(0, 1));
+
     private static IEnumerable<KeyValuePair<string, LevelRange>> Features =>
         FeatureCatalog.Supported.Append(
             KeyValuePair.Create(FeatureCatalog.MoldauVersion, new LevelRange(0, FeatureCatalog.MoldauWithTiering))
@@ -28,6 +30,9 @@ internal sealed class RegistrationRequestFactory(
         SettingGroup
             .All.Where(each => each.IsOn(options.Values))
             .Select(static each => KeyValuePair.Create(each.Feature, new LevelRange(0, 1)));
+
+    private IEnumerable<KeyValuePair<string, LevelRange>> BrokerFeatures =>
+        Features.Concat(UsedGroups).Concat(FastFailover.MayBeFencedEarly(options.Values) ? [Failover] : []);
 
     /// <summary>Returns the registration as a broker, with the log directories that are online.</summary>
     public BrokerRegistrationRequest ForBroker(LogStore store)
@@ -48,7 +53,7 @@ internal sealed class RegistrationRequestFactory(
             entry.SecurityProtocol = SecurityProtocolIds.IdOf(listener.SecurityProtocol);
         }
 
-        foreach ((string name, LevelRange range) in Features.Concat(UsedGroups))
+        foreach ((string name, LevelRange range) in BrokerFeatures)
         {
             BrokerRegistrationRequest.Feature feature = request.Features.Add();
             feature.Name = name;
@@ -79,7 +84,7 @@ internal sealed class RegistrationRequestFactory(
             entry.SecurityProtocol = SecurityProtocolIds.IdOf(listener.SecurityProtocol);
         }
 
-        foreach ((string name, LevelRange range) in Features)
+        foreach ((string name, LevelRange range) in Features.Append(Failover))
         {
             ControllerRegistrationRequest.Feature feature = request.Features.Add();
             feature.Name = name;

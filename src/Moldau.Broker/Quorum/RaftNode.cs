@@ -337,7 +337,7 @@ public sealed class RaftNode
 
     private void Connect()
     {
-        messenger = new RaftMessenger(core, voters, commands, scheduler, clock);
+        messenger = new RaftMessenger(core, voters, commands, scheduler, clock) { ReportsRefusalsOf = options.MayReplaceEarly };
         effects = new RaftEffectExecutor(
             core,
             log,

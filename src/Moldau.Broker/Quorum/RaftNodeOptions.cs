@@ -58,6 +58,11 @@ public sealed record RaftNodeOptions
     /// <summary><c>controller.quorum.fetch.timeout.ms</c>.</summary>
     public int FetchTimeoutMs { get; init; } = 2000;
 
+    /// <summary>
+    /// Gets a function that returns whether a leader, by its node id, is replaced before the fetch timeout if its host refuses connections.
+    /// </summary>
+    public Func<int, bool> MayReplaceEarly { get; init; } = static _ => false;
+
     /// <summary><c>controller.quorum.election.backoff.max.ms</c>.</summary>
     public int ElectionBackoffMaxMs { get; init; } = 1000;
 

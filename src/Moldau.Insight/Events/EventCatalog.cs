@@ -362,6 +362,18 @@ public static class EventCatalog
         DistinctBy = [Client, User, Address, Partition, FirstOffset, Reason],
     };
 
+    public static readonly EventKind BrokerFenced = new(
+        1090,
+        "broker-fenced",
+        SubjectTypes.Broker,
+        "Broker {subject} was fenced: {reason}",
+        "The active controller has taken a broker for [failed](clusters.md#failover), and moved its leaderships. A broker that still runs returns with its next heartbeat."
+    )
+    {
+        IsWarning = true,
+        DistinctBy = [Reason],
+    };
+
     /// <summary>Gets all kinds, by id.</summary>
     public static IReadOnlyList<EventKind> All { get; } =
     [
@@ -402,6 +414,7 @@ public static class EventCatalog
         FileRepaired,
         ScrubRequested,
         GapRequested,
+        BrokerFenced,
     ];
 
     // Not distinct by member id: a consumer that is removed again and again returns with a new one each time.

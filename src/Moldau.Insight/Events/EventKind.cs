@@ -43,6 +43,9 @@ public static class SubjectTypes
     /// <summary>The subject is the path of a file, or the key of an object.</summary>
     public const string File = "file";
 
+    /// <summary>The subject is the <c>node.id</c> of a broker.</summary>
+    public const string Broker = "broker";
+
     /// <summary>The subject is the id of the cluster.</summary>
     public const string Cluster = "cluster";
 }

@@ -30,6 +30,15 @@ internal sealed class BrokerHeartbeatState
     /// </summary>
     internal bool IsReturning { get; set; }
 
+    /// <summary>Gets or sets whether the broker's host has refused a connection since <see cref="GoneSinceMs"/>.</summary>
+    internal bool IsRefused { get; set; }
+
+    /// <summary>Gets or sets the check of the <see cref="FailureDetector"/> from which silence counts; null if it does not yet.</summary>
+    internal long? HeardAtCheck { get; set; }
+
+    /// <summary>Gets or sets the check until which the <see cref="FailureDetector"/> allows the broker longer pauses.</summary>
+    internal long PatientUntilCheck { get; set; } = long.MinValue;
+
     /// <summary>Gets or sets the time between the last two heartbeats; 0 if there were fewer.</summary>
     internal long IntervalMs { get; set; }
 
@@ -234,7 +243,8 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
     internal bool IsUsable(BrokerRegistration broker) =>
         broker.Fenced || !(broker.InControlledShutdown || Find(broker) is { ShuttingDown: true });
 
-    private BrokerHeartbeatState? Find(BrokerRegistration broker) =>
+    /// <summary>Returns the session of a broker in its current epoch; null if it has none.</summary>
+    internal BrokerHeartbeatState? Find(BrokerRegistration broker) =>
         brokers.TryGetValue(broker.Id, out var known) && known.Epoch == broker.Epoch ? known.State : null;
 
     private long FindNextExpiry(ClusterImage cluster)

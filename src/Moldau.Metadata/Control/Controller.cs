@@ -23,6 +23,7 @@ public sealed class Controller
     private readonly ControllerState state;
     private readonly MetadataQuorum quorum;
     private readonly BrokerHeartbeats heartbeats;
+    private readonly FailureDetector failures;
     private readonly ConfigControl configs;
     private readonly AlterConfigsControl alterConfigs;
     private readonly FeatureControl features;
@@ -49,11 +50,12 @@ public sealed class Controller
         quorum = new MetadataQuorum(options.QuorumNodeIds);
         heartbeats = new BrokerHeartbeats(options.SessionTimeoutMs, options.LocalBroker);
         configs = new ConfigControl(options, state, quorum);
+        failures = new FailureDetector(options, state, quorum, heartbeats, configs);
         alterConfigs = new AlterConfigsControl(state, configs);
         features = new FeatureControl(options, state, quorum, configs);
         var partitions = new PartitionControl(state, configs);
         cluster = new ClusterControl(options, state, quorum, heartbeats, partitions);
-        heartbeatControl = new HeartbeatControl(state, cluster, heartbeats, partitions);
+        heartbeatControl = new HeartbeatControl(state, cluster, heartbeats, failures, partitions);
         var assignment = new PartitionAssignment(state, partitions, new ReplicaPlacer(state, heartbeats, options.Random));
         topicCreation = new TopicCreation(options, state, configs, assignment);
         topicDeletion = new TopicDeletion(options, state);
@@ -67,7 +69,7 @@ public sealed class Controller
         acls = new AclControl(options, state);
         scram = new ScramControl(state);
         tokens = new DelegationTokenControl(options, state);
-        tasks = new PeriodicTaskRunner(options, state, quorum, heartbeats, partitions, elections);
+        tasks = new PeriodicTaskRunner(options, state, quorum, heartbeats, failures, partitions, elections);
     }
 
     /// <summary>Gets whether this controller leads the quorum.</summary>
@@ -135,6 +137,7 @@ public sealed class Controller
         ControllerResult<string> result = Activation.Records(state, configs, bootstrap);
         IsActive = true;
         heartbeats.Activate(state.Cluster, nowMs, previousController);
+        failures.Activate(nowMs, previousController);
         tasks.Start(nowMs);
         return result;
     }
@@ -216,6 +219,19 @@ public sealed class Controller
     {
         if (IsActive)
             heartbeats.Disconnected(broker, nowMs);
+    }
+
+    /// <summary>
+    /// Returns the registration of a broker that seems to be gone, if a refused connection to it would count as a crash; otherwise null.
+    /// </summary>
+    public BrokerRegistration? FindSuspect(int broker) =>
+        IsActive && state.Cluster.Broker(broker) is { } registration && failures.MayHaveCrashed(registration) ? registration : null;
+
+    /// <summary>Called when the host of a broker that <see cref="FindSuspect"/> has returned has refused a connection.</summary>
+    public void BrokerRefused(BrokerRegistration broker, long nowMs)
+    {
+        if (IsActive)
+            failures.Refused(broker, nowMs);
     }
 
     /// <inheritdoc cref="BrokerHeartbeats.CutOffSinceMs"/>

@@ -54,6 +54,9 @@ public sealed record ControllerOptions
     /// <summary><c>broker.session.timeout.ms</c></summary>
     public long SessionTimeoutMs { get; init; } = 9_000;
 
+    /// <summary>Gets whether brokers that allow it are fenced before their session ends, if they seem to have failed.</summary>
+    public bool FencesEarly { get; init; }
+
     /// <summary>
     /// <c>metadata.max.idle.interval.ms</c>: at least one record is written per interval, so that the lag of followers can be measured; 0:
     /// never.

@@ -10,6 +10,7 @@ internal sealed class HeartbeatControl(
     ControllerState state,
     ClusterControl cluster,
     BrokerHeartbeats heartbeats,
+    FailureDetector failures,
     PartitionControl partitions
 )
 {
@@ -35,6 +36,7 @@ internal sealed class HeartbeatControl(
 
         BrokerRegistration broker = state.Cluster.Broker(request.BrokerId)!;
         BrokerHeartbeatState session = heartbeats.Renew(state.Cluster, broker, context.NowMs);
+        failures.Heard(session);
         bool caughtUp = request.CurrentMetadataOffset >= state.RegistrationOffset(broker.Id);
         BrokerState current =
             broker.Fenced ? BrokerState.Fenced

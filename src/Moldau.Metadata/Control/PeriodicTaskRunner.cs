@@ -12,6 +12,12 @@ public enum PeriodicTask
     /// <summary>Fenced a broker whose session has expired.</summary>
     FenceStaleBroker,
 
+    /// <summary>Fenced a broker whose connection was closed, and whose host has refused another.</summary>
+    FenceCrashedBroker,
+
+    /// <summary>Fenced a broker that has stopped sending heartbeats, before its session has expired.</summary>
+    FenceSilentBroker,
+
     /// <summary>Elected leaders outside the ISR for topics that allow unclean elections.</summary>
     ElectUncleanLeaders,
 
@@ -28,6 +34,7 @@ internal sealed class PeriodicTaskRunner(
     ControllerState state,
     MetadataQuorum quorum,
     BrokerHeartbeats heartbeats,
+    FailureDetector failures,
     PartitionControl partitions,
     ElectionControl elections
 )
@@ -56,7 +63,7 @@ internal sealed class PeriodicTaskRunner(
     {
         get
         {
-            long next = Math.Min(nextUncleanMs, heartbeats.NextExpiryMs);
+            long next = Math.Min(nextUncleanMs, Math.Min(heartbeats.NextExpiryMs, failures.NextDeadlineMs));
             if (options.AutoLeaderRebalance)
                 next = Math.Min(next, nextRebalanceMs);
             if (WritesNoOps)
@@ -68,11 +75,9 @@ internal sealed class PeriodicTaskRunner(
     internal ControllerResult<PeriodicTask> Tick(long nowMs)
     {
         if (heartbeats.FindStale(state.Cluster, nowMs) is { } stale)
-        {
-            var records = new List<MetadataRecord>();
-            partitions.AddFenced(stale, records);
-            return new ControllerResult<PeriodicTask>(records, PeriodicTask.FenceStaleBroker, false);
-        }
+            return Fence(stale, PeriodicTask.FenceStaleBroker);
+        if (failures.FindFailed(nowMs) is var (failed, reason))
+            return Fence(failed, reason);
 
         if (nowMs >= nextUncleanMs)
         {
@@ -97,5 +102,12 @@ internal sealed class PeriodicTaskRunner(
         }
 
         return ControllerResult<PeriodicTask>.Of(PeriodicTask.None);
+    }
+
+    private ControllerResult<PeriodicTask> Fence(BrokerRegistration broker, PeriodicTask reason)
+    {
+        var records = new List<MetadataRecord>();
+        partitions.AddFenced(broker, records);
+        return new ControllerResult<PeriodicTask>(records, reason, false);
     }
 }

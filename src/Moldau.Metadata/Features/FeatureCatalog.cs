@@ -71,6 +71,12 @@ public static class FeatureCatalog
     /// </summary>
     public const short MoldauWithTiering = 3;
 
+    /// <summary>
+    /// Marks the nodes that take part in fast failover, like <see cref="MoldauVersion"/>. Such a controller asks the voters before it
+    /// confirms a leadership. Such a broker relies on that, sends frequent heartbeats, and may be fenced before its session ends.
+    /// </summary>
+    public const string FastFailover = "moldau.fast.failover";
+
     /// <summary>All features except metadata.version, ordered by name.</summary>
     public static readonly ImmutableArray<Feature> All =
     [

@@ -31,6 +31,10 @@ public sealed record ClusterImage
     public BrokerRegistration? FindBelowMoldauLevel(short level) =>
         Brokers.Values.FirstOrDefault(broker => broker.IsMoldau && broker.SupportedFeatures[FeatureCatalog.MoldauVersion].Max < level);
 
+    /// <summary>Returns whether a controller is registered with <see cref="FeatureCatalog.FastFailover"/>.</summary>
+    public bool HasFastFailover(int controller) =>
+        Controllers.GetValueOrDefault(controller)?.SupportedFeatures.ContainsKey(FeatureCatalog.FastFailover) == true;
+
     internal ClusterImage Replay(RegisterBrokerRecord record) =>
         this with
         {

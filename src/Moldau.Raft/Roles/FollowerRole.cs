@@ -48,6 +48,11 @@ internal sealed class FollowerRole(int epoch, VoterNode leader, ReplicaKey? vote
         deadlineMs = electionMs;
     }
 
+    /// <summary>
+    /// Called when the leader seems to have crashed. Brings the election forward and grants pre-votes, until the leader answers again.
+    /// </summary>
+    public void SuspectLeader(long electionMs) => (HasFetched, deadlineMs) = (false, Math.Min(deadlineMs, electionMs));
+
     // Before the first successful fetch the leader may be gone. If all voters then refused pre-votes, no leader could be elected (KIP-996).
     public override bool Grants(ReplicaKey candidate, bool isUpToDate, bool preVote) =>
         preVote ? isUpToDate && !HasFetched : GrantsOnce(candidate, isUpToDate);

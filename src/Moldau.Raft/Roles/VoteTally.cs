@@ -5,6 +5,7 @@ internal sealed class VoteTally
 {
     private readonly VoterSet voters;
     private readonly SortedDictionary<int, bool> answers = [];
+    private readonly SortedSet<int> askedAgain = [];
 
     public VoteTally(VoterSet voters, ReplicaKey local)
     {
@@ -27,6 +28,13 @@ internal sealed class VoteTally
 
     /// <summary>Gets the voters that have not answered.</summary>
     public IEnumerable<VoterNode> Unanswered => voters.Nodes.Where(voter => !answers.ContainsKey(voter.Id));
+
+    /// <summary>Forgets the refusal of a voter that has lost its leader since. Only once, because it may have another reason.</summary>
+    public void AskAgain(int voterId)
+    {
+        if (answers.TryGetValue(voterId, out bool granted) && !granted && askedAgain.Add(voterId))
+            answers.Remove(voterId);
+    }
 
     /// <summary>
     /// Records a response. A granted vote remains granted, since a voter may refuse a repeated request after it has moved on.

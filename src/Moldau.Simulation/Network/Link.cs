@@ -13,6 +13,9 @@ internal sealed class Link(SimulatedWorld world, SimulatedHost from, SimulatedHo
     /// <summary>Added to what the weather says.</summary>
     public TimeSpan ExtraLatency { get; set; }
 
+    /// <summary>Gets or sets whether new connections this way are refused.</summary>
+    public bool Rejects { get; set; }
+
     public bool Blocked
     {
         get => blocked;

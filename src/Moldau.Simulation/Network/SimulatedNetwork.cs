@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Simulation.Network;
@@ -37,14 +38,33 @@ public sealed class SimulatedNetwork
     /// <summary>Lets arrive what waited, and what comes.</summary>
     public void Unblock(SimulatedHost from, SimulatedHost to) => SetBlocked(from, to, false);
 
-    /// <summary>Unblocks everything and takes away extra latency.</summary>
+    /// <summary>
+    /// Resets the connections between two hosts, and refuses new ones from the first to the second until <see cref="Admit"/>, as a firewall
+    /// can. To the first host, the processes of the second seem to have crashed.
+    /// </summary>
+    public void Reject(SimulatedHost from, SimulatedHost to)
+    {
+        World.Note(TraceEvent.Fault, $"{from.Name} to {to.Name} is rejected");
+        LinkOf(from, to).Rejects = true;
+        foreach (SimulatedConnection side in connections.Where(c => c.Owner.Host == from && c.Peer.Owner.Host == to).ToArray())
+            Cut(side);
+    }
+
+    /// <summary>Ends <see cref="Reject"/>.</summary>
+    public void Admit(SimulatedHost from, SimulatedHost to)
+    {
+        World.Note(TraceEvent.Fault, $"{from.Name} to {to.Name} is admitted");
+        LinkOf(from, to).Rejects = false;
+    }
+
+    /// <summary>Unblocks and admits everything, and takes away extra latency.</summary>
     public void Heal()
     {
         foreach (Link link in links.Values.ToArray())
         {
             if (link.Blocked)
                 SetBlocked(link.From, link.To, false);
-            link.ExtraLatency = TimeSpan.Zero;
+            (link.ExtraLatency, link.Rejects) = (TimeSpan.Zero, false);
         }
     }
 
@@ -63,10 +83,7 @@ public sealed class SimulatedNetwork
         SimulatedConnection[] open = [.. connections.Where(c => touching is null || c.Owner.Host == touching)];
         if (open.Length == 0)
             return false;
-        SimulatedConnection cut = random.Pick(open);
-        World.Note(TraceEvent.Connection, $"{cut.Local} to {cut.Remote} is cut");
-        FailLater(cut.Peer, "the connection was reset");
-        Remove(cut, "the connection was reset");
+        Cut(random.Pick(open));
         return true;
     }
 
@@ -177,12 +194,14 @@ public sealed class SimulatedNetwork
             return;
         Link back = LinkOf(to, from.Host);
         if (
-            !listeners.TryGetValue((to.Index, port), out SimulatedListener? listener)
+            there.Rejects
+            || !listeners.TryGetValue((to.Index, port), out SimulatedListener? listener)
             || (listener.Local.Address.Equals(IPAddress.Loopback) && to != from.Host)
         )
         {
             World.Note(TraceEvent.Connection, $"{from.Host.Name} is refused at {to.Name}:{port}");
-            back.Carry(0, () => done.TrySetException(new IOException($"{to.Name}:{port} refused the connection")));
+            var refusal = new SocketException((int)SocketError.ConnectionRefused);
+            back.Carry(0, () => done.TrySetException(new IOException($"{to.Name}:{port} refused the connection", refusal)));
             return;
         }
 
@@ -203,6 +222,13 @@ public sealed class SimulatedNetwork
             if (!done.TrySetResult(near))
                 near.Abort();
         });
+    }
+
+    private void Cut(SimulatedConnection side)
+    {
+        World.Note(TraceEvent.Connection, $"{side.Local} to {side.Remote} is cut");
+        FailLater(side.Peer, "the connection was reset");
+        Remove(side, "the connection was reset");
     }
 
     private int EphemeralPort() => 32_768 + (ports++ % 32_000);

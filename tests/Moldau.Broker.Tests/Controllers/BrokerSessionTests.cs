@@ -29,4 +29,16 @@ public sealed class BrokerSessionTests
 
         void Heartbeat() => session.Prolong(scheduler.Time.GetTimestamp());
     }
+
+    [Fact]
+    public void Requests_may_be_old_after_a_shorter_interruption_if_the_broker_can_be_fenced_early()
+    {
+        var scheduler = new ManualScheduler();
+        var session = new BrokerSession(scheduler.Time, NodeOptions.Parse([new("node.id", "1"), new("log.dirs", "/data")]).Values);
+        session.Prolong(scheduler.Time.GetTimestamp(), mayBeFencedEarly: true);
+        scheduler.Advance(2_000);
+        Assert.False(session.MayGetOldRequests);
+        scheduler.Advance(1);
+        Assert.True(session.MayGetOldRequests);
+    }
 }

@@ -237,6 +237,13 @@ internal sealed class ModelCluster
             return;
         }
 
+        if (envelope.Request is not null && !isCalm && random.Next(50) == 0)
+        {
+            Replicas[envelope.From - 1].Core.Refused(NowMs, envelope.To, envelope.CorrelationId);
+            Replicas[envelope.From - 1].Run();
+            return;
+        }
+
         if (envelope.Request is { } request)
         {
             asked[++lastToken] = envelope;

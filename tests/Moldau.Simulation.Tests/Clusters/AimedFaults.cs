@@ -20,16 +20,40 @@ internal sealed class AimedFaults(
     private const int SmallQuorum = 3;
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20),
         LongestWait = TimeSpan.FromSeconds(12),
+        LongestSuspicion = TimeSpan.FromSeconds(5),
         LongestPause = TimeSpan.FromSeconds(1);
 
     /// <summary>Lets one of them happen. When it completes, the network is as before.</summary>
     public Task NextAsync() =>
-        random.Below(3) switch
+        random.Below(5) switch
         {
             0 => StrandLeaderAsync(),
             1 => LoseLeaderOfFewerAsync(),
-            _ => RestartAllAsync(),
+            2 => RestartAllAsync(),
+            _ => SuspectWronglyAsync(),
         };
+
+    /// <summary>
+    /// Makes a node seem to have failed for a moment, so that it may be replaced while it has a session. Either it pauses, or the other
+    /// nodes find its ports closed while clients still reach it.
+    /// </summary>
+    public async Task SuspectWronglyAsync()
+    {
+        SimulatedNode suspect = random.Chance(600) ? FindLeader() : random.Pick(cluster.Nodes);
+        TimeSpan time = random.Between(TimeSpan.FromMilliseconds(50), LongestSuspicion);
+        if (random.Chance(300))
+        {
+            suspect.Host.Pause();
+            await world.Driver.Scheduler.Delay(time);
+            suspect.Host.Resume();
+            return;
+        }
+
+        SimulatedNode[] others = [.. cluster.Nodes.Where(node => node != suspect && random.Chance(850))];
+        Separate([suspect], others, world.Network.Reject);
+        await world.Driver.Scheduler.Delay(time);
+        Separate([suspect], others, world.Network.Admit);
+    }
 
     /// <summary>
     /// Returns the node that leads a partition of the topic, as some node sees it; a node at random if that one knows none.

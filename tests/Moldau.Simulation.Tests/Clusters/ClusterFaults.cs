@@ -73,7 +73,7 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
         // One hidden failure rarely shows: the next append writes the same page again.
         for (int i = 0; i < 50 && node.Host.Disk.Lie.HidesFailedFlush; i++)
             node.Host.Disk.Faults.FailFlush(pathContains: "/numbers-");
-        switch (random.Below(28))
+        switch (random.Below(31))
         {
             case < 3:
                 node.Host.Kill();
@@ -136,7 +136,7 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
     private async Task NextWithPowerAsync()
     {
         SimulatedNode node = random.Pick(cluster.Nodes);
-        switch (random.Below(5))
+        switch (random.Below(6))
         {
             case 0:
                 KillSome();
@@ -149,6 +149,9 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
                 break;
             case 3:
                 await BlockAsync(node.Host);
+                break;
+            case 4:
+                await aimed.SuspectWronglyAsync();
                 break;
             default:
                 await SuspendAsync(node.Host);

@@ -21,7 +21,7 @@ internal static class GroupLies
         New("earlier-offsets", "goes back from", EarlierOffsets),
         New("lost-acceptances", "after its acceptance", static () => Decisions(Accept, Release)),
         New("accepted-releases", "was passed over", static () => Decisions(Release, Accept)),
-        New("shared-records", "ends twice", SharedRecords),
+        New("shared-records", "after its", SharedRecords),
         New("endless-deliveries", "is delivered for time", EndlessDeliveries),
     ];
 

@@ -23,6 +23,21 @@ public sealed class NetworkTests
         );
 
     [Fact]
+    public void A_rejecting_link_resets_its_connections_and_refuses_others_until_they_are_admitted() =>
+        Each(
+            async (world, server) =>
+            {
+                server.Start().Transport.Listen("server", Port);
+                IConnection open = await world.Driver.Transport.ConnectAsync("server", Port, default);
+                world.Network.Reject(world.Driver.Host, server);
+                await Assert.ThrowsAsync<IOException>(async () => await open.ReceiveAsync(new byte[1], default));
+                await Fails(world.Driver.Transport.ConnectAsync("server", Port, default), "refused");
+                world.Network.Admit(world.Driver.Host, server);
+                await world.Driver.Transport.ConnectAsync("server", Port, default);
+            }
+        );
+
+    [Fact]
     public void A_host_without_power_does_not_answer() =>
         Each(
             async (world, server) =>

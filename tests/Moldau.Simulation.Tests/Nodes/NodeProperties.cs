@@ -31,9 +31,12 @@ internal static class NodeProperties
         Draw(properties, random, "group.initial.rebalance.delay.ms", [0, 300]);
         Draw(properties, random, "log.roll.ms", [200, 2000, 604_800_000]);
         Draw(properties, random, "controller.quorum.election.timeout.ms", [300, 1000]);
+        Draw(properties, random, "replica.lag.time.max.ms", [1500, 5000, 30_000]);
+        // Timeouts that are set turn fast failover off.
+        if (random.Chance(650))
+            return;
         Draw(properties, random, "controller.quorum.fetch.timeout.ms", [1000, 2000]);
         Draw(properties, random, "broker.session.timeout.ms", [3000, 9000]);
-        Draw(properties, random, "replica.lag.time.max.ms", [1500, 5000, 30_000]);
         properties["broker.heartbeat.interval.ms"] = "1000";
     }
 

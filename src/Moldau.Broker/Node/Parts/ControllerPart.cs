@@ -33,7 +33,11 @@ internal sealed class ControllerPart(NodeContext node, NodeRoles roles, StorageP
             node.Scheduler,
             node.Purgatory,
             node.Logger
-        );
+        )
+        {
+            Probe = new CrashProbe(node.Transport, node.Scheduler, NodeSecurity.ListenerOfBrokers(node.Options.Values)),
+            Report = node.Events.Add,
+        };
         var local = new LocalControllerChannel(
             Loop,
             node.Metadata,
@@ -74,6 +78,7 @@ internal sealed class ControllerPart(NodeContext node, NodeRoles roles, StorageP
             DefaultReplicationFactor = (short)values.Get(TopicDefaultKeys.DefaultReplicationFactor),
             DeleteTopicEnable = values.Get(TopicDefaultKeys.DeleteTopicEnable),
             SessionTimeoutMs = values.Get(NodeKeys.BrokerSessionTimeoutMs),
+            FencesEarly = FastFailover.FencesEarly(values),
             MaxIdleIntervalMs = values.Get(QuorumKeys.MetadataMaxIdleIntervalMs),
             AutoLeaderRebalance = values.Get(TopicDefaultKeys.AutoLeaderRebalanceEnable),
             LeaderImbalanceCheckIntervalMs =

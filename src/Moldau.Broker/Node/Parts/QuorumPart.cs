@@ -61,7 +61,11 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
 
     public override async Task StartAsync(CancellationToken cancellation)
     {
-        RaftNodeOptions options = OptionsOf(node.Options, storage.Identity) with { Security = () => node.PeerSecurity.ToControllers };
+        RaftNodeOptions options = OptionsOf(node.Options, storage.Identity) with
+        {
+            Security = () => node.PeerSecurity.ToControllers,
+            MayReplaceEarly = MayReplaceEarly,
+        };
         Raft = new RaftNode(options, storage.Store.Files, node.Transport, node.Scheduler, node.Logger);
         reads = new ReadIndexClient(Raft, options, node.Transport, node.Scheduler);
         node.Leadership = new LeadershipCheck(ReadIndexAsync, node.Metadata, node.Session, node.Options.NodeId, node.Scheduler);
@@ -99,6 +103,10 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
         if (Raft.Status is { Voters.Count: > 1 } status && status.LeaderId == node.Options.NodeId)
             Raft.Resign(status.Epoch);
     }
+
+    // The broker on a node of an earlier release relies on the time that the election of its successor takes.
+    private bool MayReplaceEarly(int leader) =>
+        FastFailover.ElectsEarly(node.Options.Values) && node.Metadata.Image.Cluster.HasFastFailover(leader);
 
     // Nobody can replace a single node. Its requests need not wait while it creates partitions, or while its metadata disk is slow.
     private Task<long?> ReadIndexAsync() =>

@@ -10,6 +10,9 @@ internal sealed class RaftMessenger(RaftCore core, VoterConnections voters, Comm
 {
     private readonly PendingResponses responses = new();
 
+    /// <summary>Gets a function that returns whether the core is told that the host of a node has refused a connection.</summary>
+    public required Func<int, bool> ReportsRefusalsOf { get; init; }
+
     /// <summary>Sends a request of the core, and passes the result to the core later.</summary>
     public void Send(SendRequest sent) => _ = scheduler.Start("raft request", () => ExchangeAsync(sent));
 
@@ -52,12 +55,15 @@ internal sealed class RaftMessenger(RaftCore core, VoterConnections voters, Comm
 
     private async Task ExchangeAsync(SendRequest sent)
     {
-        RaftResponse? response = await voters.SendAsync(sent.To, sent.Request);
+        bool isRefused = false;
+        RaftResponse? response = await voters.SendAsync(sent.To, sent.Request, () => isRefused = ReportsRefusalsOf(sent.To.Id));
         try
         {
             commands.Post(() =>
             {
-                if (response is null)
+                if (isRefused)
+                    core.Refused(clock.NowMs, sent.To.Id, sent.CorrelationId);
+                else if (response is null)
                     core.Unanswered(clock.NowMs, sent.To.Id, sent.CorrelationId);
                 else
                     core.Answered(clock.NowMs, sent.To.Id, sent.CorrelationId, response);

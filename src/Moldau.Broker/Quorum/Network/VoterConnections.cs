@@ -46,7 +46,10 @@ internal sealed class VoterConnections(RaftNodeOptions options, ITransport trans
     /// Sends a request. Returns null if there is no response: the replica cannot be reached, does not respond in time, or cannot process
     /// the request.
     /// </summary>
-    public async Task<RaftResponse?> SendAsync(VoterNode voter, RaftRequest request)
+    /// <param name="voter">The replica.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="refused">Called before the end if the replica's host has refused the connection.</param>
+    public async Task<RaftResponse?> SendAsync(VoterNode voter, RaftRequest request, Action? refused = null)
     {
         if (Choose(options, voter.Endpoints) is not { } endpoint || To(voter.Id) is not { } connection)
             return null;
@@ -74,14 +77,9 @@ internal sealed class VoterConnections(RaftNodeOptions options, ITransport trans
                         or OperationCanceledException
             )
         {
-            ErrorCode? error = (failure as RequestRefusedException)?.Error;
-            bool isOtherCluster = error == ErrorCode.InconsistentClusterId;
-            // The voters of a new cluster refuse each other until they agree on its id.
-            if (!(isOtherCluster || error == ErrorCode.BrokerNotAvailable) || options.Membership != ClusterMembership.Proposed)
-                Report(voter.Id, endpoint, failure);
-            return isOtherCluster && request is RaftVoteRequest vote
-                ? new RaftVoteResponse(ErrorCode.InconsistentClusterId, ElectionState.NoLeader, vote.Epoch, false)
-                : null;
+            if (ConnectionRefusal.IsCauseOf(failure))
+                refused?.Invoke();
+            return Failed(voter.Id, endpoint, request, failure);
         }
     }
 
@@ -97,6 +95,18 @@ internal sealed class VoterConnections(RaftNodeOptions options, ITransport trans
 
         foreach (PeerConnection connection in all)
             await connection.CloseAsync();
+    }
+
+    private RaftVoteResponse? Failed(int voter, VoterEndpoint endpoint, RaftRequest request, Exception failure)
+    {
+        ErrorCode? error = (failure as RequestRefusedException)?.Error;
+        bool isOtherCluster = error == ErrorCode.InconsistentClusterId;
+        // The voters of a new cluster refuse each other until they agree on its id.
+        if (!(isOtherCluster || error == ErrorCode.BrokerNotAvailable) || options.Membership != ClusterMembership.Proposed)
+            Report(voter, endpoint, failure);
+        return isOtherCluster && request is RaftVoteRequest vote
+            ? new RaftVoteResponse(ErrorCode.InconsistentClusterId, ElectionState.NoLeader, vote.Epoch, false)
+            : null;
     }
 
     private PeerConnection? To(int voter)

@@ -40,14 +40,20 @@ public static class NodeKeys
         "broker.heartbeat.interval.ms",
         2000,
         null,
-        Medium(ReadOnly, "How often a broker sends a heartbeat to the active controller, in milliseconds.")
+        Medium(
+            ReadOnly,
+            "How often a broker sends a heartbeat to the active controller, in milliseconds. Unset: every 500 ms while the broker takes part in fast failover; a larger value turns that off."
+        )
     );
 
     public static readonly ConfigKey<int> BrokerSessionTimeoutMs = Section.Int(
         "broker.session.timeout.ms",
         9000,
         null,
-        Medium(ReadOnly, "How long a broker may go without a heartbeat before the controller fences it, in milliseconds.")
+        Medium(
+            ReadOnly,
+            "How long a broker may go without a heartbeat before the controller fences it, in milliseconds. Setting it turns off fast failover, which fences a crashed or silent broker sooner."
+        )
     );
 
     public static readonly ConfigKey<int> InitialBrokerRegistrationTimeoutMs = Section.Int(

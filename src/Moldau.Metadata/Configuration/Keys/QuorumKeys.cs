@@ -48,7 +48,7 @@ public static class QuorumKeys
         ConfigRule.AtLeast(0),
         High(
             ReadOnly,
-            "How long a follower goes without a successful fetch before it starts an election, and a leader without fetches from a majority before it resigns, in milliseconds."
+            "How long a follower goes without a successful fetch before it starts an election, and a leader without fetches from a majority before it resigns, in milliseconds. Unless it is set, a follower does not wait for a leader whose host refuses connections."
         )
     );
 

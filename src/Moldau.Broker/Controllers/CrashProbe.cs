@@ -1,0 +1,60 @@
+using Moldau.Broker.Publishing;
+using Moldau.Metadata.Image;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Controllers;
+
+/// <summary>
+/// Finds out whether the process of a broker has ended: its host then refuses connections. Sends nothing, and so needs no credentials.
+/// Thread-safe.
+/// </summary>
+/// <param name="transport">The network.</param>
+/// <param name="scheduler">Measures the time.</param>
+/// <param name="listener">The name of the listener between brokers. Another one is tried at a broker that lacks it.</param>
+internal sealed class CrashProbe(ITransport transport, IScheduler scheduler, string listener)
+{
+    /// <summary>The system closes the sockets of a process one by one, so that a listener may outlast a connection.</summary>
+    private const int Attempts = 5;
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(25);
+
+    /// <summary>How long an attempt waits. By then silence fences the broker.</summary>
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly CancellationTokenSource stopping = new();
+
+    /// <summary>Returns whether the host of a broker refuses a connection to it.</summary>
+    public async Task<bool> IsRefusedAsync(BrokerRegistration broker)
+    {
+        if ((MetadataCache.EndpointOf(broker, listener) ?? broker.Listeners.FirstOrDefault()) is not { } endpoint)
+            return false;
+        for (int attempt = 0; attempt < Attempts; attempt++)
+        {
+            if (attempt > 0 && !await scheduler.PauseAsync(FirstPause * (1 << attempt), stopping.Token))
+                break;
+            using var timeout = new CancellationTokenSource(ConnectTimeout, scheduler.Time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping.Token);
+            try
+            {
+                await using IConnection accepted = await transport.ConnectAsync(endpoint.Host, endpoint.Port, either.Token);
+            }
+            catch (IOException failure) when (ConnectionRefusal.IsCauseOf(failure))
+            {
+                return true;
+            }
+            catch (IOException)
+            {
+                // A reset by a listener that is being closed, or no evidence at all.
+            }
+            catch (OperationCanceledException)
+            {
+                break;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Ends the probes in progress.</summary>
+    public void Stop() => stopping.Cancel();
+}
