@@ -128,6 +128,9 @@ internal sealed class BrokerUnderTest : IAsyncDisposable
     /// <summary>Kills one node of a cluster.</summary>
     public Task KillNodeAsync(int id) => nodes[id - 1].KillAsync();
 
+    /// <summary>Suspends one node of a cluster, which then closes no connection and answers nothing.</summary>
+    public void SuspendNode(int id) => nodes[id - 1].Suspend();
+
     /// <summary>Starts a node of a cluster that was killed.</summary>
     public void StartNode(int id) => nodes[id - 1].Start();
 

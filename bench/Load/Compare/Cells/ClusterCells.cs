@@ -28,6 +28,7 @@ internal static class ClusterCells
             .. WidthCatalog.AtFullSpeed("cluster-wide", Nodes),
             new TransactionsCell("cluster-transactions", Nodes, FlushTier.PageCache) { Nodes = Nodes },
             new FailoverCell(),
+            .. LostNodeCell.All,
         ];
 
     private static IEnumerable<Cell> Of(FlushTier tier) =>
