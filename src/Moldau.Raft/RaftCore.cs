@@ -16,6 +16,7 @@ public sealed class RaftCore
     private readonly VoteProtocol votes;
     private readonly EpochProtocol epochs;
     private readonly LeaderFetches leaderFetches;
+    private readonly LeaderReads leaderReads;
     private readonly FollowerFetches followerFetches;
     private readonly SnapshotFetches snapshotFetches;
     private readonly LeaderVoterChanges voterChanges;
@@ -43,6 +44,7 @@ public sealed class RaftCore
         votes = new VoteProtocol(quorum, discovery);
         epochs = new EpochProtocol(quorum, discovery);
         leaderFetches = new LeaderFetches(quorum);
+        leaderReads = new LeaderReads(quorum);
         ownChanges = new FollowerVoterChanges(quorum, discovery);
         followerFetches = new FollowerFetches(quorum, discovery, ownChanges);
         snapshotFetches = new SnapshotFetches(quorum, discovery);
@@ -126,6 +128,9 @@ public sealed class RaftCore
             case RaftEndEpochRequest end:
                 Respond(token, epochs.Handle(end));
                 break;
+            case RaftFetchRequest { Replica.Id: RaftFetchRequest.ReadIndexReplicaId }:
+                leaderReads.Handle(token);
+                break;
             case RaftFetchRequest fetch:
                 leaderFetches.Handle(token, fetch);
                 break;
@@ -180,6 +185,18 @@ public sealed class RaftCore
         }
 
         Poll();
+    }
+
+    /// <summary>
+    /// Handles a request whose connection the other node's host has refused. If that was the leader, it has probably crashed, and a voter
+    /// does not wait for its fetch timeout.
+    /// </summary>
+    public void Refused(long nowMs, int nodeId, int correlationId)
+    {
+        quorum.NowMs = nowMs;
+        if (quorum.Requests.IsExpected(nodeId, correlationId))
+            followerFetches.Refused(nodeId);
+        Unanswered(nowMs, nodeId, correlationId);
     }
 
     /// <summary>
@@ -347,6 +364,7 @@ public sealed class RaftCore
             epochs.Poll(schedule);
             voterChanges.Poll();
             leaderFetches.Poll(schedule);
+            leaderReads.Poll(schedule);
             followerFetches.Poll(schedule);
             if (!ReferenceEquals(before, quorum.Role))
                 continue;
