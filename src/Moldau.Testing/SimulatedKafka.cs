@@ -161,7 +161,7 @@ public sealed class SimulatedKafka
     /// <inheritdoc cref="TestKafka.WaitUntilIdleAsync"/>
     public Task WaitUntilIdleAsync(string group) => records.WaitUntilIdleAsync(group);
 
-    /// <summary>Ends a node as <c>kill -9</c> does. The others replace it when its session has expired.</summary>
+    /// <summary>Ends a node as <c>kill -9</c> does. The others notice that, and replace it.</summary>
     public void Kill(int node) => nodes.Kill(node);
 
     /// <summary>Returns the disk of a node.</summary>

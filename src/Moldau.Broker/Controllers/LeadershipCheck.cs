@@ -31,11 +31,16 @@ internal sealed class LeadershipCheck(
     private TaskCompletionSource<bool>? nextRound;
     private bool isRunning;
 
+    /// <summary>Gets what tells whether this node is the whole cluster, so that nobody can replace it.</summary>
+    public Func<bool> IsAlone { get; init; } = static () => false;
+
     /// <summary>Returns whether this node has published all metadata that were committed before the call; false if that is unknown.</summary>
     /// <param name="cancellation">Ends the wait.</param>
     /// <param name="patience">How long to wait; null for the default.</param>
     public async Task<bool> CatchUpAsync(CancellationToken cancellation, TimeSpan? patience = null)
     {
+        if (IsAlone())
+            return true;
         Task<bool>? round = null;
         // Controllers of Apache Kafka and of earlier releases answer without asking the voters. They fence no broker that has a session.
         for (double steps = (patience ?? Patience) / Step; steps > 0 && !session.MayHaveEnded; steps--)

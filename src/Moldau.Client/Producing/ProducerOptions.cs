@@ -106,7 +106,7 @@ public sealed record ProducerOptions
 
     /// <summary>
     /// Gets how long <see cref="Producer.DisposeAsync"/> waits without any delivery before it fails the remaining records. Default 15 s:
-    /// the other replicas take over from a crashed broker after 9 s (<c>broker.session.timeout.ms</c>), and a .NET host stops its services
+    /// the other replicas take over from a crashed broker within 9 s (<c>broker.session.timeout.ms</c>), and a .NET host stops its services
     /// within 30 s.
     /// </summary>
     public TimeSpan CloseTimeout

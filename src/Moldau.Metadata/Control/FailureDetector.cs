@@ -129,7 +129,8 @@ internal sealed class FailureDetector(
     private bool IsReplaceable(BrokerRegistration suspect, long? goneSinceMs)
     {
         HashSet<int> alive = [.. state.Cluster.Brokers.Values.Where(each => IsAlive(each, goneSinceMs)).Select(static each => each.Id)];
-        return alive.Count > 0 && !state.Index.AnyInIsr(suspect.Id, id => IsNeeded(id, alive));
+        bool hasKafka = state.Cluster.Brokers.Values.Any(static each => !each.IsMoldau);
+        return alive.Count > 0 && !state.Index.AnyInIsr(suspect.Id, id => IsNeeded(id, alive, hasKafka));
     }
 
     private bool IsAlive(BrokerRegistration broker, long? afterMs) =>
@@ -138,13 +139,14 @@ internal sealed class FailureDetector(
         && checks - session.HeardAtCheck <= SilentChecks / 2
         && (afterMs is null || session.LastContactMs > afterMs);
 
-    // The last member of an ISR leads again when it returns, unless an unclean election has discarded its records by then.
-    private bool IsNeeded(TopicIdPartition id, HashSet<int> alive)
+    // The last member of an ISR leads again when it returns, unless an unclean election has discarded its records by then. A
+    // transaction coordinator of Apache Kafka would meanwhile drop the markers for the partition without a leader.
+    private bool IsNeeded(TopicIdPartition id, HashSet<int> alive, bool hasKafka)
     {
         TopicImage topic = state.Topics.Find(id.TopicId)!;
         PartitionRegistration partition = topic.Partition(id.Partition)!;
         return partition.Isr.Length > 1
             ? !partition.Isr.Any(alive.Contains)
-            : partition.Replicas.Length > 1 && configs.AllowsUncleanElection(topic.Name);
+            : hasKafka || (partition.Replicas.Length > 1 && configs.AllowsUncleanElection(topic.Name));
     }
 }

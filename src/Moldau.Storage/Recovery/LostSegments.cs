@@ -19,6 +19,7 @@ internal static class LostSegments
         if (log.Partition == WellKnown.ClusterMetadata)
             return false;
         List<long> logs = OffsetsOf(names, SegmentNames.Log);
+        bool isLastLost = ReplaceLast(log, logs);
         long first = logs.FirstOrDefault(),
             start = checkpoints.LogStartOffset;
         // Nothing may prove that the first segments were flushed, and their loss would still move the log start.
@@ -44,16 +45,8 @@ internal static class LostSegments
             && begin < first
         )
             lost.Add(log.Damage.Opening!.DoubtfulStart = begin);
-        // The segment that was active when the list was written.
-        if (log.Damage.Opening!.ListedEpochs.End is > 0 and var next && logs.Concat(lost).All(offset => offset < next))
-            lost.Add(next);
-        foreach (long offset in lost)
-        {
-            log.Files.Open(Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Log)), FileOpen.CreateEmpty).Dispose();
-            log.Flush.HasNewNames = log.Touched = true;
-        }
-
-        return lost.Count > 0;
+        lost.ForEach(offset => Create(log, offset));
+        return isLastLost || lost.Count > 0;
     }
 
     /// <summary>Returns the offset below which the list of segments proves that the log was flushed.</summary>
@@ -73,6 +66,23 @@ internal static class LostSegments
         while (walk.MoveNext())
             offset = walk.Header.LastOffset + 1;
         return offset;
+    }
+
+    // The segment that was active when the list was written.
+    private static bool ReplaceLast(LogState log, List<long> logs)
+    {
+        long next = log.Damage.Opening!.ListedEpochs.End;
+        if (next == 0 || logs.Exists(offset => offset >= next))
+            return false;
+        logs.Add(next);
+        Create(log, next);
+        return true;
+    }
+
+    private static void Create(LogState log, long offset)
+    {
+        log.Files.Open(Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Log)), FileOpen.CreateEmpty).Dispose();
+        log.Flush.HasNewNames = log.Touched = true;
     }
 
     // A crash may come between retention and the update of the list, and then leaves the renamed files. The cleaner leaves such files too,

@@ -47,6 +47,35 @@ public sealed class ReplacedLeaderTests
             Settings
         );
 
+    [Fact]
+    public void A_replaced_leader_does_not_tell_a_consumer_that_the_epoch_of_its_successor_is_unknown() =>
+        ClusterWorld.Run(
+            1,
+            async cluster =>
+            {
+                int leader = 1 + cluster.Controller % 3;
+                await cluster.CreateTopicAsync(
+                    "t",
+                    [
+                        [leader, 1 + leader % 3, 1 + (leader + 1) % 3],
+                    ]
+                );
+                RawClient client = await cluster.ConnectAsync(leader);
+                var request = new OffsetForLeaderEpochRequest { ReplicaId = -1 };
+                OffsetForLeaderEpochRequest.OffsetForLeaderTopic topic = request.Topics.Add();
+                topic.Topic = "t";
+                topic.Partitions.Add().LeaderEpoch = 1;
+
+                await ReplaceAsync(cluster, leader);
+
+                Assert.Equal(
+                    ErrorCode.NotLeaderOrFollower,
+                    (ErrorCode)(await client.AskAsync(request, 4)).Topics[0].Partitions[0].ErrorCode
+                );
+            },
+            Settings
+        );
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -30,6 +30,15 @@ public sealed class FailureDetectorTests
     }
 
     [Fact]
+    public void The_only_replica_keeps_its_session_beside_a_broker_of_Apache_Kafka()
+    {
+        cluster = Start(kafka: 3);
+        cluster.Create("single", 3, 1);
+        Crash(1);
+        AssertKeepsItsTimeAfterACrash();
+    }
+
+    [Fact]
     public void A_controller_with_a_configured_session_timeout_fences_no_broker_early()
     {
         cluster = Start(configure: static options => options with { FencesEarly = false });
@@ -178,7 +187,7 @@ public sealed class FailureDetectorTests
     }
 
     // Three brokers and a voter, of which one may be of an earlier release.
-    private static TestCluster Start(int earlier = -1, Func<ControllerOptions, ControllerOptions>? configure = null)
+    private static TestCluster Start(int earlier = -1, int kafka = -1, Func<ControllerOptions, ControllerOptions>? configure = null)
     {
         configure ??= static options => options;
         var started = new TestCluster(nodeId: Voter, configure: options => configure(options with { FencesEarly = true }));
@@ -189,7 +198,9 @@ public sealed class FailureDetectorTests
         for (int id = 1; id <= 3; id++)
         {
             BrokerRegistrationRequest request = started.Registration(id);
-            if (id != earlier)
+            if (id != kafka)
+                request.Features.Add().Name = FeatureCatalog.MoldauVersion;
+            if (id != earlier && id != kafka)
                 request.Features.Add().Name = FeatureCatalog.FastFailover;
             started.Run(started.Controller.RegisterBroker(started.Context(4), request));
             started.Heartbeat(id);

@@ -123,7 +123,9 @@ internal sealed class FetchReader(
         {
             if (target.Result is not { IsBeyondEnd: true, Source: { } partition })
                 continue;
-            if (isCaughtUp && !partition.IsGone && leadership.IsCurrent(partition.Name, target.Result.EndEpoch))
+            // A consumer that sends no epoch may take a follower for the leader that it was a moment ago.
+            bool isRoleKnown = target.CurrentLeaderEpoch >= 0 || partition.CheckLeader(-1) == ErrorCode.None;
+            if (isCaughtUp && isRoleKnown && !partition.IsGone && leadership.IsCurrent(partition.Name, target.Result.EndEpoch))
                 continue;
             target.Result = FetchResult.Failed(ErrorCode.NotLeaderOrFollower);
             if (isCaughtUp)

@@ -1,3 +1,4 @@
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Requests;
 using Moldau.Protocol;
@@ -13,10 +14,12 @@ namespace Moldau.Broker.Handlers;
 /// <remarks>
 /// Errors: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, TOPIC_AUTHORIZATION_FAILED.
 /// </remarks>
-internal sealed class OffsetForLeaderEpochHandler(PartitionFinder partitions)
+internal sealed class OffsetForLeaderEpochHandler(PartitionFinder partitions, LeadershipCheck leadership)
     : ApiHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(ApiKey.OffsetForLeaderEpoch, 2, 4)
 {
-    protected internal override ValueTask HandleAsync(RequestContext<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse> context)
+    protected internal override async ValueTask HandleAsync(
+        RequestContext<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse> context
+    )
     {
         foreach (OffsetForLeaderEpochRequest.OffsetForLeaderTopic topic in context.Request.Topics)
         {
@@ -31,6 +34,8 @@ internal sealed class OffsetForLeaderEpochHandler(PartitionFinder partitions)
                 ErrorCode error = refusal != ErrorCode.None ? refusal : partitions.Find(topic.Topic, asked.Partition, out hosted);
                 if (error == ErrorCode.None)
                     error = hosted!.CheckLeader(asked.CurrentLeaderEpoch);
+                if (error == ErrorCode.None && !await IsCertainAsync(hosted!, asked.LeaderEpoch, context.Cancellation))
+                    error = ErrorCode.NotLeaderOrFollower;
                 partition.ErrorCode = (short)error;
                 if (error != ErrorCode.None)
                     continue;
@@ -40,7 +45,9 @@ internal sealed class OffsetForLeaderEpochHandler(PartitionFinder partitions)
                 partition.EndOffset = end.StartOffset;
             }
         }
-
-        return ValueTask.CompletedTask;
     }
+
+    // A later epoch may be that of a successor, and a consumer resets its position if the leader does not know it.
+    private async ValueTask<bool> IsCertainAsync(IPartition partition, int epoch, CancellationToken cancellation) =>
+        epoch <= partition.Leadership.Epoch.Value || await leadership.LeadsAsync(partition.Name, partition.Leadership, cancellation);
 }

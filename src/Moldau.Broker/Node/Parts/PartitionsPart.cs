@@ -75,7 +75,7 @@ internal sealed class PartitionsPart(
                 },
                 new ListOffsetsHandler(finder, node.Purgatory, node.Scheduler, TierTimeouts.Of(node.DynamicConfig)),
                 new DeleteRecordsHandler(finder, node.Purgatory, node.Scheduler),
-                new OffsetForLeaderEpochHandler(finder),
+                new OffsetForLeaderEpochHandler(finder, node.Leadership),
                 new DescribeProducersHandler(finder),
                 new AlterReplicaLogDirsHandler(new DirectoryPlacement(storage.Store, finder, mover!, node.Scheduler)),
                 new DescribeLogDirsHandler(new DirectoryUsage(storage.Store, storage.Partitions, node.Scheduler)),

@@ -68,7 +68,10 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
         };
         Raft = new RaftNode(options, storage.Store.Files, node.Transport, node.Scheduler, node.Logger);
         reads = new ReadIndexClient(Raft, options, node.Transport, node.Scheduler);
-        node.Leadership = new LeadershipCheck(ReadIndexAsync, node.Metadata, node.Session, node.Options.NodeId, node.Scheduler);
+        node.Leadership = new LeadershipCheck(reads.AskAsync, node.Metadata, node.Session, node.Options.NodeId, node.Scheduler)
+        {
+            IsAlone = IsAlone,
+        };
         storage.MetadataLogFlushed += Raft.LogFlushed;
         storage.MetadataLogDamaged += Raft.SuspectDamage;
         await Raft.StartAsync(storage.Store, cancellation);
@@ -108,13 +111,11 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
     private bool MayReplaceEarly(int leader) =>
         FastFailover.ElectsEarly(node.Options.Values) && node.Metadata.Image.Cluster.HasFastFailover(leader);
 
-    // Nobody can replace a single node. Its requests need not wait while it creates partitions, or while its metadata disk is slow.
-    private Task<long?> ReadIndexAsync() =>
+    // The requests of a single node need not wait while it creates partitions, or while its metadata disk is slow.
+    private bool IsAlone() =>
         Raft.Status is { Voters.Count: 1 } status
         && status.LeaderId == node.Options.NodeId
-        && node.Metadata.Image.Cluster.Brokers.Count == 1
-            ? Task.FromResult<long?>(0)
-            : reads!.AskAsync();
+        && node.Metadata.Image.Cluster.Brokers.Count == 1;
 
     private async Task WatchAsync()
     {
