@@ -21,6 +21,8 @@ public static class LogRepairs
     public static ReadOnlyMemory<byte> FindBehindHole(this PartitionLog log)
     {
         ReadOnlyMemory<byte> bytes = log.State.Recovery.BehindHole;
+        if (bytes.IsEmpty)
+            return bytes;
         using var batches = new SegmentValidator(new MemoryFile(bytes), new SegmentBounds(0, long.MaxValue, bytes.Length));
         (int from, int to, long next) = (0, 0, log.LogEndOffset);
         while (batches.MoveToIntact(bytes.Length) && batches.Header.BaseOffset <= next)

@@ -323,6 +323,31 @@ public sealed class ReplicaRepairTests
         });
 
     [Fact]
+    public void A_leader_that_has_lost_its_last_epoch_with_the_records_truncates_no_follower() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            await cluster.RestartAsync(1, static () => { });
+            await cluster.World.UntilAsync(() => cluster.Registration is { Leader: 2, Isr.Length: 2 });
+            await cluster.WriteAsync(3);
+            await cluster.AssertEqualAsync(2, 1);
+            cluster.World.Kill(2);
+            await cluster.World.UntilAsync(() => cluster.Registration.Leader == 1);
+
+            Task other = Task.CompletedTask;
+            await cluster.RestartAsync(1, () =>
+            {
+                cluster.Disk(1).Shorten(cluster.PlaceOf(1, 40).Path, 0);
+                cluster.Disk(1).Lose("/data/t-0/leader-epoch-checkpoint");
+                other = cluster.World.StartAsync(2);
+            });
+            await other;
+
+            await cluster.AssertEqualAsync(2, 1);
+            Assert.Equal(DamagedCluster.Values(0, 43), await cluster.ConsumeAsync());
+        });
+
+    [Fact]
     public void A_record_that_is_given_up_while_its_producer_waits_is_not_acknowledged() =>
         DamagedCluster.Run(async cluster =>
         {

@@ -1,0 +1,114 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Simulation.Disk;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Repairs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Tests.Logs;
+
+/// <summary>Tests faults of which one hides the evidence of another. The log has the segments 0 and 4, with four batches each.</summary>
+public sealed class TwoFaultsTests
+{
+    private const string Folder = "/data/t-0/";
+    private const int BaseOffset = RecordBatchLayout.Length - 1,
+        Value = RecordBatchLayout.HeaderBytes + 6;
+
+    private static readonly int BatchBytes = TestBatch.Of(0, "a").Length;
+
+    private readonly SimulatedDisk disk = new(1);
+
+    [Fact]
+    public async Task A_raised_base_offset_does_not_explain_the_loss_of_the_next_segment()
+    {
+        await WriteAsync();
+        Flip(0, 3, BaseOffset, bit: 2);
+        disk.Damage.Lose(PathOf(4));
+
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        store["t", 0].Inspect(Offset.Zero);
+
+        Assert.Equal([(3, 4), (4, 8)], DamageOf(store));
+    }
+
+    [Fact]
+    public async Task The_last_batch_of_a_segment_is_not_believed_after_damage_if_it_ends_too_early()
+    {
+        await WriteAsync();
+        Flip(0, 1, Value, bit: 0);
+        Flip(0, 2, Value, bit: 0);
+        Flip(0, 3, BaseOffset, bit: 0);
+
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        store["t", 0].Inspect(Offset.Zero);
+
+        Assert.Equal([(1, 4)], DamageOf(store));
+    }
+
+    [Fact]
+    public async Task Damage_at_the_end_stays_damage_when_the_checkpoints_that_proved_it_are_lost()
+    {
+        await WriteAsync();
+        disk.Damage.Shorten(PathOf(4), BatchBytes);
+        await (await TestStore.Open(disk, "/data")).Close(clean: false);
+        disk.Damage.Lose("/data/" + OffsetCheckpointFile.RecoveryPoint);
+        disk.Damage.Lose("/data/" + OffsetCheckpointFile.HighWatermark);
+
+        await using TestStore store = await TestStore.Open(disk, "/data");
+
+        Assert.Equal([(5, 8)], DamageOf(store));
+    }
+
+    [Fact]
+    public async Task Epochs_that_are_lost_with_their_records_stay_in_doubt_over_a_restart()
+    {
+        await WriteAsync();
+        disk.Damage.Shorten(PathOf(4), 0);
+        disk.Damage.Lose(Folder + LeaderEpochCheckpointFile.Name);
+        await (await TestStore.Open(disk, "/data")).Close();
+
+        await using TestStore store = await TestStore.Open(disk, "/data");
+
+        Assert.Equal((false, true), (store["t", 0].MayLackEpochAt(3), store["t", 0].MayLackEpochAt(4)));
+    }
+
+    [Fact]
+    public async Task A_search_that_reads_damaged_bytes_into_the_cache_does_not_let_a_fetch_send_them()
+    {
+        await WriteAsync();
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        PartitionLog log = store["t", 0];
+        log.Inspect(Offset.Zero);
+        Flip(0, 0, Value, bit: 0);
+
+        log.State.Segments[0].Find(2, out _);
+
+        Assert.Equal(ErrorCode.CorruptMessage, log.Read(Offset.Zero, 1000, log.LogEndOffset, true).Error);
+    }
+
+    private static string PathOf(long segment) => Folder + SegmentNames.File(segment, SegmentNames.Log);
+
+    private static (long, long)[] DamageOf(TestStore store) => [.. store["t", 0].Damage.Select(static range => (range.From, range.To))];
+
+    private void Flip(long segment, int batch, int at, int bit)
+    {
+        disk.Damage.FlipBit(PathOf(segment), (batch * BatchBytes) + at, bit);
+        disk.Damage.Evict(PathOf(segment));
+    }
+
+    private async Task WriteAsync()
+    {
+        TestStore store = await TestStore.Open(disk, "/data");
+        PartitionLog log = store.Create("t");
+        for (int offset = 0; offset < 8; offset++)
+        {
+            if (offset == 4)
+                log.Roll();
+            byte[] batch = TestBatch.Of(TestStore.Epoch.ToUnixTimeMilliseconds(), "a");
+            Assert.Equal(ErrorCode.None, log.AppendAsLeader(batch, new AppendContext((LeaderEpoch)(offset / 4))).Error);
+        }
+
+        log.SetHighWatermark(log.LogEndOffset);
+        await store.Close();
+    }
+}
