@@ -33,6 +33,8 @@ internal sealed class CleanedSegment
     public void Finish(LogSegment last)
     {
         Segment.FinishIndexes();
+        // Pages may have left the cache during the pass, and have come back from the disk for a later write.
+        Segment.Verified.Forget(Segment.Size);
         Segment.Log.Flush();
         Segment.FlushIndexes();
         Segment.FlushedSize = Segment.Size;

@@ -44,7 +44,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
     private string path = path;
     private volatile Content? content;
     private int entriesInFile;
-    private bool hasZerosAtEnd;
+    private bool hasRest;
     private bool isAbandoned;
     private volatile bool isDirty;
 
@@ -58,6 +58,9 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
 
     /// <summary>Gets whether the entries have been read from the file.</summary>
     public bool IsLoaded => content is not null;
+
+    /// <summary>Gets whether the file has zeros or a part of an entry after its entries.</summary>
+    public bool HasRest => hasRest;
 
     /// <summary>Gets the entries. They are read from the file once.</summary>
     /// <exception cref="IndexException">The file is damaged.</exception>
@@ -112,11 +115,11 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
         int keep = before.Count;
         while (keep > 0 && before[keep - 1].LastOffset >= offset)
             keep--;
-        if (keep == before.Count && !hasZerosAtEnd)
+        if (keep == before.Count && !hasRest)
             return;
         lock (fileGate)
         {
-            if (hasZerosAtEnd || keep < entriesInFile)
+            if (hasRest || keep < entriesInFile)
             {
                 using IFile file = files.Open(path, FileOpen.ReadWrite);
                 file.SetLength((long)keep * EntryBytes);
@@ -125,7 +128,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
             entriesInFile = Math.Min(entriesInFile, keep);
             // A copy, since the next append must not change what readers still have.
             content = new Content(before[..keep].ToArray(), keep);
-            hasZerosAtEnd = false;
+            hasRest = false;
             isDirty = true;
         }
     }
@@ -144,7 +147,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
         NameUnflushed = true;
         content = new Content(all, all.Length);
         entriesInFile = all.Length;
-        hasZerosAtEnd = false;
+        hasRest = false;
     }
 
     /// <summary>Returns whether the device has the entries that were written. Blocking.</summary>
@@ -264,7 +267,7 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
         }
 
         entriesInFile = valid;
-        hasZerosAtEnd = valid < loaded.Length;
+        hasRest = (long)valid * EntryBytes < file.Length;
         return new Content(loaded, valid);
     }
 

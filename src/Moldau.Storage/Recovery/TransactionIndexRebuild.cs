@@ -37,8 +37,9 @@ internal sealed class TransactionIndexRebuild(LogState log)
     {
         ReplayTo(segment.BaseOffset);
         AbortedTransaction[] aborted = AbortedIn(segment, log.NextOffsetOf(segment));
-        if (!segment.LoadedTransactions.SequenceEqual(aborted))
-            Replace(segment, aborted, isDamage);
+        bool differs = !segment.LoadedTransactions.SequenceEqual(aborted);
+        if (differs || segment.Transactions.HasRest)
+            Replace(segment, aborted, isDamage && differs);
     }
 
     // A failure ends the opening: the log must not be served with the old entries.
