@@ -13,6 +13,7 @@ internal sealed partial class ObjectFolder(string root)
 {
     public const int ReadOnlyVolume = 30; // EROFS
 
+    private const int NoEntry = 2; // ENOENT
     private const int Exists = 17; // EEXIST
     private const int CreateAttempts = 20;
     private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
@@ -207,9 +208,9 @@ internal sealed partial class ObjectFolder(string root)
         {
             files.FlushDirectory(PathOf(folder));
         }
-        catch (IOException failure) when (folder.Length > 0 && (IsMissing(failure) || IsGone(PathOf(folder))))
+        catch (IOException failure) when (folder.Length > 0 && (failure.HResult == NoEntry || IsMissing(failure) || IsGone(PathOf(folder))))
         {
-            // Its last object was deleted meanwhile.
+            // Its last object was deleted meanwhile. Another writer may have created it again since.
         }
     }
 

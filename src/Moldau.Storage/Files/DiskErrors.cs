@@ -80,7 +80,7 @@ internal static class DiskErrors
     public static DiskException FromErrno(int errno, string path, string call, DiskFailure otherwise)
     {
         DiskFailure failure = otherwise == DiskFailure.Flush ? otherwise : KindOf(errno, otherwise);
-        return new(failure, path, $"{path}: {call}: {Marshal.GetPInvokeErrorMessage(errno)}");
+        return new(failure, path, $"{path}: {call}: {Marshal.GetPInvokeErrorMessage(errno)}") { HResult = errno };
     }
 
     /// <summary>Runs a file system call and translates its exceptions.</summary>
