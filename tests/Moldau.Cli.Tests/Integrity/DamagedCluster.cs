@@ -21,6 +21,8 @@ internal sealed class DamagedCluster : IAsyncDisposable
         ["broker.session.timeout.ms"] = "2000",
         ["offsets.topic.num.partitions"] = "1",
         ["transaction.state.log.num.partitions"] = "1",
+        // A repair may roll the segment of one replica, which its cleaner alone would then compact.
+        ["log.cleaner.min.compaction.lag.ms"] = "86400000",
         ["log.flush.offset.checkpoint.interval.ms"] = "1000",
         ["metadata.log.max.record.bytes.between.snapshots"] = "4096",
     };
