@@ -65,10 +65,7 @@ internal sealed class LogDamage(LogState log)
 
     /// <summary>Returns whether the record at an offset is damaged, and may have a later epoch than the table says.</summary>
     public bool MayLackEpochAt(long offset) =>
-        RebuiltEpochs is { } rebuilt
-        && rebuilt.From <= offset
-        && offset < rebuilt.To
-        && Ranges.Any(range => range.Overlaps(offset, offset + 1));
+        RebuiltEpochs is { } rebuilt && rebuilt.From <= offset && offset < rebuilt.To && IsDamaged(offset);
 
     /// <summary>Reads what the last run knew, before the segments are opened.</summary>
     public OpeningDamage BeginOpening(IReadOnlyList<string> names)
@@ -187,6 +184,9 @@ internal sealed class LogDamage(LogState log)
         saved = null;
         Save();
     }
+
+    // A separate method, so that the fetches of followers allocate no closure.
+    private bool IsDamaged(long offset) => Ranges.Any(range => range.Overlaps(offset, offset + 1));
 
     // Ranges that touch become one, and so do all from the last one that the limit allows.
     private static DamagedRange[] Merge(DamagedRange[] ranges)
