@@ -548,8 +548,8 @@ public sealed class PartitionLog
         broken is FileNotFoundException { FileName: var path } && path == log.Active.Log.Path && log.Files.DirectoryExists(log.Folder);
 
     // The only place that handles a failed change: the directory goes offline, unless the log is consistent, and only resources were
-    // missing or the change has read damaged batches. The quorum cannot put a change off: it repeats it at once, after the indexes
-    // were rebuilt.
+    // missing or the change has read damaged batches. The indexes of the metadata log are rebuilt synchronously, because the
+    // quorum retries the change at once.
     internal void HandleFailure(IOException broken)
     {
         LogState now = log;

@@ -230,8 +230,8 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
 
     /// <inheritdoc/>
     /// <remarks>
-    /// A miss has the system read these pages and later ones from the disk, whoever the reader is. A fetch would then find them cached, and
-    /// take them for the bytes that were verified.
+    /// After a cache miss, the kernel reads these pages and the following ones from the disk. They are marked as unverified, because a later
+    /// fetch would find them cached and send them unchecked.
     /// </remarks>
     public int ReadCached(long position, Span<byte> target)
     {

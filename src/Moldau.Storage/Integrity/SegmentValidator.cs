@@ -265,7 +265,7 @@ public sealed class SegmentValidator : IDisposable
             || second.BaseOffset <= bounds.CleanedTo
         )
             return first;
-        // Unless the last batch is the one that has moved: beyond the end that is proven, it is refused in its turn.
+        // If the second is the last batch and ends beyond the proven end, its own offset is the likelier error. The next step refuses it.
         return second.End >= bounds.Size && second.LastOffset >= bounds.GapsEnd ? first : second;
     }
 
