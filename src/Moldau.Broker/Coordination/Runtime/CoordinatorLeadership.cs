@@ -47,11 +47,10 @@ internal sealed class CoordinatorLeadership(ICoordinatorRuntime coordinator, IPa
         // A partition whose log could not be opened is not in the table.
         if (change.Topic != coordinator.Options.Topic.Name || partitions.Find(change.TopicId, change.Partition) is not { } hosted)
             return;
-        coordinator.BecomeLeader(
-            change.Partition,
-            change.After!.LeaderEpoch,
-            new PartitionCoordinatorLog(hosted, change.After.LeaderEpoch, purgatory)
-        );
+        // A postponed one is, with its previous epoch. Its log may yet be replaced, and a shard is loaded once in an epoch.
+        int epoch = change.After!.LeaderEpoch;
+        if (hosted.Leadership.Epoch == epoch)
+            coordinator.BecomeLeader(change.Partition, epoch, new PartitionCoordinatorLog(hosted, epoch, purgatory));
     }
 
     private void Resign(PartitionChange change)
