@@ -106,6 +106,13 @@ internal static partial class TieringLogMessages
     public static partial void TierLacksStart(this ILogger logger, RemotePartition partition, long start, long available);
 
     [LoggerMessage(
+        9208,
+        LogLevel.Warning,
+        "__remote_log_metadata had lost {Count} segments of {Partition}. They were found in the backup, and are recorded again"
+    )]
+    public static partial void ForgottenSegmentsRecorded(this ILogger logger, RemotePartition partition, int count);
+
+    [LoggerMessage(
         4604,
         LogLevel.Information,
         "Deleted {Segments} segments of {Partition} from tiered storage: its topic is deleted, or no longer tiered"

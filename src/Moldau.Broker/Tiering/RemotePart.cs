@@ -112,8 +112,13 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
     private static bool IsBefore(in TimestampedOffset known, in TimestampedOffset next) =>
         next.TimestampMs > known.TimestampMs || (next.TimestampMs == known.TimestampMs && next.Offset < known.Offset);
 
-    private async ValueTask<RemoteChain> ChainAsync(CancellationToken cancellation) =>
-        (partition.View ?? await partition.ReadLatestAsync(cancellation)).Chain;
+    private async ValueTask<RemoteChain> ChainAsync(CancellationToken cancellation)
+    {
+        TierView view = partition.View ?? await partition.ReadLatestAsync(cancellation);
+        return partition.MayLackSegments(view)
+            ? throw new TierException("the remote log metadata lacks segments, which are being looked for in the backup")
+            : view.Chain;
+    }
 
     // A log that was compacted before it was tiered has offsets without records, also at the end of a segment.
     private async ValueTask<ColdBatches> ReadAsync(

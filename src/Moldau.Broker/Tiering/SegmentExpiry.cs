@@ -38,7 +38,7 @@ internal sealed class SegmentExpiry(TieredPartition partition)
     /// <exception cref="TierException">The store, the metadata topic or the disk has failed.</exception>
     public async Task RunAsync(LeaderEpoch epoch, CancellationToken cancellation)
     {
-        if (!IsDue(epoch) || !await LeadsAsync(epoch, cancellation) || partition.View is not { } view)
+        if (!IsDue(epoch) || !await LeadsAsync(epoch, cancellation) || partition.WholeView is not { } view)
             return;
         PartitionLog log = partition.Log;
         bool hasMoved = log.Config.IsTiered && MoveStart(view, epoch);

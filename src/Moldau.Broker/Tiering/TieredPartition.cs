@@ -19,6 +19,7 @@ internal sealed class TieredPartition
     private readonly SegmentCopier copier;
     private readonly SegmentExpiry expiry;
     private readonly CopyReadBack readBack;
+    private readonly ForgottenSegments forgotten;
     private CancellationTokenSource term = new();
     private (LeaderEpoch Epoch, bool IsCopied) role;
     private Task running = Task.CompletedTask,
@@ -37,6 +38,7 @@ internal sealed class TieredPartition
         copier = new SegmentCopier(this);
         expiry = new SegmentExpiry(this);
         readBack = new CopyReadBack(this);
+        forgotten = new ForgottenSegments(this);
         Origin = services.StoreWithOrigins is { } store ? new OriginCopier(this, store) : null;
     }
 
@@ -59,6 +61,12 @@ internal sealed class TieredPartition
 
     /// <summary>Gets the tier as this replica sees it now; null until its metadata has been read.</summary>
     public TierView? View => Services.Metadata.Find(Name) is { } remote ? view = TierView.Of(remote, Log, readBack.Damaged, view) : null;
+
+    /// <summary>Gets <see cref="View"/> if what it lacks can be taken for gone; otherwise null (<see cref="ForgottenSegments"/>).</summary>
+    public TierView? WholeView => View is { } now && !MayLackSegments(now) ? now : null;
+
+    /// <summary>Returns whether the backup may name segments that a view lacks.</summary>
+    public bool MayLackSegments(TierView known) => forgotten.MayExist(known);
 
     /// <summary>Returns the tier with every change that was committed before the call.</summary>
     /// <exception cref="TierException">The metadata could not be read in time.</exception>
@@ -167,6 +175,8 @@ internal sealed class TieredPartition
             && readInEpoch != epoch
             && !await TryAsync("Reading the remote log metadata", null, () => CatchUpAsync(epoch, cancellation))
         )
+            return false;
+        if (!await TryAsync("Looking for segments in the backup", null, () => forgotten.RecordAsync(epoch, cancellation)))
             return false;
         bool isConfirmed = await TryAsync("Releasing copied segments", null, () => ConfirmAsync(cancellation));
         isConfirmed &= await TryAsync("Deleting a copy that was given up", null, () => copier.SettleAsync(cancellation));

@@ -14,6 +14,9 @@ public readonly record struct RemoteSpan(RemoteSegment Segment, long From, long 
 /// </summary>
 public sealed class RemoteChain
 {
+    // The offset from which the spans have no gap.
+    private readonly long wholeFrom;
+
     /// <summary>Initializes the chain from the segments whose copy has finished.</summary>
     public RemoteChain(RemoteLog remote, Lineage lineage)
     {
@@ -31,6 +34,7 @@ public sealed class RemoteChain
         {
             if (span.To <= End)
                 continue;
+            wholeFrom = span.From > End ? span.From : wholeFrom;
             spans.Add(span with { From = Math.Max(span.From, End) });
             End = span.To;
         }
@@ -73,4 +77,11 @@ public sealed class RemoteChain
         IndexAfter(logStart) is var first && first < Spans.Length
             ? Math.Min(Math.Max(Spans[first].From, logStart), localStart)
             : localStart;
+
+    /// <summary>Returns an offset at the last gap in the spans, if a log needs them from its start to its local start; otherwise null.</summary>
+    public long? LastGap(long logStart, long localStart) =>
+        logStart >= localStart ? null
+        : End < localStart ? End
+        : wholeFrom > logStart ? wholeFrom
+        : null;
 }

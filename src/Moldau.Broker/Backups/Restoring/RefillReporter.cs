@@ -1,5 +1,6 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
+using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Tiering.Backups;
 
@@ -23,22 +24,28 @@ internal sealed class RefillReporter(int nodeId, MetadataCache metadata, Partiti
             where partition.TopicId == topicId && partition.Leadership.Leader == nodeId
             select new RefillProgress(partition.Name.Partition, RefillState.Unknown),
         ];
-        BackupState state = known();
-        IEnumerable<LeaderlessReplica> leaderless =
-            from partition in hosted.All
-            where partition.Leadership.Leader < 0
-            let saved = state.Find(partition.TopicId, partition.Name.Partition)
-            where saved is not null
-            select new LeaderlessReplica(
-                partition.Name,
-                partition.LogEndOffset,
-                saved.Log.StartOffset,
-                saved.Log.EndOffset,
-                state.SavedAtMs(saved)
-            );
-        return new RefillReport([.. refill.ProgressOf(topicId).UnionBy(led, static each => each.Partition)], [.. leaderless])
+        return new RefillReport([.. refill.ProgressOf(topicId).UnionBy(led, static each => each.Partition)], [.. Leaderless(known())])
         {
             HasTopic = metadata.Image.Topics.Find(topicId) is not null,
         };
+    }
+
+    private IEnumerable<LeaderlessReplica> Leaderless(BackupState state)
+    {
+        // The catalogs of all partitions stand for the metadata of the tier.
+        long catalogsAtMs = state.Cover() is { UnsavedPartitions: 0 } cover ? cover.CompleteAtMs : 0;
+        foreach (HostedPartition partition in hosted.All.Where(static each => each.Leadership.Leader < 0))
+        {
+            if (partition.Name.Topic == TopicNames.RemoteLogMetadata)
+                yield return new(partition.Name, partition.LogEndOffset, 0, 0, catalogsAtMs);
+            else if (state.Find(partition.TopicId, partition.Name.Partition) is { } saved)
+                yield return new(
+                    partition.Name,
+                    partition.LogEndOffset,
+                    saved.Log.StartOffset,
+                    saved.Log.EndOffset,
+                    state.SavedAtMs(saved)
+                );
+        }
     }
 }

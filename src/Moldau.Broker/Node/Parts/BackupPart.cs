@@ -43,7 +43,7 @@ internal sealed class BackupPart(
             Objects = tiering.Services.Objects,
             Memory = node.Memory.Backup,
             Claim = tiering.Services.Claim,
-            TierOf = hosted => tiering.Tier.Find(hosted.TopicId, hosted.Name.Partition)?.View,
+            TierOf = hosted => tiering.Tier.Find(hosted.TopicId, hosted.Name.Partition)?.WholeView,
             NeedsOrigin = hosted =>
                 tiering.Services.StoreWithOrigins is not null
                 && hosted.Log.Config.IsTiered
@@ -58,6 +58,7 @@ internal sealed class BackupPart(
         node.RepairSources.Add(new BackupRepairSource(Services, tiering.Services.Reads, () => Backup.State));
         tiering.Services.KeepsDeleted = Backup.Keeps;
         tiering.Services.KeepsSegments = Backup.Holds;
+        tiering.Services.SavedSegments = new SavedTier(Services.Reader, () => Backup.State).FindAsync;
         if (options.WindowMs > 0)
             tiering.Services.Release = (path, ended) => Services.PutAsync(BackupKeys.Released + path, BackupKeys.Mark, ended);
         return Task.CompletedTask;
