@@ -209,7 +209,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         124,
         LogLevel.Warning,
-        "{Partition} is not assigned to this node: its log was renamed to {Folder}. Delete that folder if it is not needed"
+        "This node has no use for its log of {Partition}, and has renamed it to {Folder}. Delete that folder if its records are not needed"
     )]
     public static partial void PutAside(ILogger logger, TopicPartition partition, string folder);
 

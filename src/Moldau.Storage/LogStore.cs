@@ -149,6 +149,9 @@ public sealed class LogStore
     /// <summary>Gets the logs whose folders were missing at the start.</summary>
     public VanishedLogs Vanished { get; }
 
+    /// <summary>Gets the marks of the logs that have come back with a volume.</summary>
+    public ReturnedLogs Returned { get; } = new();
+
     /// <summary>
     /// Gets the logs that this node leaves as they are for Apache Kafka: those of topics with tiered storage, whose older segments are
     /// elsewhere, and until the metadata is known those that look like them.

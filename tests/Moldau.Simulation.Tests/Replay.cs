@@ -142,6 +142,7 @@ internal static class Replay
             ["tier"] = static (seed, lines) => TierScenario.Play(seed, Lie.None, lines).Hash,
             ["transactions"] = TransactionScenario.Play,
             ["upkeep"] = UpkeepScenario.Play,
+            ["volumes"] = Backups.VolumeScenario.Play,
         };
         foreach (Lie lie in NodeLies.All)
             Add("node", lie, (seed, lines) => NodeScenario.Play(seed, lie, lines));

@@ -40,4 +40,11 @@ internal static partial class BackupLogMessages
         "All replicas of {Topic}-{Partition} are empty. One was elected, and gets the records of the backup; any later ones are lost"
     )]
     public static partial void EmptyPartitionElected(this ILogger logger, string topic, int partition);
+
+    [LoggerMessage(
+        9207,
+        LogLevel.Warning,
+        "{Partition} has come back with a volume, with the offsets below {End}, but has gone on without it: the backup has other or more records, below {SavedEnd}. The log is kept as a stray folder, and the partition is filled from the backup"
+    )]
+    public static partial void ReturnedLogOutdated(this ILogger logger, RemotePartition partition, long end, long savedEnd);
 }

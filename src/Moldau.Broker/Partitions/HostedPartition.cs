@@ -7,6 +7,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
 using Moldau.Replication;
 using Moldau.Storage;
+using Moldau.Storage.Directories;
 using Moldau.Storage.Epochs;
 
 namespace Moldau.Broker.Partitions;
@@ -80,11 +81,12 @@ internal sealed class HostedPartition : IPartition
     /// <summary>Gets whether the log is a new one, created because the directory of the replica is gone.</summary>
     public bool IsReplacement { get; init; }
 
-    /// <summary>
-    /// Gets or sets the offset below which the records have come back with a volume that the cluster took for lost; 0 for other logs. The
-    /// partition may have gone on from the backup meanwhile, so that no other replica has them.
-    /// </summary>
-    public long ReturnedEnd { get; set; }
+    /// <summary>Gets the mark of a log that has come back with a volume; null for other logs, and once the mark is removed.</summary>
+    public ReturnMark? ReturnMark
+    {
+        get => field is { IsSet: true } ? field : null;
+        init;
+    }
 
     public IWritePolicy? WritePolicy { get; init; }
 

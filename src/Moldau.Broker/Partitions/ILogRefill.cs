@@ -12,6 +12,12 @@ internal interface ILogRefill
     /// <summary>Returns whether the backup may have records for an empty replica, whose log has not just been filled.</summary>
     bool MayHaveRecords(HostedPartition replica);
 
+    /// <summary>
+    /// Returns whether the backup has records that the log of a new leader lacks. Returns null until the backup has been read for that
+    /// leader epoch; the caller asks again.
+    /// </summary>
+    bool? HasMoreThan(PartitionLog log, PartitionChange partition);
+
     /// <summary>Returns whether a log is being filled.</summary>
     bool IsRunning(PartitionLog log);
 

@@ -43,8 +43,8 @@ internal sealed class PartitionApplier(
     /// <summary>Gets whether the node has an object store. Without one it serves no partition of a tiered topic.</summary>
     public bool HasTier { get; init; }
 
-    /// <summary>Gets or sets what fills the logs of restored topics; null without a backup.</summary>
-    public ILogRefill? Refill { get; set; }
+    /// <summary>Gets or sets what has logs filled from the backup; null without one.</summary>
+    public RefillGate? Refills { get; set; }
 
     /// <summary>Gets or sets an action that is called before the log of a deleted topic is closed.</summary>
     public Action<HostedPartition>? TopicDeleting { get; set; }
@@ -71,6 +71,9 @@ internal sealed class PartitionApplier(
         {
             store.SettleAbandonedCopies(name => next.Topics.Find(name.Topic)?.Partition(name.Partition)?.DirectoryOf(options.NodeId));
             PutStraysAside(next);
+            store.Returned.Retain(
+                (topicId, partition) => next.Topics.Partition(topicId, partition)?.Replicas.Contains(options.NodeId) == true
+            );
             store.Vanished.Identify(name =>
                 next.Topics.Find(name.Topic) is { } topic && topic.Partition(name.Partition)?.Replicas.Contains(options.NodeId) == true
                     ? topic.Id
@@ -212,8 +215,7 @@ internal sealed class PartitionApplier(
             StoreMissing?.Invoke(change.Topic);
         }
 
-        if (partitions.Remove(change.TopicId, change.Partition) is { } hosted)
-            removed.Add(hosted);
+        StopServing(change);
         store.LeaveUntouched(name);
         PartitionRegistration registration = change.After!;
         bool canOtherLead = registration.Isr.Any(replica => replica != options.NodeId);
@@ -221,12 +223,17 @@ internal sealed class PartitionApplier(
             assignments.Assign((change.TopicId, change.Partition), Uuid.LostDirectory);
     }
 
+    private void StopServing(PartitionChange change)
+    {
+        if (partitions.Remove(change.TopicId, change.Partition) is { } partition)
+            removed.Add(partition);
+    }
+
     private void Delete(PartitionChange change)
     {
         var name = new TopicPartition(change.Topic, change.Partition);
         bool isUntouched = tiered.GetValueOrDefault(change.Topic) == change.TopicId && store.UntouchedPartitions.Contains(name);
-        if (partitions.Remove(change.TopicId, change.Partition) is { } partition)
-            removed.Add(partition);
+        StopServing(change);
         // The log may be open although the partition is not served: its disk hangs, or its topic is unknown.
         Uuid? owner = store.Find(name)?.TopicId;
         if (isUntouched || owner == change.TopicId)
@@ -245,7 +252,7 @@ internal sealed class PartitionApplier(
 
         bool isNew = !partitions.TryGet(change.TopicId, change.Partition, out HostedPartition? hosted);
         hosted ??= Open(change, image);
-        if (hosted is null || IsEmptyLeaderRefilled(hosted, change))
+        if (hosted is null || LeaderWaitsForBackup(hosted, change))
             return;
         if (!hosted.Apply(change.After!))
         {
@@ -255,6 +262,9 @@ internal sealed class PartitionApplier(
         }
 
         postponed.Remove((change.TopicId, change.Partition));
+        // From here on the log is the history of its partition.
+        if (change.After!.Leader == options.NodeId)
+            hosted.ReturnMark?.Remove();
         if (isNew)
         {
             partitions.Add(hosted);
@@ -280,13 +290,13 @@ internal sealed class PartitionApplier(
             assignments.Assign(
                 (change.TopicId, change.Partition),
                 directory,
-                isRescued: !hosted.IsReplacement && IsDirectoryGone(change.After!)
+                isRescued: !hosted.IsReplacement && Own(change).IsDirectoryGone
             );
     }
 
     private PartitionLog Create(TopicPartition name, PartitionChange change, LogConfig config)
     {
-        PartitionLog log = store.Create(name, change.TopicId, config, DirectoryFor(change.After!));
+        PartitionLog log = store.Create(name, change.TopicId, config, Own(change).Directory);
         // Coordinators write on threads that must not block.
         if (TopicNames.IsInternal(change.Topic))
             log.PrepareFirstAppend();
@@ -297,6 +307,7 @@ internal sealed class PartitionApplier(
     {
         var name = new TopicPartition(change.Topic, change.Partition);
         (LogConfig config, int minInSync) = settings.Of(image, change.Topic);
+        OwnReplica own = Own(change);
         try
         {
             PartitionLog? open = store.Find(name);
@@ -312,13 +323,20 @@ internal sealed class PartitionApplier(
                 log = null;
             }
 
-            if (IsRefilled(change, log, config))
+            if (Refills?.Holds(change, log, config) == true)
+            {
+                postponed.Add((change.TopicId, change.Partition));
                 return null;
+            }
+
             if (log is not null && log.TopicId == Uuid.Zero && !TryIdentify(change, ref log))
                 return Unserved(change);
+            // Before the directory is reported, after which the metadata no longer tell.
+            if (log is not null && own.IsDirectoryGone)
+                store.Returned.Mark(log);
             if (log is null)
             {
-                if (MayBeOffline(change.After!))
+                if (own.MayBeOffline)
                 {
                     postponed.Remove((change.TopicId, change.Partition));
                     logger.PartitionOffline(name.ToString());
@@ -334,7 +352,7 @@ internal sealed class PartitionApplier(
                     return Unserved(change);
                 }
 
-                log = store.Vanished.Replace(name, change.TopicId, config, DirectoryFor(change.After!), IsLastCandidate(change.After!));
+                log = store.Vanished.Replace(name, change.TopicId, config, own.Directory, own.IsLastCandidate);
                 log ??= creations.Create((change.TopicId, change.Partition), () => Create(name, change, config));
             }
 
@@ -354,8 +372,8 @@ internal sealed class PartitionApplier(
                 MinInSyncReplicas = minInSync,
                 WritePolicy = RegistryTopic.WritePolicyOf(name.Topic, options.Values),
                 // Also if an earlier attempt or run has created the log, and the controller does not know yet.
-                IsReplacement = log.LogEndOffset == Offset.Zero && IsDirectoryGone(change.After!),
-                ReturnedEnd = IsDirectoryGone(change.After!) ? log.LogEndOffset.Value : 0,
+                IsReplacement = log.LogEndOffset == Offset.Zero && own.IsDirectoryGone,
+                ReturnMark = store.Returned.Find(change.TopicId, change.Partition),
             };
         }
         catch (IOException failure)
@@ -374,68 +392,28 @@ internal sealed class PartitionApplier(
         }
     }
 
-    // Such a replica will lead whatever its log has, and the others will follow it.
-    private bool IsLastCandidate(PartitionRegistration known) =>
-        known.Replicas.Length == 1
-        || (known.Isr.IsEmpty && known.Elr.IsEmpty ? known.LastKnownElr : known.Isr.Concat(known.Elr)).SequenceEqual([options.NodeId]);
-
-    // Returns whether the partition is postponed until its log has been filled from the backup.
-    private bool IsRefilled(PartitionChange change, PartitionLog? log, LogConfig config)
+    // Returns whether a replica that is about to lead is postponed: until it has been compared with the backup, or been filled from there.
+    private bool LeaderWaitsForBackup(HostedPartition hosted, PartitionChange change)
     {
-        var name = new TopicPartition(change.Topic, change.Partition);
-        if (log is null || Refill?.IsRunning(log) != true)
-        {
-            bool isOffline = log is null && (MayBeOffline(change.After!) || store.IsOffline(name));
-            if (isOffline || (log is not null && log.TopicId != Uuid.Zero) || !IsForRefill(change.After!, hasLog: log is not null))
-                return false;
-            // What an interrupted attempt has left is kept aside: it may also be a log whose id was lost.
-            store.PutAside(name);
-            BeginRefill(change, config);
-        }
-
-        postponed.Add((change.TopicId, change.Partition));
-        return true;
-    }
-
-    // If an only replica has lost its disk, no other can return with newer records than the backup has.
-    private bool IsForRefill(PartitionRegistration known, bool hasLog) =>
-        Refill is not null
-        && (
-            (known.Replicas.Length == 1 && IsDirectoryGone(known))
-            || ((hasLog || !IsDirectoryGone(known)) && Refill.IsFor(known, options.NodeId))
-            || (hasLog && LeadsUncleanly(known))
-        );
-
-    private bool LeadsUncleanly(PartitionRegistration known) =>
-        known is { RecoveryState: LeaderRecoveryState.Recovering, Replicas.Length: > 1 } && IsLastCandidate(known);
-
-    // Returns whether an empty replica that has won an unclean election is postponed until it has the records of the backup.
-    private bool IsEmptyLeaderRefilled(HostedPartition hosted, PartitionChange change)
-    {
-        bool isEmptyLeader =
-            change.After!.Leader == options.NodeId && hosted.Leadership.Leader != options.NodeId && hosted.LogEndOffset == 0;
-        if (!isEmptyLeader || !LeadsUncleanly(change.After) || Refill?.MayHaveRecords(hosted) != true)
+        if (Refills is null || change.After!.Leader != options.NodeId || hosted.Leadership.Leader == options.NodeId)
             return false;
-        LogConfig config = hosted.Log.Config;
+        bool? isOutdated = Refills.IsOutdated(hosted, change);
+        if (isOutdated == false)
+            return false;
+        postponed.Add((change.TopicId, change.Partition));
+        if (isOutdated is null)
+            return true;
+        StopServing(change);
         try
         {
-            Delete(change);
-            BeginRefill(change, config);
+            Refills.Replace(hosted.Log, change);
         }
         catch (IOException failure)
         {
             logger.PartitionFailed(hosted.Name.ToString(), failure);
         }
 
-        postponed.Add((change.TopicId, change.Partition));
         return true;
-    }
-
-    private void BeginRefill(PartitionChange change, LogConfig config)
-    {
-        var name = new TopicPartition(change.Topic, change.Partition);
-        PartitionLog created = store.Create(name, Uuid.Zero, config, DirectoryFor(change.After!));
-        Refill!.Begin(created, change, () => store.Find(name) == created);
     }
 
     // A log with records but no readable topic id may belong to a deleted topic of the same name. It is renamed and kept if the cluster has
@@ -474,24 +452,7 @@ internal sealed class PartitionApplier(
         return null;
     }
 
-    // Whether the log may exist in an offline directory. A new empty log in its place would make this node a leader without the records.
-    private bool MayBeOffline(PartitionRegistration registration) =>
-        DirectoryFor(registration) is null
-        && registration.DirectoryOf(options.NodeId) != Uuid.UnassignedDirectory
-        && store.Directories.Any(static directory => directory.IsOffline);
-
-    // Whether the replica was in a directory that this node no longer has.
-    private bool IsDirectoryGone(PartitionRegistration registration) =>
-        DirectoryFor(registration) is null
-        && registration.DirectoryOf(options.NodeId) is { } id
-        && id != Uuid.UnassignedDirectory
-        && id != Uuid.MigratingDirectory;
-
-    // Returns the directory from the metadata if this node has it and it is online.
-    private Uuid? DirectoryFor(PartitionRegistration registration) =>
-        registration.DirectoryOf(options.NodeId) is { } id && store.Directories.Any(directory => directory.Id == id && !directory.IsOffline)
-            ? id
-            : null;
+    private OwnReplica Own(PartitionChange change) => new(change.After!, options.NodeId, store);
 
     private void Reconfigure(ConfigResource resource, MetadataImage image, bool mayLowerMinInSync)
     {

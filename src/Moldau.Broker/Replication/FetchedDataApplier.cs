@@ -156,6 +156,9 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     )
     {
         HostedPartition partition = followed.Partition;
+        // The leader has found no divergence, so it has all records of this log.
+        if (partition.ReturnMark is { } mark)
+            await scheduler.RunBlockingOn(partition.Log.Directory.Path, mark.Remove);
         if (FetchedRecords.StartInDamagedEnd(records, partition.Log) is { } overlap)
             return await TruncateAsync(followed, overlap);
         if (partition.Log.LogEndOffset == Offset.Zero)
@@ -264,21 +267,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             logger.ReplicaCutBelowHighWatermark(followed.ToString(), followed.Leader, followed.Epoch, end, to, highWatermark);
         else if (to < end)
             logger.ReplicaCut(followed.ToString(), followed.Leader, followed.Epoch, to, end - 1);
-        return ChangeAsync(followed, to, (_, epoch) =>
-        {
-            KeepReturned(followed.Partition, to);
-            return followed.Partition.TruncateAsFollower(to, epoch);
-        });
-    }
-
-    private void KeepReturned(HostedPartition partition, long from)
-    {
-        long end = Math.Min(partition.ReturnedEnd, partition.Log.LogEndOffset);
-        if (from >= end)
-            return;
-        string folder = StrayTail.Keep(partition.Log, from);
-        partition.ReturnedEnd = from;
-        logger.ReturnedRecordsKept(partition.Name.ToString(), from, end - 1, folder);
+        return ChangeAsync(followed, to, followed.Partition.TruncateAsFollower);
     }
 
     private async Task<ErrorCode> RestartAsync(FollowedPartition followed, Offset start)
@@ -295,11 +284,28 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     // Truncations block on the disk. While it hangs, another fetcher may take the partition over in the same epoch.
     private async Task<ErrorCode> ChangeAsync(FollowedPartition followed, Offset to, Func<Offset, LeaderEpoch, ErrorCode> change)
     {
-        ErrorCode error = ErrorCode.None;
+        ErrorCode error = ErrorCode.FencedLeaderEpoch;
         await scheduler.RunBlockingOn(followed.Partition.Log.Directory.Path, () =>
-            error = followed.IsRemoved ? ErrorCode.FencedLeaderEpoch : change(to, followed.Epoch)
-        );
+        {
+            if (followed.IsRemoved)
+                return;
+            KeepReturned(followed.Partition, to);
+            error = change(to, followed.Epoch);
+        });
         followed.RenewFlushRequest();
         return error;
+    }
+
+    // A log that begins again at an offset also drops the records before it. Retention or a trim has passed those on the leader.
+    private void KeepReturned(HostedPartition partition, long offset)
+    {
+        if (partition.ReturnMark is not { } mark)
+            return;
+        (long from, long end) = (Math.Max(offset, partition.Log.LocalStartOffset), Math.Min(mark.KeptFrom, partition.Log.LogEndOffset));
+        if (from >= end)
+            return;
+        string folder = StrayTail.Keep(partition.Log, from);
+        mark.KeptFrom = from;
+        logger.ReturnedRecordsKept(partition.Name.ToString(), from, end - 1, folder);
     }
 }

@@ -337,6 +337,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.HasFailedBefore = FailedFlushFile.Exists(store.Files, directory.Path);
         directory.HasLostJournal = LostJournalFile.Exists(store.Files, directory.Path);
         directory.LastRegistration = LastRun.Read(store.Files, directory.Path);
+        store.Returned.Load(directory);
         directory.WasClean = CleanShutdownFile.Exists(store.Files, directory.Path);
         if (directory.WasClean)
             TakeCleanShutdown(directory);

@@ -161,6 +161,14 @@ public sealed record SavePlan(
             && (log.LogEndOffset <= start || EpochAt(log.Epochs, start).Epoch > EpochAt(saved.Epochs, start).Epoch);
     }
 
+    /// <summary>
+    /// Returns whether the backup has records that a log lacks, from a leader that is not older than the log. So it is if the partition has
+    /// gone on without that log.
+    /// </summary>
+    public static bool IsOutdated(SavedLog saved, LeaderLog log) =>
+        saved.Version.LeaderEpoch >= EpochAt(log.Epochs, log.LogEndOffset).Epoch
+        && CommonEnd(saved, log, Math.Max(saved.StartOffset, log.StartOffset)) < saved.EndOffset;
+
     /// <summary>Returns whether a later description goes on from the end of an earlier one, and not from another history.</summary>
     public static bool IsPrefix(SavedLog earlier, SavedLog later) =>
         CommonEnd(

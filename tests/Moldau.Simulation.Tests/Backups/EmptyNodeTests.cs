@@ -6,7 +6,6 @@ using Moldau.Insight;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Simulation.Tests.Nodes;
-using Moldau.Storage.Inspection;
 using Moldau.Tiering.Backups;
 using static Moldau.Simulation.Tests.Backups.BackupChecks;
 using static Moldau.Simulation.Tests.Backups.BackupTests;
@@ -67,7 +66,7 @@ public sealed class EmptyNodeTests
                 await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
                 await cluster.LoseAsync();
                 store.IsDown = false;
-                await StartAgainAsync(cluster, cluster.Nodes[0]);
+                await cluster.StartAgainAsync(cluster.Nodes[0]);
                 await cluster.SavedAsync();
                 Assert.Empty(cluster.Backup.State.Metadata!.LiveTopics);
             }
@@ -93,7 +92,7 @@ public sealed class EmptyNodeTests
                 await cluster.PauseAsync(SavedCluster.Age);
                 await leader.StopForGoodAsync();
                 leader.Host.Disk.DeleteDirectory(SavedCluster.Data);
-                await StartAgainAsync(cluster, leader);
+                await cluster.StartAgainAsync(leader);
                 await cluster.ProduceAsync("lines", 60, 5);
                 Assert.Equal(Enumerable.Range(10, 55), await NumbersAsync(cluster));
                 await cluster.SavedAsync();
@@ -116,7 +115,7 @@ public sealed class EmptyNodeTests
                 await cluster.Nodes[2].StopForGoodAsync();
                 // Without the backup it is not filled.
                 leader.Properties["moldau.backup.enable"] = "false";
-                await StartAgainAsync(cluster, leader);
+                await cluster.StartAgainAsync(leader);
                 // The new log grows beyond the saved one, and the decision outlives a restart and two sweeps.
                 await cluster.ProduceAsync("lines", 100, 50);
                 leader.Properties["moldau.backup.enable"] = "true";
@@ -153,7 +152,7 @@ public sealed class EmptyNodeTests
                 await cluster.Nodes[0].StopForGoodAsync();
                 cluster.Nodes[0].MayBeDamaged = true;
                 cluster.Nodes[0].Host.Disk.DeleteDirectory($"{SavedCluster.Data}/lines-0");
-                await StartAgainAsync(cluster, cluster.Nodes[0]);
+                await cluster.StartAgainAsync(cluster.Nodes[0]);
                 await cluster.PauseAsync(4 * SavedCluster.Age);
 
                 Assert.Empty(cluster.Nodes[0].Running!.Context.Damage.Open);
@@ -189,10 +188,10 @@ public sealed class EmptyNodeTests
 
                     return Task.CompletedTask;
                 };
-                await StartAgainAsync(cluster, empty);
+                await cluster.StartAgainAsync(empty);
                 await cluster.ProduceAsync("lines", 60, 5);
                 Assert.Null(store.BeforeRequest);
-                await StartAgainAsync(cluster, cluster.Nodes[2]);
+                await cluster.StartAgainAsync(cluster.Nodes[2]);
                 await cluster.SavedAsync();
                 Assert.Equal(Enumerable.Range(0, 65), await NumbersAsync(cluster));
                 Assert.Equal(Enumerable.Range(0, 65), await NumbersAsync(await SavedCluster.RestoreAsync(world, store, "new", 1)));
@@ -204,11 +203,11 @@ public sealed class EmptyNodeTests
         Play(
             static async (world, store) =>
             {
-                SavedCluster cluster = await StopPairAsync(world, store);
+                SavedCluster cluster = await StopReplicasAsync(world, store);
                 foreach (SimulatedNode node in cluster.Nodes.Skip(3))
                     node.Host.Disk.DeleteDirectory(SavedCluster.Data);
 
-                await Task.WhenAll(cluster.Nodes.Skip(3).Select(node => StartAgainAsync(cluster, node)));
+                await Task.WhenAll(cluster.Nodes.Skip(3).Select(cluster.StartAgainAsync));
                 await cluster.ProduceAsync("lines", 30, 5);
 
                 Assert.Equal(Enumerable.Range(0, 35), await NumbersAsync(cluster));
@@ -216,31 +215,57 @@ public sealed class EmptyNodeTests
         );
 
     [Fact]
-    public void Volumes_that_return_after_a_refill_keep_the_records_that_the_backup_lacked() =>
+    public void Empty_replicas_are_not_elected_if_the_backup_has_never_caught_up() =>
         Play(
             static async (world, store) =>
             {
-                const string Unmounted = SavedCluster.Data + "-unmounted";
-                SavedCluster cluster = await StopPairAsync(world, store, unsaved: 10);
-                SimulatedNode[] pair = [.. cluster.Nodes.Skip(3)];
-                Array.ForEach(pair, static node => node.Host.Disk.Rename(SavedCluster.Data, Unmounted));
-                await Task.WhenAll(pair.Select(node => StartAgainAsync(cluster, node)));
-                await cluster.ProduceAsync("lines", 100, 5);
-
-                foreach (SimulatedNode node in pair)
+                SavedCluster cluster = await StopReplicasAsync(world, store);
+                foreach (
+                    string key in store
+                        .Memory.Keys.Where(static each => each.StartsWith(BackupKeys.Rounds, StringComparison.Ordinal))
+                        .ToArray()
+                )
                 {
-                    await cluster.PauseAsync(SavedCluster.Age);
-                    await node.StopForGoodAsync();
-                    node.Host.Disk.DeleteDirectory(SavedCluster.Data);
-                    node.Host.Disk.Rename(Unmounted, SavedCluster.Data);
-                    await StartAgainAsync(cluster, node);
+                    BackupRound round = BackupCodec.DecodeRound(key, store.Memory.Find(key)!);
+                    round = round with
+                    {
+                        Logs = [.. round.Logs.Select(static log => log with { Status = SavedLogStatus.Behind, SavedAtMs = 0 })],
+                    };
+                    await store.Inner.PutAsync(key, BackupCodec.Encode(round), default);
                 }
 
-                await cluster.PauseAsync(SavedCluster.Age);
-                Assert.Equal(Enumerable.Range(0, 30).Concat(Enumerable.Range(100, 5)), await NumbersAsync(cluster));
-                Assert.All(pair, static node =>
-                    Assert.Equal(Enumerable.Range(30, 10).Select(static each => (long)each), StrayOffsets(node))
+                foreach (SimulatedNode node in cluster.Nodes.Skip(3))
+                    node.Host.Disk.DeleteDirectory(SavedCluster.Data);
+                await Task.WhenAll(cluster.Nodes.Skip(3).Select(cluster.StartAgainAsync));
+                await cluster.PauseAsync(5 * SavedCluster.Age);
+
+                Assert.All(cluster.Nodes.Skip(3), static node =>
+                    Assert.Equal(new LeaderlessReplica(new("lines", 0), 0, 0, 30, 0), Leaderless(node))
                 );
+            }
+        );
+
+    [Fact]
+    public void Empty_replicas_are_not_elected_if_one_has_stopped_while_another_was_asked() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await StopReplicasAsync(world, store, 3);
+                (SimulatedNode asking, SimulatedNode stopping, SimulatedNode slow) = (cluster.Nodes[3], cluster.Nodes[4], cluster.Nodes[5]);
+                foreach (SimulatedNode node in cluster.Nodes.Skip(3))
+                    node.Host.Disk.DeleteDirectory(SavedCluster.Data);
+                world.Network.Block(asking.Host, slow.Host);
+                await Task.WhenAll(cluster.StartAgainAsync(asking), cluster.StartAgainAsync(stopping));
+                await cluster.PauseAsync(SavedCluster.Age);
+                await cluster.StartAgainAsync(slow);
+                await cluster.PauseAsync(SavedCluster.Age);
+
+                // Its operator may be about to mount its volume.
+                await stopping.StopForGoodAsync();
+                world.Network.Heal();
+                await cluster.PauseAsync(5 * SavedCluster.Age);
+
+                Assert.Equal(0, Leaderless(asking).EndOffset);
             }
         );
 
@@ -251,15 +276,15 @@ public sealed class EmptyNodeTests
         Play(
             async (world, store) =>
             {
-                SavedCluster cluster = await StopPairAsync(world, store);
+                SavedCluster cluster = await StopReplicasAsync(world, store);
                 // The last leader has the only replica in sync.
                 SimulatedNode empty = cluster.Nodes[isOffline ? 3 : 4];
                 empty.Host.Disk.DeleteDirectory(SavedCluster.Data);
 
-                await Task.WhenAll(cluster.Nodes.Skip(3).Take(isOffline ? 1 : 2).Select(node => StartAgainAsync(cluster, node)));
+                await Task.WhenAll(cluster.Nodes.Skip(3).Take(isOffline ? 1 : 2).Select(cluster.StartAgainAsync));
                 await cluster.PauseAsync(5 * SavedCluster.Age);
 
-                LeaderlessReplica replica = Assert.Single(empty.Running!.Part<BackupPart>().Refills.Report(Uuid.Zero).Leaderless);
+                LeaderlessReplica replica = Leaderless(empty);
                 Assert.Equal((0, 0, 30), (replica.EndOffset, replica.SavedFrom, replica.SavedTo));
             }
         );
@@ -273,7 +298,7 @@ public sealed class EmptyNodeTests
                 await cluster.Client.Admin.ScramUsers.SetAsync("carol", "her password");
                 await cluster.Nodes[0].StopForGoodAsync();
                 cluster.Nodes[0].Properties.Remove("moldau.backup.secret");
-                await StartAgainAsync(cluster, cluster.Nodes[0]);
+                await cluster.StartAgainAsync(cluster.Nodes[0]);
                 await cluster.CreateAsync("later", 1);
                 await cluster.Client.Admin.ScramUsers.SetAsync("dave", "his password");
                 await cluster.SavedAsync();
@@ -320,45 +345,24 @@ public sealed class EmptyNodeTests
             }
         );
 
-    // Saves a partition on the brokers 4 and 5, and stops them in that order.
-    private static async Task<SavedCluster> StopPairAsync(SimulatedWorld world, SimulatedObjectStore store, int unsaved = 0)
+    // Saves a partition on the brokers from 4 on, and stops them in the order of their ids.
+    private static async Task<SavedCluster> StopReplicasAsync(SimulatedWorld world, SimulatedObjectStore store, int replicas = 2)
     {
-        SavedCluster cluster = await SavedCluster.StartAsync(world, store, 5);
-        await cluster.CreateOnAsync("lines", [4, 5], "min.insync.replicas=1");
+        SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3 + replicas);
+        await cluster.CreateOnAsync("lines", [.. Enumerable.Range(4, replicas)], "min.insync.replicas=1");
         await cluster.ProduceAsync("lines", 0, 30);
         await cluster.SavedAsync();
-        store.IsDown = unsaved > 0;
-        await cluster.ProduceAsync("lines", 30, unsaved);
         foreach (SimulatedNode node in cluster.Nodes.Skip(3))
             await node.StopForGoodAsync();
-        store.IsDown = false;
         return cluster;
     }
 
-    private static List<long> StrayOffsets(SimulatedNode node)
-    {
-        string folder = Assert.Single(node.Host.Disk.ListDirectories(SavedCluster.Data), static name =>
-            name.EndsWith("-stray", StringComparison.Ordinal)
-        );
-        using var reader = new SegmentReader(node.Host.Disk, $"{SavedCluster.Data}/{folder}/{0:D20}.log", verify: true);
-        List<long> offsets = [];
-        while (reader.MoveNext())
-            offsets.AddRange(reader.ReadRecords().Select(static record => record.Offset));
-        return offsets;
-    }
+    private static LeaderlessReplica Leaderless(SimulatedNode node) =>
+        Assert.Single(node.Running!.Part<BackupPart>().Refills.Report(Uuid.Zero).Leaderless);
 
     private static async Task<string> LoseSavedAsync(SimulatedWorld world, SimulatedObjectStore store)
     {
         await (await SavedLinesAsync(world, store, 5)).Nodes[0].StopForGoodAsync();
         return (await SavedCluster.VerifyAsync(store.Memory)).Metadata!.ClusterId;
-    }
-
-    private static async Task StartAgainAsync(SavedCluster cluster, SimulatedNode node)
-    {
-        // Until the loop that has supervised it has ended.
-        await cluster.PauseAsync(TimeSpan.FromSeconds(3));
-        node.IsSupervised = true;
-        _ = node.SuperviseAsync();
-        await node.ServingAsync();
     }
 }

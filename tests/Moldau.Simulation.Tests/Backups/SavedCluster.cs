@@ -165,6 +165,16 @@ internal sealed class SavedCluster
         return Nodes[^1].ServingAsync();
     }
 
+    /// <summary>Starts a node that was stopped for good, and waits until it serves.</summary>
+    public async Task StartAgainAsync(SimulatedNode node)
+    {
+        // Until the loop that has supervised it has ended.
+        await PauseAsync(TimeSpan.FromSeconds(3));
+        node.IsSupervised = true;
+        _ = node.SuperviseAsync();
+        await node.ServingAsync();
+    }
+
     /// <summary>Creates a topic with one partition on certain brokers.</summary>
     public async Task CreateOnAsync(string topic, int[] replicas, params string[] configs)
     {

@@ -3,6 +3,7 @@ using Moldau.Broker.Backups.Points;
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Backups.Verifying;
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Configuration;
@@ -52,7 +53,8 @@ internal sealed class BackupPart(
         History = new HistoryGuard(Services, node.Files, node.Options.MetadataLogDir, storage.Identity.MetadataDirectoryId);
         Backup = NewBackup(channel = node.Channel("restore-points"));
         Returns = new TopicReturn(Services, Backup, node.Metadata);
-        partitions.Changes.Refill = refill = new TopicRefill(Services, () => Backup.State);
+        refill = new TopicRefill(Services, () => Backup.State);
+        partitions.Changes.Refills = new RefillGate(refill, storage.Store, node.Options.NodeId);
         Refills = new RefillReporter(node.Options.NodeId, node.Metadata, storage.Partitions, refill, () => Backup.State);
         partitions.Changes.TopicDeleting = Backup.Deleting;
         node.RepairSources.Add(new BackupRepairSource(Services, tiering.Services.Reads, () => Backup.State));
