@@ -8,7 +8,6 @@ using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Protocol.Transport;
 using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
@@ -19,133 +18,29 @@ namespace Moldau.Broker.Handlers;
 /// <remarks>
 /// v2 includes fenced brokers on request (KIP-1073). Errors: UNSUPPORTED_ENDPOINT_TYPE, MISMATCHED_ENDPOINT_TYPE,
 /// CLUSTER_AUTHORIZATION_FAILED (from controllers), BROKER_NOT_AVAILABLE (while the voters of a new cluster have not agreed on its id).
-/// A request with the tagged field of <see cref="InsightTag"/> gets the node's report instead of the brokers, or
-/// CLUSTER_AUTHORIZATION_FAILED without Describe on the cluster (docs/adr/0020). An <see cref="IntegrityOrder"/> beside it needs Alter
-/// on the cluster and is carried out first; INVALID_REQUEST if it is malformed or unknown, BROKER_NOT_AVAILABLE if the node stops.
-/// A request with the tagged field of <see cref="PointTag"/> is a step of a restore point, and needs ClusterAction (docs/adr/0037).
-/// One with that of <see cref="RefillTag"/> asks for a <see cref="RefillReport"/>, and needs Describe on the cluster.
+/// A request with one of Moldau's tagged fields goes to the responder of that field instead.
 /// </remarks>
 /// <param name="metadata">The published metadata.</param>
 /// <param name="clusterId">The cluster id.</param>
 /// <param name="quorum">Returns this node's replica of the metadata log.</param>
-/// <param name="report">Creates the report of this node.</param>
-/// <param name="orders">Carries out orders.</param>
-/// <param name="scheduler">Creates reports away from the socket threads.</param>
-internal sealed class DescribeClusterHandler(
-    MetadataCache metadata,
-    string clusterId,
-    Func<RaftNode> quorum,
-    Func<InsightParts, NodeReport> report,
-    IIntegrityOrders orders,
-    IScheduler scheduler
-) : ApiHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster, 0, 2, ListenerKind.Both)
+/// <param name="reports">Answers requests for the report of this node.</param>
+internal sealed class DescribeClusterHandler(MetadataCache metadata, string clusterId, Func<RaftNode> quorum, NodeReportResponder reports)
+    : ApiHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster, 0, 2, ListenerKind.Both)
 {
     private const sbyte Brokers = 1,
         Controllers = 2;
 
-    /// <summary>The threads that create reports (<see cref="IScheduler.RunBlockingOn"/>), so that logins do not wait for them.</summary>
-    private const string ReportThreads = "reports";
+    /// <summary>Gets the responder for the steps of restore points; null on a node without a backup.</summary>
+    public RestorePointResponder? Points { get; init; }
 
-    /// <summary>Gets what carries out the steps of restore points; null on a node without a backup.</summary>
-    public PointMember? Points { get; init; }
-
-    /// <summary>Gets what reports the logs that are filled from the backup; null on a node without one.</summary>
-    public RefillReporter? Refills { get; init; }
+    /// <summary>Gets the responder for the logs that are filled from the backup; null on a node without one.</summary>
+    public RefillResponder? Refills { get; init; }
 
     protected internal override ValueTask HandleAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context) =>
-        InsightTag.QuestionOf(context.Request) is { } parts ? ReportAsync(context, parts)
-        : PointTag.OrderOf(context.Request) is { } order && Points is { } member ? TakePartAsync(context, member, order)
-        : RefillTag.TopicOf(context.Request) is { } topicId && Refills is { } refills ? ReportRefillsAsync(context, refills, topicId)
+        InsightTag.QuestionOf(context.Request) is { } parts ? reports.AnswerAsync(context, parts)
+        : PointTag.OrderOf(context.Request) is { } order && Points is not null ? Points.AnswerAsync(context, order)
+        : RefillTag.TopicOf(context.Request) is { } topicId && Refills is not null ? Refills.AnswerAsync(context, topicId)
         : DescribeAsync(context);
-
-    private async ValueTask ReportRefillsAsync(
-        RequestContext<DescribeClusterRequest, DescribeClusterResponse> context,
-        RefillReporter refills,
-        Uuid topicId
-    )
-    {
-        DescribeClusterResponse response = context.Response;
-        if (!context.Access.AllowsOnCluster(AclOperation.Describe))
-        {
-            response.ErrorCode = (short)ErrorCode.ClusterAuthorizationFailed;
-            response.ErrorMessage = "The state of refills needs the permission Describe on the cluster.";
-            return;
-        }
-
-        response.ClusterId = clusterId;
-        await scheduler.RunBlockingOn(ReportThreads, () => RefillTag.Answer(response, refills.Report(topicId)));
-    }
-
-    private async ValueTask TakePartAsync(
-        RequestContext<DescribeClusterRequest, DescribeClusterResponse> context,
-        PointMember member,
-        PointOrder order
-    )
-    {
-        DescribeClusterResponse response = context.Response;
-        response.ClusterId = clusterId;
-        if (!context.Access.AllowsOnCluster(AclOperation.ClusterAction))
-        {
-            response.ErrorCode = (short)ErrorCode.ClusterAuthorizationFailed;
-            response.ErrorMessage = "The steps of a restore point need the permission ClusterAction on the cluster.";
-            return;
-        }
-
-        // Away from the socket thread: cutting and encoding take time in proportion to the partitions.
-        await scheduler.Start("step of a restore point", async () => PointTag.Answer(response, await member.ObeyAsync(order)));
-    }
-
-    private async ValueTask ReportAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context, InsightParts parts)
-    {
-        DescribeClusterResponse response = context.Response;
-        (ErrorCode error, string? message) =
-            !context.Access.AllowsOnCluster(AclOperation.Describe)
-                ? (ErrorCode.ClusterAuthorizationFailed, "Events, clients and traffic need the permission Describe on the cluster.")
-            : InsightTag.HasOrder(context.Request) ? await ObeyAsync(context)
-            : (ErrorCode.None, null);
-        if (error != ErrorCode.None)
-        {
-            (response.ErrorCode, response.ErrorMessage) = ((short)error, message);
-            return;
-        }
-
-        response.ClusterId = clusterId;
-        bool showsSettings = (context.Access with { IsQuiet = true }).AllowsOnCluster(AclOperation.DescribeConfigs);
-        await scheduler.RunBlockingOn(ReportThreads, () => InsightTag.Answer(response, ReportFor(parts, showsSettings)));
-    }
-
-    private NodeReport ReportFor(InsightParts parts, bool showsSettings)
-    {
-        NodeReport whole = report(parts);
-        return showsSettings
-            ? whole
-            : whole with
-            {
-                Events = [.. whole.Events.Select(EventCatalog.WithoutSettings)],
-                Outlook = whole.Outlook?.WithoutSettings(),
-            };
-    }
-
-    private async Task<(ErrorCode, string?)> ObeyAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)
-    {
-        if (!context.Access.AllowsOnCluster(AclOperation.Alter))
-            return (ErrorCode.ClusterAuthorizationFailed, "Starting a scrub and accepting a gap need the permission Alter on the cluster.");
-        try
-        {
-            IntegrityOrder? order = InsightTag.OrderOf(context.Request);
-            if (order is { Scrub: { BytesPerSecond: null or >= 0 } scrub, Gap: null })
-                orders.StartScrub(scrub, context.Access, context.ClientId);
-            else if (order is { Gap: { Topic.Length: > 0, Partition: >= 0, From: >= 0 } gap, Scrub: null } && gap.From < gap.To)
-                await orders.AcceptAsync(gap, context.Access, context.ClientId);
-            else
-                return (ErrorCode.InvalidRequest, "The order is malformed, or unknown to this release.");
-            return (ErrorCode.None, null);
-        }
-        catch (OperationCanceledException)
-        {
-            return (ErrorCode.BrokerNotAvailable, "The node is stopping.");
-        }
-    }
 
     private ValueTask DescribeAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)
     {

@@ -27,18 +27,7 @@ internal sealed class TopicsPart(
     public override IEnumerable<ApiHandler> Handlers =>
         [
             new MetadataHandler(node.Metadata, AutoCreation, storage.Identity.ClusterId, failed),
-            new DescribeClusterHandler(
-                node.Metadata,
-                storage.Identity.ClusterId,
-                () => quorum.Raft,
-                reporter.Report,
-                integrity,
-                node.Scheduler
-            )
-            {
-                Points = backup?.Backup.Member,
-                Refills = backup?.Refills,
-            },
+            CreateDescribeCluster(storage.Identity.ClusterId),
             new DescribeTopicPartitionsHandler(node.Metadata, () => node.Options.Values.Get(TopicDefaultKeys.MaxRequestPartitionSizeLimit)),
             new DescribeConfigsHandler(node.Metadata, node.DynamicConfig, node.Logger, node.Options.NodeId),
             new ListConfigResourcesHandler(node.Metadata),
@@ -75,4 +64,11 @@ internal sealed class TopicsPart(
         };
         return Task.CompletedTask;
     }
+
+    private DescribeClusterHandler CreateDescribeCluster(string clusterId) =>
+        new(node.Metadata, clusterId, () => quorum.Raft, new NodeReportResponder(clusterId, reporter.Report, integrity, node.Scheduler))
+        {
+            Points = backup?.Backup.Member is { } member ? new RestorePointResponder(clusterId, member, node.Scheduler) : null,
+            Refills = backup?.Refills is { } refills ? new RefillResponder(clusterId, refills, node.Scheduler) : null,
+        };
 }

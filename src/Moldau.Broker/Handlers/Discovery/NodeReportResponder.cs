@@ -1,0 +1,80 @@
+using Moldau.Broker.Requests;
+using Moldau.Insight;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
+using Moldau.Security;
+
+namespace Moldau.Broker.Handlers;
+
+/// <summary>Answers a DescribeCluster request that has an <see cref="InsightTag"/> with the report of this node (docs/adr/0020).</summary>
+/// <remarks>
+/// An <see cref="IntegrityOrder"/> in the request is carried out first. Errors: CLUSTER_AUTHORIZATION_FAILED without Describe on the
+/// cluster, or without Alter for an order; INVALID_REQUEST if the order is malformed or unknown; BROKER_NOT_AVAILABLE if the node stops.
+/// </remarks>
+/// <param name="clusterId">The cluster id.</param>
+/// <param name="report">Creates the report of this node.</param>
+/// <param name="orders">Carries out orders.</param>
+/// <param name="scheduler">Creates reports away from the socket threads.</param>
+internal sealed class NodeReportResponder(
+    string clusterId,
+    Func<InsightParts, NodeReport> report,
+    IIntegrityOrders orders,
+    IScheduler scheduler
+)
+{
+    /// <summary>The threads that create reports (<see cref="IScheduler.RunBlockingOn"/>), so that logins do not wait for them.</summary>
+    public const string ReportThreads = "reports";
+
+    public async ValueTask AnswerAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context, InsightParts parts)
+    {
+        DescribeClusterResponse response = context.Response;
+        (ErrorCode error, string? message) =
+            !context.Access.AllowsOnCluster(AclOperation.Describe)
+                ? (ErrorCode.ClusterAuthorizationFailed, "Events, clients and traffic need the permission Describe on the cluster.")
+            : InsightTag.HasOrder(context.Request) ? await ObeyAsync(context)
+            : (ErrorCode.None, null);
+        if (error != ErrorCode.None)
+        {
+            (response.ErrorCode, response.ErrorMessage) = ((short)error, message);
+            return;
+        }
+
+        response.ClusterId = clusterId;
+        bool showsSettings = (context.Access with { IsQuiet = true }).AllowsOnCluster(AclOperation.DescribeConfigs);
+        await scheduler.RunBlockingOn(ReportThreads, () => InsightTag.Answer(response, ReportFor(parts, showsSettings)));
+    }
+
+    private NodeReport ReportFor(InsightParts parts, bool showsSettings)
+    {
+        NodeReport whole = report(parts);
+        return showsSettings
+            ? whole
+            : whole with
+            {
+                Events = [.. whole.Events.Select(EventCatalog.WithoutSettings)],
+                Outlook = whole.Outlook?.WithoutSettings(),
+            };
+    }
+
+    private async Task<(ErrorCode, string?)> ObeyAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)
+    {
+        if (!context.Access.AllowsOnCluster(AclOperation.Alter))
+            return (ErrorCode.ClusterAuthorizationFailed, "Starting a scrub and accepting a gap need the permission Alter on the cluster.");
+        try
+        {
+            IntegrityOrder? order = InsightTag.OrderOf(context.Request);
+            if (order is { Scrub: { BytesPerSecond: null or >= 0 } scrub, Gap: null })
+                orders.StartScrub(scrub, context.Access, context.ClientId);
+            else if (order is { Gap: { Topic.Length: > 0, Partition: >= 0, From: >= 0 } gap, Scrub: null } && gap.From < gap.To)
+                await orders.AcceptAsync(gap, context.Access, context.ClientId);
+            else
+                return (ErrorCode.InvalidRequest, "The order is malformed, or unknown to this release.");
+            return (ErrorCode.None, null);
+        }
+        catch (OperationCanceledException)
+        {
+            return (ErrorCode.BrokerNotAvailable, "The node is stopping.");
+        }
+    }
+}
