@@ -5,9 +5,6 @@ namespace Moldau.Insight;
 /// <summary>The kinds of events. Ids and names stay the same in later releases.</summary>
 public static class EventCatalog
 {
-    /// <summary>The text that replaces what a reader may not see.</summary>
-    internal const string Hidden = "[hidden without DescribeConfigs on the cluster]";
-
     private const string WhichMember = "member {member}[ with instance id {instance}] (client {client}, {address})",
         WhichClient = "client {client} (user {user}, {address})",
         WhichRange = "{file}, byte {position}[, offsets {firstOffset} to {lastOffset}]",
@@ -667,17 +664,6 @@ public static class EventCatalog
 
     /// <summary>Returns whether every broker records an event, so that a reader of several reports finds it in each.</summary>
     public static bool IsSeenByAllBrokers(ClusterEvent each) => each.Is(BrokerDown) || each.Is(BrokerStopped) || each.Is(BrokerReturned);
-
-    /// <summary>Returns an event for a reader without DescribeConfigs on the cluster: who changed quotas or configs, but not how.</summary>
-    public static ClusterEvent WithoutSettings(ClusterEvent each)
-    {
-        if (Array.Find([BrokerChanged, GroupChanged, QuotaChanged], each.Is) is not { } kind)
-            return each;
-        Occurrence told = kind.Of(each.Subject);
-        foreach ((string field, string value) in each.Fields)
-            told.With(field, field == EventField.Change ? Hidden : value);
-        return each with { Message = told.ToString(), Fields = told.Fields };
-    }
 
     // Not distinct by member id: a consumer that is removed again and again returns with a new one each time.
     private static EventKind OfMember(int id, string name, string template, string meaning) =>

@@ -14,16 +14,4 @@ public sealed record OutlookReport
 
     /// <summary>Gets or sets the last failure of each kind.</summary>
     public IReadOnlyList<WorkFailure> Failures { get; set; } = [];
-
-    /// <summary>
-    /// Returns the report for a reader without DescribeConfigs on the cluster. Limits and most obstacles are values of configs, and the
-    /// messages of the log quote some.
-    /// </summary>
-    public OutlookReport WithoutSettings() =>
-        this with
-        {
-            Resources = [.. Resources.Select(static each => each.Setting is null ? each : each with { Limit = null })],
-            Obstacles = [.. Obstacles.Where(static each => each.Cause is ObstacleCauses.FutureTimestamp or ObstacleCauses.OpenTransaction)],
-            Failures = [.. Failures.Select(static each => each with { Message = EventCatalog.Hidden })],
-        };
 }

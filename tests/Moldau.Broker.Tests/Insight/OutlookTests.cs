@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Moldau.Broker.Handlers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Tests.Handlers.Permissions;
 using Moldau.Insight;
@@ -30,11 +31,12 @@ public sealed class OutlookTests
     [Fact]
     public void A_report_without_settings_keeps_the_failures_and_the_obstacles_that_lie_in_records()
     {
-        OutlookReport report = new OutlookReport
+        var whole = new OutlookReport
         {
             Obstacles = [new(ObstacleCauses.LongSegment, "t") { Value = 54321 }, new(ObstacleCauses.FutureTimestamp, "t")],
             Failures = [new("Applying the configuration", "a has the invalid value '54321'", 42)],
-        }.WithoutSettings();
+        };
+        OutlookReport report = new ReportAccess(Access.None).Filter(new NodeReport { Outlook = whole }).Outlook!;
         Assert.Equal(ObstacleCauses.FutureTimestamp, Assert.Single(report.Obstacles).Cause);
         Assert.DoesNotContain("54321", Assert.Single(report.Failures).Message, StringComparison.Ordinal);
     }

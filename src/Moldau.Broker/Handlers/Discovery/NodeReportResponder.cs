@@ -41,20 +41,8 @@ internal sealed class NodeReportResponder(
         }
 
         response.ClusterId = clusterId;
-        bool showsSettings = (context.Access with { IsQuiet = true }).AllowsOnCluster(AclOperation.DescribeConfigs);
-        await scheduler.RunBlockingOn(ReportThreads, () => InsightTag.Answer(response, ReportFor(parts, showsSettings)));
-    }
-
-    private NodeReport ReportFor(InsightParts parts, bool showsSettings)
-    {
-        NodeReport whole = report(parts);
-        return showsSettings
-            ? whole
-            : whole with
-            {
-                Events = [.. whole.Events.Select(EventCatalog.WithoutSettings)],
-                Outlook = whole.Outlook?.WithoutSettings(),
-            };
+        var reader = new ReportAccess(context.Access);
+        await scheduler.RunBlockingOn(ReportThreads, () => InsightTag.Answer(response, reader.Filter(report(parts))));
     }
 
     private async Task<(ErrorCode, string?)> ObeyAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)
