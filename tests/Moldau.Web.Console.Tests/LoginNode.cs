@@ -83,12 +83,12 @@ public sealed class LoginNode : TemporaryNode, IAsyncLifetime
     private async Task FillAsync()
     {
         AdminClient admin = Client.Admin;
-        (
-            await admin.Topics.CreateAsync([
-                new NewTopic(Topic, 1) { Configs = new Dictionary<string, string> { ["retention.ms"] = "123456789" } },
-            ])
-        )[0]
-            .ThrowIfFailed();
+        (await admin.Topics.CreateAsync([new NewTopic(Topic, 1)]))[0].ThrowIfFailed();
+        // As a change, so that an event has the value too.
+        await admin.Configs.AlterAsync(
+            new ConfigResource(ConfigResourceType.Topic, Topic),
+            [new ConfigChange("retention.ms", ConfigOperation.Set, "123456789")]
+        );
         (await admin.Topics.CreateAsync([new NewTopic("_schemas", 1)]))[0].ThrowIfFailed();
         await using (var producer = new Producer(Client))
         {

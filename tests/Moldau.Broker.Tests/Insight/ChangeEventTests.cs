@@ -12,6 +12,12 @@ namespace Moldau.Broker.Tests.Insight;
 /// <summary>Tests the events for changes of brokers, ACLs, users, quotas and offsets.</summary>
 public sealed class ChangeEventTests
 {
+    private static readonly (ResourceType, string, AclOperation) Describe = (
+        ResourceType.Cluster,
+        Access.ClusterName,
+        AclOperation.Describe
+    );
+
     [Fact]
     public void Changes_of_ACLs_name_the_entries_and_who_made_them() =>
         GuardedNode.Run(async node =>
@@ -72,25 +78,85 @@ public sealed class ChangeEventTests
             );
         });
 
-    [Fact]
-    public void The_values_of_quotas_and_configs_need_DescribeConfigs() =>
+    [Theory]
+    [InlineData(ResourceType.Topic, "other", "")]
+    [InlineData(ResourceType.Topic, "orders", "topic-changed")]
+    [InlineData(ResourceType.Group, "billing", "group-changed")]
+    [InlineData(ResourceType.Cluster, Access.ClusterName, "broker-changed quota-changed")]
+    public void The_values_of_quotas_and_configs_need_DescribeConfigs_on_their_resource(ResourceType type, string name, string shown) =>
         GuardedNode.Run(async node =>
         {
+            await node.World.CreateTopicAsync("orders");
             await node.Admin.AskAsync(Quota("producer_byte_rate", 54321, validateOnly: false), 1);
+            await node.Admin.AskAsync(Config(2, "orders", ("retention.ms", "54321")), 1);
             await node.Admin.AskAsync(Config(4, "", ("log.retention.ms", "54321")), 1);
             await node.Admin.AskAsync(Config(32, "billing", ("consumer.session.timeout.ms", "54321")), 1);
-            (ResourceType, string, AclOperation) describe = (ResourceType.Cluster, Access.ClusterName, AclOperation.Describe);
 
-            await node.PermitAsync(describe);
+            await node.PermitAsync(Describe, (type, name, AclOperation.DescribeConfigs));
             IReadOnlyList<ClusterEvent> events = (await node.World.ReportAsync()).Events;
-            Assert.Equal(3, events.Count(static each => each.Kind.EndsWith("-changed", StringComparison.Ordinal)));
-            Assert.DoesNotContain(events, Tells);
+            Assert.Equal(4, events.Count(static each => each.Kind.EndsWith("-changed", StringComparison.Ordinal)));
+            Assert.Equal(shown, string.Join(' ', events.Where(Tells).Select(static each => each.Kind).Order(StringComparer.Ordinal)));
+            Assert.Empty(await node.World.EventsAsync(EventCatalog.AccessRefused));
+        });
 
-            await node.PermitAsync(describe, (ResourceType.Cluster, Access.ClusterName, AclOperation.DescribeConfigs));
-            Assert.Equal(3, (await node.World.ReportAsync()).Events.Count(Tells));
+    [Fact]
+    public void Describe_on_the_cluster_shows_who_changed_a_topic_and_how_its_partitions_changed() =>
+        GuardedNode.Run(async node =>
+        {
+            await node.World.CreateTopicAsync("t");
+            var replaced = new AlterConfigsRequest.AlterConfigsResource { ResourceType = 2, ResourceName = "t" };
+            replaced.Configs.Add(new() { Name = "retention.ms", Value = "54321" });
+            await node.Admin.AskAsync(new AlterConfigsRequest { Resources = [replaced] }, 2);
+            var grown = new CreatePartitionsRequest.CreatePartitionsTopic
+            {
+                Name = "t",
+                Count = 3,
+                Assignments = null,
+            };
+            await node.Admin.AskAsync(new CreatePartitionsRequest { TimeoutMs = 5000, Topics = [grown] }, 3);
+            await node.Admin.AskAsync(
+                new AlterPartitionReassignmentsRequest { Topics = [new() { Name = "t", Partitions = [new() { Replicas = [1] }] }] },
+                0
+            );
 
-            static bool Tells(ClusterEvent each) =>
-                each.Fields.Values.Append(each.Message).Any(static text => text.Contains("54321", StringComparison.Ordinal));
+            await node.PermitAsync(Describe);
+            ClusterEvent[] events = await node.World.EventsAsync(EventCatalog.TopicChanged);
+            Assert.All(events, static each => Assert.Equal(("t", "admin"), (each.Subject, each.Text(EventField.User))));
+            Assert.Equal(
+                ["[hidden without DescribeConfigs on the topic]", "partitions: 3", "moves of partitions: 0 to brokers 1"],
+                events.Select(static each => each.Text(EventField.Change))
+            );
+        });
+
+    [Theory]
+    [InlineData("max.message.bytes", 60_000, 0)]
+    [InlineData("message.timestamp.after.max.ms", 1, 60_000)]
+    public void The_limit_that_has_refused_a_batch_needs_DescribeConfigs_on_the_topic(string setting, int bytes, int aheadMs) =>
+        GuardedNode.Run(async node =>
+        {
+            await node.World.CreateTopicAsync("t", 1, (setting, "54321"));
+            await node.Admin.AskAsync(Batches.Produce("t", 0, Batches.Of(node.World.Now() + aheadMs, new string('x', bytes))), 9);
+
+            await node.PermitAsync(Describe, (ResourceType.Cluster, Access.ClusterName, AclOperation.DescribeConfigs));
+            (ClusterEvent refused, RecordRefusal refusal) = await ReadAsync();
+            Assert.Equal((setting, setting), (refused.Text(EventField.Setting), refusal.Setting));
+            Assert.False(Tells(refused));
+            Assert.All([refused.Text(EventField.Reason), refusal.Reason, refusal.Limit], static text =>
+                Assert.True(text is null or "[hidden without DescribeConfigs on the topic]", text)
+            );
+
+            await node.PermitAsync(Describe, (ResourceType.Topic, "t", AclOperation.DescribeConfigs));
+            (refused, refusal) = await ReadAsync();
+            Assert.Equal(("54321", "54321"), (refused.Text(EventField.Limit), refusal.Limit));
+
+            async Task<(ClusterEvent, RecordRefusal)> ReadAsync()
+            {
+                NodeReport report = await node.World.ReportAsync();
+                return (
+                    Assert.Single(report.Events, static each => each.Is(EventCatalog.RecordsRefused)),
+                    Assert.Single(report.Clients.SelectMany(static client => client.Refusals))
+                );
+            }
         });
 
     [Fact]
@@ -278,4 +344,7 @@ public sealed class ChangeEventTests
             resource.Configs.Add(new() { Name = key, Value = value });
         return new IncrementalAlterConfigsRequest { Resources = [resource] };
     }
+
+    private static bool Tells(ClusterEvent each) =>
+        each.Fields.Values.Append(each.Message).Any(static text => text.Contains("54321", StringComparison.Ordinal));
 }

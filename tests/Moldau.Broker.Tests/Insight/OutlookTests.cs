@@ -41,6 +41,20 @@ public sealed class OutlookTests
         Assert.DoesNotContain("54321", Assert.Single(report.Failures).Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(ResourceType.Topic, "t", ObstacleCauses.LongSegment)]
+    [InlineData(ResourceType.Cluster, Access.ClusterName, ObstacleCauses.RareRetention)]
+    public void An_obstacle_needs_DescribeConfigs_on_the_owner_of_its_config(ResourceType type, string name, string shown)
+    {
+        var outlook = new OutlookReport { Obstacles = [new(ObstacleCauses.LongSegment, "t"), new(ObstacleCauses.RareRetention, "t")] };
+        GuardedNode.Run(async node =>
+        {
+            await node.PermitAsync((type, name, AclOperation.DescribeConfigs));
+            var reader = new ReportAccess(new Access(Principal.Anonymous, "10.0.0.7", node.World.Node.Context.Authorizer));
+            Assert.Equal(shown, Assert.Single(reader.Filter(new NodeReport { Outlook = outlook }).Outlook!.Obstacles).Cause);
+        });
+    }
+
     [Fact]
     public void Refusals_name_no_delegation_token_and_no_owner_of_one()
     {

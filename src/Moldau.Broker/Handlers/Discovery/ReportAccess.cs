@@ -1,44 +1,94 @@
+using Moldau.Broker.Requests.Pipeline;
 using Moldau.Insight;
+using Moldau.Protocol;
 using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 
-/// <summary>Hides the values of configs and quotas in a <see cref="NodeReport"/> from a reader without DescribeConfigs.</summary>
+/// <summary>
+/// Hides the values of configs and quotas in a <see cref="NodeReport"/> that Kafka's APIs would refuse its reader. Those of a topic or a
+/// group need DescribeConfigs on it, and all others DescribeConfigs on the cluster.
+/// </summary>
 internal sealed class ReportAccess(Access reader)
 {
-    private const string Hidden = "[hidden without DescribeConfigs on the cluster]";
+    private const string HiddenOfCluster = "[hidden without DescribeConfigs on the cluster]",
+        HiddenOfGroup = "[hidden without DescribeConfigs on the group]",
+        HiddenOfTopic = "[hidden without DescribeConfigs on the topic]";
+
+    /// <summary>The errors of refused batches whose reasons quote a limit of the topic.</summary>
+    private static readonly string[] QuotingErrors =
+    [
+        ErrorCode.MessageTooLarge.KafkaName(),
+        ErrorCode.RecordListTooLarge.KafkaName(),
+        ErrorCode.InvalidTimestamp.KafkaName(),
+    ];
 
     private readonly Access quiet = reader with { IsQuiet = true };
 
+    private bool SeesCluster => quiet.AllowsOnCluster(AclOperation.DescribeConfigs);
+
     /// <summary>Returns the report as the reader may see it. It keeps all events: who changed what, but not how.</summary>
     public NodeReport Filter(NodeReport report) =>
-        quiet.AllowsOnCluster(AclOperation.DescribeConfigs)
+        !quiet.IsRestricted
             ? report
             : report with
             {
                 Events = [.. report.Events.Select(Filter)],
+                Clients = [.. report.Clients.Select(client => client with { Refusals = [.. client.Refusals.Select(Filter)] })],
                 Outlook = report.Outlook is { } outlook ? Filter(outlook) : null,
             };
 
-    private static ClusterEvent Filter(ClusterEvent each)
+    private bool SeesTopic(string topic) => quiet.Allows(AclOperation.DescribeConfigs, ResourceType.Topic, topic);
+
+    private bool SeesGroup(string group) => quiet.Allows(AclOperation.DescribeConfigs, ResourceType.Group, group);
+
+    private ClusterEvent Filter(ClusterEvent each)
     {
-        if (Array.Find([EventCatalog.BrokerChanged, EventCatalog.GroupChanged, EventCatalog.QuotaChanged], each.Is) is not { } kind)
+        if (Array.Find([EventCatalog.BrokerChanged, EventCatalog.QuotaChanged], each.Is) is { } kind && !SeesCluster)
+            return Hide(each, kind, HiddenOfCluster, EventField.Change);
+        if (each.Is(EventCatalog.GroupChanged) && !SeesGroup(each.Subject))
+            return Hide(each, EventCatalog.GroupChanged, HiddenOfGroup, EventField.Change);
+        if (each.Is(EventCatalog.TopicChanged) && !ChangeEvents.IsOfPartitions(each) && !SeesTopic(each.Subject))
+            return Hide(each, EventCatalog.TopicChanged, HiddenOfTopic, EventField.Change);
+        if (!each.Is(EventCatalog.RecordsRefused) || SeesTopic(each.Subject))
             return each;
-        Occurrence told = kind.Of(each.Subject);
-        foreach ((string field, string value) in each.Fields)
-            told.With(field, field == EventField.Change ? Hidden : value);
-        return each with { Message = told.ToString(), Fields = told.Fields };
+        return QuotingErrors.Contains(each.Text(EventField.Error))
+            ? Hide(each, EventCatalog.RecordsRefused, HiddenOfTopic, EventField.Limit, EventField.Reason)
+            : Hide(each, EventCatalog.RecordsRefused, HiddenOfTopic, EventField.Limit);
     }
 
-    // Limits and most obstacles are values of configs, and the messages of the log quote some.
-    private static OutlookReport Filter(OutlookReport outlook) =>
-        outlook with
-        {
-            Resources = [.. outlook.Resources.Select(static each => each.Setting is null ? each : each with { Limit = null })],
-            Obstacles =
-            [
-                .. outlook.Obstacles.Where(static each => each.Cause is ObstacleCauses.FutureTimestamp or ObstacleCauses.OpenTransaction),
-            ],
-            Failures = [.. outlook.Failures.Select(static each => each with { Message = Hidden })],
-        };
+    private RecordRefusal Filter(RecordRefusal refusal) =>
+        SeesTopic(refusal.Topic)
+            ? refusal
+            : refusal with
+            {
+                Limit = refusal.Limit is null ? null : HiddenOfTopic,
+                Reason = refusal.Reason is not null && QuotingErrors.Contains(refusal.Error) ? HiddenOfTopic : refusal.Reason,
+            };
+
+    // Limits are values of configs, and the messages of the log quote some.
+    private OutlookReport Filter(OutlookReport outlook)
+    {
+        OutlookReport shown = outlook with { Obstacles = [.. outlook.Obstacles.Where(Sees)] };
+        return SeesCluster
+            ? shown
+            : shown with
+            {
+                Resources = [.. outlook.Resources.Select(static each => each.Setting is null ? each : each with { Limit = null })],
+                Failures = [.. outlook.Failures.Select(static each => each with { Message = HiddenOfCluster })],
+            };
+    }
+
+    // An obstacle lies in the records, or else in a config.
+    private bool Sees(LogObstacle obstacle) =>
+        obstacle.Cause is ObstacleCauses.FutureTimestamp or ObstacleCauses.OpenTransaction
+        || (ObstacleCauses.IsOfBroker(obstacle.Cause) ? SeesCluster : SeesTopic(obstacle.Topic));
+
+    private static ClusterEvent Hide(ClusterEvent each, EventKind kind, string replacement, params string[] fields)
+    {
+        Occurrence told = kind.Of(each.Subject);
+        foreach ((string name, string value) in each.Fields)
+            told.With(name, fields.Contains(name) ? replacement : value);
+        return each with { Message = told.ToString(), Fields = told.Fields };
+    }
 }

@@ -12,6 +12,9 @@ namespace Moldau.Broker.Requests.Pipeline;
 /// </summary>
 internal static class ChangeEvents
 {
+    private const string Grown = "partitions: ",
+        Moved = "moves of partitions: ";
+
     public static bool Concerns(ApiKey api) =>
         api
             is ApiKey.CreateTopics
@@ -62,6 +65,11 @@ internal static class ChangeEvents
             _ => [],
         };
 
+    /// <summary>Returns whether a <c>topic-changed</c> event is about the partitions of the topic, and not about its configs.</summary>
+    public static bool IsOfPartitions(ClusterEvent changed) =>
+        changed.Text(EventField.Change) is { } change
+        && (change.StartsWith(Grown, StringComparison.Ordinal) || change.StartsWith(Moved, StringComparison.Ordinal));
+
     // A broker that creates a topic for a client records that itself. Brokers, also Kafka's, give a controller their id as client id.
     private static bool IsFromBroker(RequestContext context) =>
         context.Connection.Listener.Kind == ListenerKind.Controller && context.ClientId is { Length: > 0 } id && id.All(char.IsAsciiDigit);
@@ -80,7 +88,7 @@ internal static class ChangeEvents
         HashSet<string> done = [.. response.Results.Where(static topic => topic.ErrorCode == 0).Select(static topic => topic.Name)];
         return request
             .Topics.Where(topic => done.Remove(topic.Name))
-            .Select(static topic => Changed(topic.Name, "partitions: ", [$"{topic.Count}"]));
+            .Select(static topic => Changed(topic.Name, Grown, [$"{topic.Count}"]));
     }
 
     // The former offsets of a share group are with other coordinators, so the event does not count records.
@@ -121,7 +129,7 @@ internal static class ChangeEvents
                 )
                 .ToArray()
             where moves.Length > 0
-            select Changed(topic.Name, "moves of partitions: ", moves);
+            select Changed(topic.Name, Moved, moves);
     }
 
     private static IEnumerable<Occurrence> Of(DeleteRecordsResponse response) =>
