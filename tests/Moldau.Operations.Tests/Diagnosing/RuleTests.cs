@@ -292,6 +292,69 @@ public sealed class RuleTests
         Assert.StartsWith(remedy, Assert.Single(finding.Remedies).Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("max.message.bytes", "MESSAGE_TOO_LARGE", "2000", true)]
+    [InlineData("max.message.bytes", "MESSAGE_TOO_LARGE", "1999", false)]
+    [InlineData("max.message.bytes", "MESSAGE_TOO_LARGE", null, false)]
+    [InlineData("segment.bytes", "RECORD_LIST_TOO_LARGE", "2000", true)]
+    public void A_limit_that_admits_the_refused_batch_by_now_is_not_raised_again(string key, string error, string? value, bool isRaised)
+    {
+        var refusal = new RecordRefusal("orders", error, 1, NowMs)
+        {
+            Bytes = 2000,
+            Setting = key,
+            Limit = "1000",
+        };
+        var report = new NodeReport
+        {
+            Node = 1,
+            NowMs = NowMs,
+            Clients = [new(Shop) { Refusals = [refusal] }],
+        };
+        Dictionary<(string, string), string> settings = [];
+        if (value is not null)
+            settings[("orders", key)] = value;
+        Evidence evidence = Of([]) with { Insight = new ClusterInsight([report], []), Settings = settings };
+
+        Finding finding = Assert.Single(Doctor.Diagnose(evidence).Findings);
+        string[] commands = isRaised ? [] : [$"moldau topic alter orders --config {key}=4000"];
+        Assert.Equal(commands, Visit.CommandsOf(finding));
+        Assert.Equal(isRaised, Assert.Single(finding.Remedies).Text.StartsWith("The limit has been raised", StringComparison.Ordinal));
+        // The doctor reads only these configs from a cluster.
+        Assert.Contains(key, TopicKeys.All);
+    }
+
+    [Theory]
+    [InlineData(5, "pay-7", false)]
+    [InlineData(3, "pay-7", false)]
+    [InlineData(2, "pay-7", true)]
+    [InlineData(5, "other", true)]
+    public void A_producer_that_its_own_timeouts_have_fenced_is_not_said_to_share_its_id(int timeouts, string timedOut, bool isShared)
+    {
+        static ClusterEvent Event(EventKind kind, string id, int count) =>
+            new()
+            {
+                Node = 1,
+                Kind = kind.Name,
+                SubjectType = kind.SubjectType,
+                Subject = id,
+                Count = count,
+                LastMs = NowMs,
+            };
+
+        var report = new NodeReport
+        {
+            Node = 1,
+            NowMs = NowMs,
+            Events = [Event(EventCatalog.TransactionTimedOut, timedOut, timeouts), Event(EventCatalog.ProducerFenced, "pay-7", 5)],
+        };
+        ILookup<bool, Finding> byAdvice = Doctor
+            .Diagnose(Of([]) with { Insight = new ClusterInsight([report], []) })
+            .Findings.ToLookup(static each => each.Remedies[0].Text.Contains("share this transactional.id", StringComparison.Ordinal));
+        Assert.Equal(isShared, byAdvice.Contains(true));
+        Assert.Contains("transaction.timeout.ms", Assert.Single(byAdvice[false]).Remedies[0].Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_client_is_named_with_the_topic_that_it_waits_for()
     {
