@@ -56,6 +56,23 @@ public sealed class ClusterFileTests : IDisposable
     }
 
     [Fact]
+    public void A_second_command_on_a_directory_is_told_to_wait_for_the_first()
+    {
+        using (ClusterFolder.Lock(root))
+        {
+            string message = Assert.Throws<IOException>(() => ClusterFolder.Lock(root)).Message;
+            Assert.StartsWith($"another 'moldau security' command is changing {root},", message, StringComparison.Ordinal);
+            Assert.Contains("Run it again when the other has ended", message, StringComparison.Ordinal);
+            Assert.Single(Directory.EnumerateFiles(root));
+        }
+
+        // A command that was killed leaves its file, but no lock.
+        File.WriteAllText(Path.Combine(root, ".lock"), "");
+        ClusterFolder.Lock(root)!.Dispose();
+        Assert.Empty(Directory.EnumerateFiles(root));
+    }
+
+    [Fact]
     public async Task A_further_node_has_the_servers_and_the_backup_of_the_first()
     {
         await InitAsync(new PortChoice(Metrics: "9404", Console: "8443", Registry: "8441,8442"), Path.Combine(Cluster, "store"));

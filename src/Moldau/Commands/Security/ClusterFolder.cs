@@ -11,6 +11,11 @@ namespace Moldau.Commands.Security;
 /// </summary>
 internal sealed class ClusterFolder
 {
+    // The HResult of opening a locked file.
+    private const int WouldBlockLinux = 11,
+        WouldBlockMac = 35,
+        WindowsSharingViolation = unchecked((int)0x80070020);
+
     private readonly string path;
 
     /// <summary>Reads the directory.</summary>
@@ -63,17 +68,24 @@ internal sealed class ClusterFolder
 
     /// <summary>Keeps other commands from changing a directory until the result is disposed.</summary>
     /// <exception cref="IOException">Another command is at work.</exception>
-    public static IDisposable? Lock(string directory) =>
-        Directory.Exists(directory)
-            ? new FileStream(
-                Join(directory, ".lock"),
-                FileMode.OpenOrCreate,
-                FileAccess.Write,
-                FileShare.None,
-                0,
-                FileOptions.DeleteOnClose
-            )
-            : null;
+    public static IDisposable? Lock(string directory)
+    {
+        if (!Directory.Exists(directory))
+            return null;
+        string file = Join(directory, ".lock");
+        try
+        {
+            return new FileStream(file, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose);
+        }
+        catch (IOException e) when (e.HResult is WouldBlockLinux or WouldBlockMac or WindowsSharingViolation)
+        {
+            throw new IOException(
+                $"another 'moldau security' command is changing {directory}, so this one has changed nothing. "
+                    + $"Run it again when the other has ended. Do not delete {file}: the lock ends with that process",
+                e
+            );
+        }
+    }
 
     /// <summary>Returns the CA with a certificate; null if its key is not in the directory.</summary>
     public CertificateIssuer? FindIssuer(X509Certificate2 authority, DateTimeOffset now) =>
