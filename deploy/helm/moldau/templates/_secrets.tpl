@@ -30,6 +30,47 @@ metadata:
 {{ printf "%s.%s" (include "moldau.name" .) .Release.Namespace | trunc 64 }}
 {{- end }}
 
+{{/* The subject of the nodes' certificate, which is their principal. */}}
+{{- define "moldau.subject" -}}
+{{ .Values.tls.existing.subject | default (printf "CN=%s" (include "moldau.commonName" .)) }}
+{{- end }}
+
+{{/* The TLS mode, the subject, and the object with the trusted CAs, as JSON. The StatefulSet records them for the next upgrade. */}}
+{{- define "moldau.tlsSetup" -}}
+{{- $configMap := ternary (printf "%s-ca" (include "moldau.name" .)) .Values.tls.trustConfigMap (eq .Values.tls.mode "generated") -}}
+{{- $trust := dict "kind" (ternary "Secret" "ConfigMap" (empty $configMap)) "name" ($configMap | default (include "moldau.tlsSecret" .)) -}}
+{{ dict "mode" .Values.tls.mode "subject" (include "moldau.subject" .) "trust" $trust | toJson }}
+{{- end }}
+
+{{/* The trusted CAs without white space; empty if their object is missing. Takes the context and a moldau.tlsSetup. */}}
+{{- define "moldau.trustedCas" -}}
+{{- $trust := (last .).trust -}}
+{{- $text := lookup "v1" $trust.kind (first .).Release.Namespace $trust.name | dig "data" "ca.crt" "" -}}
+{{ ternary (b64dec $text) $text (eq $trust.kind "Secret") | nospace }}
+{{- end }}
+
+{{/* Fails on a change of tls.mode, unless the nodes keep their subject and CAs: updated pods must be able to work with the others. */}}
+{{- define "moldau.checkTlsChange" -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "moldau.name" .) -}}
+{{- $old := dig "metadata" "annotations" "moldau/tls" "{}" $set | fromJson -}}
+{{- $new := include "moldau.tlsSetup" . | fromJson -}}
+{{- if and $old (ne $old.mode $new.mode) -}}
+  {{- $cas := include "moldau.trustedCas" (list . $new) -}}
+  {{- $problem := "" -}}
+  {{- if ne $old.subject $new.subject -}}
+    {{- $problem = printf "the subject would change from %s to %s, and nodes would refuse each other" $old.subject $new.subject -}}
+  {{- else if eq $new.mode "certManager" -}}
+    {{- $problem = "nodes and clients may not trust the CA of the issuer" -}}
+  {{- else if or (not $cas) (ne $cas (include "moldau.trustedCas" (list . $old))) -}}
+    {{- $problem = printf "the %s %s does not have the ca.crt of the %s %s, which the running nodes trust" $new.trust.kind $new.trust.name $old.trust.kind $old.trust.name -}}
+  {{- end -}}
+  {{- with $problem -}}
+    {{- $advice := printf "Keep tls.mode=%s, or stop all nodes: run `helm uninstall`, which keeps the volumes, wait for the pods to end, and install again" $old.mode -}}
+    {{- fail (printf "tls.mode cannot change from %s to %s in a rolling update: %s. %s" $old.mode $new.mode . $advice) -}}
+  {{- end -}}
+{{- end -}}
+{{- end }}
+
 {{/* The host names and addresses for which the nodes' certificate is valid, as JSON. localhost is for kubectl port-forward. */}}
 {{- define "moldau.certificateNames" -}}
 {{- $name := include "moldau.name" . -}}

@@ -24,6 +24,7 @@
     {{- fail (printf "the Secret %s has no key tls-combined.pem, with the certificate and its private key" .) }}
   {{- end }}
 {{- end }}
+{{- include "moldau.checkTlsChange" . }}
 
 {{- $external := .Values.external }}
 {{- if and (not $external.enabled) (or $external.host $external.hosts) }}

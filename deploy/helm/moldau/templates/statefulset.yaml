@@ -1,6 +1,5 @@
 {{- $name := include "moldau.name" . }}
-{{- $subject := .Values.tls.existing.subject | default (printf "CN=%s" (include "moldau.commonName" .)) }}
-{{- $superUsers := concat (list "User:admin" (printf "User:%s" $subject)) .Values.auth.superUsers }}
+{{- $superUsers := concat (list "User:admin" (printf "User:%s" (include "moldau.subject" .))) .Values.auth.superUsers }}
 {{- /* A change of these restarts the pods, one after the other. */}}
 {{- $annotations := dict }}
 {{- if eq .Values.tls.mode "generated" }}
@@ -16,6 +15,8 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "moldau.metadata" (list . "") | nindent 2 }}
+  annotations:
+    moldau/tls: {{ include "moldau.tlsSetup" . | toJson }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ int .Values.replicas }}

@@ -124,6 +124,50 @@ public sealed class ChartInstallTests : IAsyncLifetime
 
     [Fact]
     [Trait("category", "long")]
+    public async Task The_TLS_mode_changes_only_with_the_same_subject_and_CAs_or_by_a_reinstallation()
+    {
+        const string Own =
+                @"{mode: existing, extraNames: [], trustConfigMap: trust, existing: {secret: own, subject: 'CN=kafka,O=Example\, Inc.'}}",
+            Kept = "mode: existing, extraNames: [], existing: {secret: prod-moldau-tls, subject: CN=prod-moldau.kafka}",
+            Rest =
+                """
+                    config: {offsets.topic.num.partitions: 6}
+                    shutdown: {waitSeconds: 5}
+                    apply: {resources: {topics: {orders: {partitions: 3}}}}
+                    """;
+        using X509Certificate2 other = TestCertificates.Issue("CN=other CA", null);
+        await TrustAsync(other);
+        await IssueAsync(other);
+        await release.InstallAsync($"tls: {{extraNames: [127.0.0.1]}}\n{Rest}");
+        await release.TrustAsync();
+        string password = await release.AdminPasswordAsync();
+        release.TakeLifecycle();
+
+        await AssertRefusedAsync(Own, "the subject would change from CN=prod-moldau.kafka to CN=kafka");
+        await AssertRefusedAsync($"{{{Kept}, trustConfigMap: trust}}", "the ConfigMap trust does not have the ca.crt");
+        await AssertRefusedAsync("{mode: certManager, certManager: {issuerRef: {name: ca}}}", "the CA of the issuer");
+        Assert.Empty(release.TakeLifecycle());
+
+        await using (KafkaClient client = release.Connect("admin", password))
+        {
+            await using var load = new SteadyLoad(client, "orders", "readers");
+            await release.UpgradeAsync($"tls: {{{Kept}}}");
+            await load.VerifyAsync();
+        }
+
+        release.Require(await release.Plane.Helm.RunAsync(["uninstall", release.Release]));
+        await release.UntilAsync(async () => (await release.Plane.GetAsync($"{ControlPlane.Core}/pods")).Items("items").Length == 0);
+        await release.InstallAsync($"tls: {Own}\n{Rest}");
+        Assert.NotEmpty((await release.ExecAsync("consume", "orders", "--from=beginning", "--exit-at-end")).Lines);
+        // The generated CA is still there.
+        await AssertRefusedAsync("{mode: generated, trustConfigMap: '', existing: {secret: '', subject: ''}}", "Keep tls.mode=existing");
+
+        async Task AssertRefusedAsync(string tls, string reason) =>
+            Assert.Contains(reason, (await release.TryUpgradeAsync($"tls: {tls}", waits: false)).Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("category", "long")]
     public async Task The_backup_reaches_S3_with_the_credentials_of_a_Secret()
     {
         Assert.SkipUnless(ForeignProgramFinder.Minio.IsHere, ForeignProgramFinder.Minio.Absence);
