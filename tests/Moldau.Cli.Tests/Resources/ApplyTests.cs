@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Moldau.Cli.Tests.Deployment;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Resources;
@@ -33,6 +34,7 @@ public sealed class ApplyTests(MoldauCli cli)
         await second.PlanAsync(export);
         Assert.Equal(export, await second.ExportAsync());
 
+        Assert.Empty(await ResourceSchema.ProblemsAsync(YamlFile.Parse(export)[0]));
         JsonNode schema = JsonNode.Parse(await first.ExportAsync("--json-schema"))!;
         Assert.Equal(KeysOf(schema["properties"]), KeysOf(JsonNode.Parse(await first.ExportAsync("--json"))));
 
