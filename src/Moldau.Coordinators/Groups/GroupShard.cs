@@ -188,9 +188,25 @@ public sealed class GroupShard : ICoordinatorShard
         return result;
     }
 
+    /// <summary>Answers with the description of each group, once the state that it shows is committed.</summary>
+    internal static CoordinatorResult DescribeEach<T>(
+        long nowMs,
+        IReadOnlyList<string> groupIds,
+        ReplyToken token,
+        Func<string, T> describe,
+        Func<string, ErrorCode, T> refuse
+    )
+    {
+        var result = new CoordinatorResult(nowMs);
+        string[] ids = [.. groupIds];
+        List<T> described = [.. ids.Select(describe)];
+        result.AnswerWhenCommitted(token, described, error => IsLate(error) ? described : ids.Select(id => refuse(id, error)).ToList());
+        return result;
+    }
+
     /// <summary>
     /// Returns whether an error means that earlier writes are not committed in time. Administrators must see the groups nevertheless: too
     /// few replicas may be in sync for hours.
     /// </summary>
-    internal static bool IsLate(ErrorCode error) => error == ErrorCode.CoordinatorNotAvailable;
+    private static bool IsLate(ErrorCode error) => error == ErrorCode.CoordinatorNotAvailable;
 }

@@ -97,16 +97,8 @@ public sealed class ClassicProtocol : IGroupProtocol
     /// <summary>
     /// Handles DescribeGroups for groups of this shard. Answered with a list of <see cref="DescribeGroupsResponse.DescribedGroup"/>.
     /// </summary>
-    public CoordinatorResult DescribeGroups(long nowMs, IReadOnlyList<string> groupIds, RequestOrigin origin, ReplyToken token)
-    {
-        var result = new CoordinatorResult(nowMs);
-        string[] ids = [.. groupIds];
-        List<DescribeGroupsResponse.DescribedGroup> described = ids.Select(id => describe.Describe(id, origin.ApiVersion)).ToList();
-        result.AnswerWhenCommitted(token, described, error =>
-            GroupShard.IsLate(error) ? described : ids.Select(id => DescribeGroupsOperation.Refused(id, error)).ToList()
-        );
-        return result;
-    }
+    public CoordinatorResult DescribeGroups(long nowMs, IReadOnlyList<string> groupIds, RequestOrigin origin, ReplyToken token) =>
+        GroupShard.DescribeEach(nowMs, groupIds, token, id => describe.Describe(id, origin.ApiVersion), DescribeGroupsOperation.Refused);
 
     /// <summary>Takes over a consumer group, whose members have to join again.</summary>
     /// <param name="groupId">The group.</param>

@@ -64,16 +64,8 @@ public sealed class ConsumerProtocol : IGroupProtocol
     /// Handles ConsumerGroupDescribe for groups of this shard. Answered with a list of
     /// <see cref="ConsumerGroupDescribeResponse.DescribedGroup"/>.
     /// </summary>
-    public CoordinatorResult ConsumerGroupDescribe(long nowMs, IReadOnlyList<string> groupIds, ReplyToken token)
-    {
-        var result = new CoordinatorResult(nowMs);
-        string[] ids = [.. groupIds];
-        List<ConsumerGroupDescribeResponse.DescribedGroup> described = ids.Select(descriptions.Describe).ToList();
-        result.AnswerWhenCommitted(token, described, error =>
-            GroupShard.IsLate(error) ? described : ids.Select(id => DescribeRequests.Refused(id, error)).ToList()
-        );
-        return result;
-    }
+    public CoordinatorResult ConsumerGroupDescribe(long nowMs, IReadOnlyList<string> groupIds, ReplyToken token) =>
+        GroupShard.DescribeEach(nowMs, groupIds, token, descriptions.Describe, static (id, error) => DescribeRequests.Refused(id, error));
 
     IGroup? IGroupProtocol.Find(string groupId) => groups.Find(groupId);
 

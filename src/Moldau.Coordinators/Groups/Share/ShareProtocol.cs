@@ -100,20 +100,17 @@ public sealed class ShareProtocol : IGroupProtocol
     /// <summary>
     /// Handles ShareGroupDescribe for groups of this shard. Answered with a list of <see cref="ShareGroupDescribeResponse.DescribedGroup"/>.
     /// </summary>
-    public CoordinatorResult Describe(long nowMs, IReadOnlyList<string> groupIds, ReplyToken token)
-    {
-        var result = new CoordinatorResult(nowMs);
-        List<ShareGroupDescribeResponse.DescribedGroup> described =
-        [
-            .. groupIds.Select(id =>
+    public CoordinatorResult Describe(long nowMs, IReadOnlyList<string> groupIds, ReplyToken token) =>
+        GroupShard.DescribeEach(
+            nowMs,
+            groupIds,
+            token,
+            id =>
                 groups.Find(id) is { } group ? ShareGroupDescription.Of(group, assignor.Name, context.Cluster)
                 : directory.Find(id) is null ? ShareGroupDescription.Refused(id, ErrorCode.GroupIdNotFound, $"Group {id} not found.")
-                : ShareGroupDescription.Refused(id, ErrorCode.GroupIdNotFound, $"Group {id} is not a share group.")
-            ),
-        ];
-        result.AnswerWhenCommitted(token, described, error => groupIds.Select(id => ShareGroupDescription.Refused(id, error)).ToList());
-        return result;
-    }
+                : ShareGroupDescription.Refused(id, ErrorCode.GroupIdNotFound, $"Group {id} is not a share group."),
+            static (id, error) => ShareGroupDescription.Refused(id, error)
+        );
 
     /// <summary>
     /// Returns the partitions that have a state: none for an unknown group, as in Kafka. Answered with <see cref="SharePartitionSelection"/>.

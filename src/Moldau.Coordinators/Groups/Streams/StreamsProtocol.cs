@@ -45,16 +45,10 @@ public sealed class StreamsProtocol : IGroupProtocol
     /// Handles StreamsGroupDescribe for groups of this shard. Answered with a list of
     /// <see cref="StreamsGroupDescribeResponse.DescribedGroup"/>.
     /// </summary>
-    public CoordinatorResult StreamsGroupDescribe(long nowMs, IReadOnlyList<string> groupIds, ReplyToken token)
-    {
-        var result = new CoordinatorResult(nowMs);
-        string[] ids = [.. groupIds];
-        List<StreamsGroupDescribeResponse.DescribedGroup> described = ids.Select(descriptions.Describe).ToList();
-        result.AnswerWhenCommitted(token, described, error =>
-            GroupShard.IsLate(error) ? described : ids.Select(id => StreamsDescriptions.Refused(id, error)).ToList()
+    public CoordinatorResult StreamsGroupDescribe(long nowMs, IReadOnlyList<string> groupIds, ReplyToken token) =>
+        GroupShard.DescribeEach(nowMs, groupIds, token, descriptions.Describe, static (id, error) =>
+            StreamsDescriptions.Refused(id, error)
         );
-        return result;
-    }
 
     IGroup? IGroupProtocol.Find(string groupId) => groups.Find(groupId);
 

@@ -40,6 +40,21 @@ public sealed class ShareGroupTests
         Assert.Equal(ErrorCode.None, group.Error("a", epoch - 1));
     }
 
+    [Theory]
+    [InlineData(ErrorCode.RequestTimedOut, ErrorCode.None, 1)]
+    [InlineData(ErrorCode.NotLeaderOrFollower, ErrorCode.NotCoordinator, 0)]
+    public void A_group_is_described_although_earlier_writes_are_not_committed_in_time(ErrorCode failure, ErrorCode expected, int members)
+    {
+        group.Settle("a", "t");
+        driver.CommitsAtOnce = false;
+        ReplyToken asked = driver.Ask(static (shard, now, token) => shard.Share.Describe(now, [ShareClient.GroupId], token));
+        driver.FailCommits(failure);
+        ShareGroupDescribeResponse.DescribedGroup described = Assert.Single(
+            driver.Answer<List<ShareGroupDescribeResponse.DescribedGroup>>(asked)
+        );
+        Assert.Equal((expected, members), ((ErrorCode)described.ErrorCode, described.Members.Count));
+    }
+
     [Fact]
     public void A_group_of_another_type_is_refused()
     {
