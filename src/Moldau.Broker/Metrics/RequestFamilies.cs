@@ -21,23 +21,11 @@ internal sealed class RequestFamilies(RequestStatistics statistics)
                 "Error codes in responses by API and error; NONE included.",
                 AddErrors
             ),
-            Time(RequestMeasure.TotalTimeMs, "Time from the arrival of a request until its response has been sent."),
-            Time(
-                RequestMeasure.RequestQueueTimeMs,
-                "Time that a request waited for a socket thread, and for earlier ones of its connection."
+            .. RequestTimeDescriptions.All.Select(each =>
+                Summary(each.Measure, "ms", each.Description, RequestStatistics.MicrosecondsPerMs)
             ),
-            Time(RequestMeasure.LocalTimeMs, "Time that a request was handled before it waited for anything."),
-            Time(
-                RequestMeasure.RemoteTimeMs,
-                "Time that a request waited: for a flush, for followers, for records, for other members of a group, for the controller."
-            ),
-            Time(RequestMeasure.ThrottleTimeMs, "Time for which a quota mutes the connection after a request."),
-            Time(RequestMeasure.ResponseQueueTimeMs, "Time that a response waited for those before it."),
-            Time(RequestMeasure.ResponseSendTimeMs, "Time until the operating system had taken a response."),
             Summary(RequestMeasure.RequestBytes, "By", "Size of requests with their header.", 1),
         ];
-
-    private MetricFamily Time(RequestMeasure measure, string help) => Summary(measure, "ms", help, RequestStatistics.MicrosecondsPerMs);
 
     private MetricFamily Summary(RequestMeasure measure, string unit, string help, double divisor) =>
         new(Prefix + measure, MetricKind.Summary, unit, help, sink =>

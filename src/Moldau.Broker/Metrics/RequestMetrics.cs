@@ -43,19 +43,7 @@ internal sealed class RequestMetrics : IDisposable
         requestBytes = meter.CreateHistogram<long>(Prefix + "RequestBytes", "By", "Size of requests with their header.");
         times =
         [
-            Time(RequestMeasure.TotalTimeMs, "Time from the arrival of a request until its response has been sent."),
-            Time(
-                RequestMeasure.RequestQueueTimeMs,
-                "Time that a request waited for a socket thread, and for earlier ones of its connection."
-            ),
-            Time(RequestMeasure.LocalTimeMs, "Time that a request was handled before it waited for anything."),
-            Time(
-                RequestMeasure.RemoteTimeMs,
-                "Time that a request waited: for a flush, for records, for other members, for the controller."
-            ),
-            Time(RequestMeasure.ThrottleTimeMs, "Time for which a quota mutes the connection after a request."),
-            Time(RequestMeasure.ResponseQueueTimeMs, "Time that a response waited for those before it."),
-            Time(RequestMeasure.ResponseSendTimeMs, "Time until the system had taken a response."),
+            .. RequestTimeDescriptions.All.Select(each => meter.CreateHistogram<double>(Prefix + each.Measure, "ms", each.Description)),
         ];
     }
 
@@ -190,9 +178,6 @@ internal sealed class RequestMetrics : IDisposable
             errors.Add(to - from, api, new KeyValuePair<string, object?>("error", ((ErrorCode)codes[from]).KafkaName()));
         }
     }
-
-    private Histogram<double> Time(RequestMeasure measure, string description) =>
-        meter.CreateHistogram<double>(Prefix + measure, "ms", description);
 
     private double Milliseconds(long from, long to) => time.GetElapsedTime(from, to).TotalMilliseconds;
 }
