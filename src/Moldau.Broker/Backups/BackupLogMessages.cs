@@ -37,14 +37,21 @@ internal static partial class BackupLogMessages
     [LoggerMessage(
         9205,
         LogLevel.Warning,
-        "All replicas of {Topic}-{Partition} are empty. One was elected, and gets the records of the backup; any later ones are lost"
+        "All replicas of {Topic}-{Partition} are empty. One was elected, and gets what the object store has; any later records are lost"
     )]
     public static partial void EmptyPartitionElected(this ILogger logger, string topic, int partition);
 
     [LoggerMessage(
         9207,
         LogLevel.Warning,
-        "{Partition} has come back with a volume, with the offsets below {End}, but has gone on without it: the backup has other or more records, below {SavedEnd}. The log is kept as a stray folder, and the partition is filled from the backup"
+        "The log of {Partition}, with the offsets from {Start} to {End}, is from a directory that the cluster had given up. The partition has gone on without it, and the backup has {SavedStart} to {SavedEnd}. The log is kept as a stray folder, and the partition is filled from the backup"
     )]
-    public static partial void ReturnedLogOutdated(this ILogger logger, RemotePartition partition, long end, long savedEnd);
+    public static partial void ReturnedLogOutdated(
+        this ILogger logger,
+        RemotePartition partition,
+        long start,
+        long end,
+        long savedStart,
+        long savedEnd
+    );
 }

@@ -148,12 +148,17 @@ internal sealed class BackupReader(IObjectStore store)
     }
 
     /// <summary>Returns the segments of a partition whose manifests can be read, whether a catalog names them or not.</summary>
-    public async Task<List<RemoteSegment>> FindSegmentsAsync(RemotePartition partition, CancellationToken cancellation)
+    public async Task<List<RemoteSegment>> FindSegmentsAsync(
+        RemotePartition partition,
+        Func<SegmentKey, bool> isWanted,
+        CancellationToken cancellation
+    )
     {
         List<string> keys = await ListAsync(SegmentKey.FolderOf(partition), cancellation);
         List<RemoteSegment> found = [];
         foreach (
             string[] some in keys.Where(static key => key.EndsWith(SegmentKey.ManifestSuffix, StringComparison.Ordinal))
+                .Where(key => SegmentKey.TryParse(key, out SegmentKey parsed) && isWanted(parsed))
                 .Chunk(RequestsAtOnce)
         )
             found.AddRange((await Task.WhenAll(some.Select(key => ReadSegmentAsync(key, cancellation)))).OfType<RemoteSegment>());

@@ -1,46 +1,62 @@
 using System.Collections.Immutable;
 using Moldau.Broker.Tiering;
 using Moldau.ObjectStores;
+using Moldau.Protocol;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
+using Moldau.Tiering.Objects;
 
 namespace Moldau.Broker.Backups;
 
-/// <summary>Tells <see cref="ForgottenSegments"/> which segments of the tier the backup names. Thread-safe.</summary>
+/// <summary>Tells <see cref="ForgottenSegments"/> which segments of the tier the store has. Thread-safe.</summary>
 /// <param name="reader">Reads the backup.</param>
 /// <param name="known">Returns the state of the backup that this node has read last.</param>
 internal sealed class SavedTier(BackupReader reader, Func<BackupState> known)
 {
-    /// <summary>Returns the segments of a partition in the order of their offsets.</summary>
-    /// <exception cref="TierException">The backup cannot be read.</exception>
-    public async Task<IEnumerable<RemoteSegment>> FindAsync(RemotePartition partition, CancellationToken cancellation)
+    /// <summary>
+    /// Returns the segments of a partition that are neither finished according to its metadata nor deleted, in the order of their offsets.
+    /// The catalog names those of a restore, and a listing those that were copied after the last round.
+    /// </summary>
+    /// <exception cref="TierException">The store has failed.</exception>
+    public async Task<IEnumerable<RemoteSegment>> FindAsync(RemotePartition partition, RemoteLog recorded, CancellationToken cancellation)
     {
         try
         {
-            // Damage must not keep the partition waiting: it is not saved meanwhile, so that nothing would repair it.
-            BackupState state = await reader.RefreshAsync(known(), static (_, _) => { }, cancellation);
-            return state.Find(partition.TopicId, partition.Partition)?.Log is { } saved
-                ? from each in await ReadCatalogAsync(saved, cancellation)
-                where each.IsTiered
-                orderby each.StartOffset
-                select each.Segment
-                : [];
+            HashSet<string> released = [.. await reader.ListAsync(BackupKeys.Released + SegmentKey.FolderOf(partition), cancellation)];
+            bool IsWanted(SegmentKey key) =>
+                recorded.Find(key.Id)?.State is null or RemoteSegmentState.CopyStarted
+                && !released.Contains(BackupKeys.Released + key.Path);
+            RemoteSegment[] named =
+            [
+                .. from each in await ReadCatalogAsync(partition, cancellation)
+                where each.IsTiered && IsWanted(SegmentKey.Of(each.Segment))
+                select each.Segment,
+            ];
+            HashSet<Uuid> ids = [.. named.Select(static each => each.Id)];
+            bool IsUnnamed(SegmentKey key) => IsWanted(key) && !BackupKeys.IsOwn(key.Id) && !ids.Contains(key.Id);
+            return named
+                .Concat(await reader.FindSegmentsAsync(partition, IsUnnamed, cancellation))
+                .OrderBy(static each => each.StartOffset);
         }
-        catch (Exception failure) when (failure is ObjectStoreException or BackupException)
+        catch (ObjectStoreException failure)
         {
             throw new TierException(failure.Message, failure);
         }
     }
 
-    private async Task<ImmutableArray<SavedSegment>> ReadCatalogAsync(SavedLog saved, CancellationToken cancellation)
+    // Damage must not keep the partition waiting: it is not saved meanwhile, so that nothing would repair it. The rounds report it.
+    private async Task<ImmutableArray<SavedSegment>> ReadCatalogAsync(RemotePartition partition, CancellationToken cancellation)
     {
         try
         {
-            return await reader.ReadCatalogAsync(saved, cancellation);
+            BackupState state = await reader.RefreshAsync(known(), static (_, _) => { }, cancellation);
+            return state.Find(partition.TopicId, partition.Partition) is { } saved
+                ? await reader.ReadCatalogAsync(saved.Log, cancellation)
+                : [];
         }
         catch (BackupException)
         {
-            return CatalogRebuild.Run(saved, await reader.FindSegmentsAsync(saved.Partition, cancellation), isTiered: true);
+            return [];
         }
     }
 }

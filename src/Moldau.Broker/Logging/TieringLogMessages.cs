@@ -108,7 +108,7 @@ internal static partial class TieringLogMessages
     [LoggerMessage(
         9208,
         LogLevel.Warning,
-        "__remote_log_metadata had lost {Count} segments of {Partition}. They were found in the backup, and are recorded again"
+        "__remote_log_metadata had lost {Count} segments of {Partition}. They were found in the object store, and are recorded again"
     )]
     public static partial void ForgottenSegmentsRecorded(this ILogger logger, RemotePartition partition, int count);
 

@@ -31,4 +31,7 @@ internal readonly struct OwnReplica(PartitionRegistration known, int nodeId, Log
 
     /// <summary>Gets whether the replica has won an unclean election.</summary>
     public bool LeadsUncleanly => known is { RecoveryState: LeaderRecoveryState.Recovering, Replicas.Length: > 1 } && IsLastCandidate;
+
+    /// <summary>Returns whether the replica has been given up for lack of space (<see cref="ReplicaSuspension"/>), and still lacks it.</summary>
+    public bool IsSuspended(PartitionLog log) => known.DirectoryOf(nodeId) == Uuid.LostDirectory && !log.CanStoreRecords;
 }

@@ -234,6 +234,7 @@ internal sealed class PartitionApplier(
         var name = new TopicPartition(change.Topic, change.Partition);
         bool isUntouched = tiered.GetValueOrDefault(change.Topic) == change.TopicId && store.UntouchedPartitions.Contains(name);
         StopServing(change);
+        store.Returned.Find(change.TopicId, change.Partition)?.Remove();
         // The log may be open although the partition is not served: its disk hangs, or its topic is unknown.
         Uuid? owner = store.Find(name)?.TopicId;
         if (isUntouched || owner == change.TopicId)
@@ -283,15 +284,10 @@ internal sealed class PartitionApplier(
         if (store.FindMove(hosted.Log.Partition) is { IsAnnounced: true })
             return;
         Uuid directory = hosted.Log.Directory.Id;
-        Uuid? known = change.After!.DirectoryOf(options.NodeId);
+        OwnReplica own = Own(change);
         // ReplicaSuspension reports the directory when the replica returns.
-        bool isSuspended = known == Uuid.LostDirectory && !hosted.Log.CanStoreRecords;
-        if (directory != Uuid.Zero && known != directory && !isSuspended)
-            assignments.Assign(
-                (change.TopicId, change.Partition),
-                directory,
-                isRescued: !hosted.IsReplacement && Own(change).IsDirectoryGone
-            );
+        if (directory != Uuid.Zero && change.After!.DirectoryOf(options.NodeId) != directory && !own.IsSuspended(hosted.Log))
+            assignments.Assign((change.TopicId, change.Partition), directory, isRescued: !hosted.IsReplacement && own.IsDirectoryGone);
     }
 
     private PartitionLog Create(TopicPartition name, PartitionChange change, LogConfig config)
@@ -331,9 +327,7 @@ internal sealed class PartitionApplier(
 
             if (log is not null && log.TopicId == Uuid.Zero && !TryIdentify(change, ref log))
                 return Unserved(change);
-            // Before the directory is reported, after which the metadata no longer tell.
-            if (log is not null && own.IsDirectoryGone)
-                store.Returned.Mark(log);
+            bool isFound = log is not null;
             if (log is null)
             {
                 if (own.MayBeOffline)
@@ -356,7 +350,11 @@ internal sealed class PartitionApplier(
                 log ??= creations.Create((change.TopicId, change.Partition), () => Create(name, change, config));
             }
 
+            // First, since retention starts also if the rest fails.
             log.Config = config;
+            // Before the directory is reported, after which the metadata no longer tell.
+            if (isFound && own.IsDirectoryGone && !own.IsSuspended(log))
+                store.Returned.Mark(log);
             if (!isStarted)
                 log.CheckLatestEpoch((LeaderEpoch)change.After!.LeaderEpoch);
             postponed.Remove((change.TopicId, change.Partition));

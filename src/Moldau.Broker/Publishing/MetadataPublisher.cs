@@ -124,6 +124,7 @@ internal sealed class MetadataPublisher(
                 await scheduler.RunBlockingOn(OwnThreads, () => opened = updater.OpenPostponed(cache.Image));
                 foreach (IMetadataObserver observer in observers)
                     observer.PartitionsOpened(opened);
+                updater.Published();
                 isRetrying = updater.HasPostponed;
             }
             finally

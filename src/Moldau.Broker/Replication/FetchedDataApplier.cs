@@ -7,6 +7,7 @@ using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Directories;
+using Moldau.Storage.Tiers;
 
 namespace Moldau.Broker.Replication;
 
@@ -157,8 +158,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     {
         HostedPartition partition = followed.Partition;
         // The leader has found no divergence, so it has all records of this log.
-        if (partition.ReturnMark is { } mark)
-            await scheduler.RunBlockingOn(partition.Log.Directory.Path, mark.Remove);
+        partition.ReturnMark?.KeptFrom = 0;
         if (FetchedRecords.StartInDamagedEnd(records, partition.Log) is { } overlap)
             return await TruncateAsync(followed, overlap);
         if (partition.Log.LogEndOffset == Offset.Zero)
@@ -188,6 +188,8 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         partition.LeaderReported(data.HighWatermark, data.LogStartOffset, followed.Epoch);
         if (partition.Log.FlushOnAppend && partition.Log.LogStartOffset > before)
             SaveStart(followed);
+        if (partition.ReturnMark is { } mark && partition.Log.LogEndOffset >= data.HighWatermark)
+            await scheduler.RunBlockingOn(partition.Log.Directory.Path, mark.Remove);
         return error;
     }
 
@@ -267,7 +269,10 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             logger.ReplicaCutBelowHighWatermark(followed.ToString(), followed.Leader, followed.Epoch, end, to, highWatermark);
         else if (to < end)
             logger.ReplicaCut(followed.ToString(), followed.Leader, followed.Epoch, to, end - 1);
-        return ChangeAsync(followed, to, followed.Partition.TruncateAsFollower);
+        // The cleaner may have removed records below the cut in favour of those after it. The leader still has them.
+        PartitionLog log = followed.Partition.Log;
+        bool isCleaned = followed.Partition.ReturnMark is not null && log.LogStartOffset < to && to < new LocalPart(log).CleanedTo;
+        return ChangeAsync(followed, to, (_, epoch) => followed.Partition.TruncateAsFollower(isCleaned ? log.LogStartOffset : to, epoch));
     }
 
     private async Task<ErrorCode> RestartAsync(FollowedPartition followed, Offset start)

@@ -6,7 +6,7 @@ using Moldau.Tiering;
 namespace Moldau.Broker.Tiering;
 
 /// <summary>
-/// Records the segments again that the backup names and <c>__remote_log_metadata</c> has lost, as when its replicas have returned empty. A
+/// Records the segments again that the store has and <c>__remote_log_metadata</c> has lost, as when its replicas have returned empty. A
 /// leader that finds a gap in the tier concludes nothing from it before that: it would move the start of its log, and the backup would
 /// follow.
 /// </summary>
@@ -16,7 +16,7 @@ internal sealed class ForgottenSegments(TieredPartition partition)
 
     private readonly TierServices services = partition.Services;
 
-    // What the last search has left.
+    // The gap for which the store has nothing.
     private volatile Gap? searched;
 
     /// <summary>Returns whether this replica leads, and has yet to look for what a view lacks. Thread-safe.</summary>
@@ -26,28 +26,27 @@ internal sealed class ForgottenSegments(TieredPartition partition)
     /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
     public async Task RecordAsync(LeaderEpoch epoch, CancellationToken cancellation)
     {
-        if (partition.View is not { } known || !MayExist(known))
-            return;
-        IEnumerable<RemoteSegment> saved = await services.SavedSegments!(partition.Name, cancellation);
-        TierView before = await partition.ReadLatestAsync(cancellation);
-        RemoteSegment[] forgotten = [.. saved.Where(each => IsForgotten(each, before))];
-        // Retention deletes the oldest segments before the backup learns of it.
-        int deleted = 0;
-        while (deleted < forgotten.Length && !await ExistsAsync(forgotten[deleted], cancellation))
-            deleted++;
-        foreach (RemoteSegment[] some in forgotten[deleted..].Chunk(WritesAtOnce))
-            await Task.WhenAll(some.Select(each => RecordAsync(each, epoch, cancellation)));
-
-        TierView after = await partition.ReadLatestAsync(cancellation);
-        if (forgotten.Count(each => !IsForgotten(each, after)) is > 0 and var count)
-            services.Logger.ForgottenSegmentsRecorded(partition.Name, count);
-        searched = GapIn(after);
+        // The metadata may lose them again during a search, so only one that changes nothing is the last.
+        while (partition.View is { } known && MayExist(known))
+        {
+            TierView before = await partition.ReadLatestAsync(cancellation);
+            if (GapIn(before) is not { } gap)
+                return;
+            RemoteSegment[] forgotten = await FindAsync(before, cancellation);
+            foreach (RemoteSegment[] some in forgotten.Chunk(WritesAtOnce))
+                await Task.WhenAll(some.Select(each => RecordAsync(each, epoch, cancellation)));
+            RemoteLog after = (await partition.ReadLatestAsync(cancellation)).Remote;
+            if (forgotten.Count(each => after.Find(each.Id)?.State == RemoteSegmentState.CopyFinished) is > 0 and var count)
+                services.Logger.ForgottenSegmentsRecorded(partition.Name, count);
+            else
+                searched = gap;
+        }
     }
 
     private Gap? GapIn(TierView view)
     {
         PartitionLog log = partition.Log;
-        if (services.SavedSegments is null || !log.Config.IsTiered)
+        if (services.UnrecordedSegments is null || !log.Config.IsTiered)
             return null;
         (BrokerId leader, LeaderEpoch epoch) = partition.Hosted.Leadership;
         return leader == services.NodeId && view.Chain.LastGap(log.LogStartOffset, log.LocalStartOffset) is { } offset
@@ -55,9 +54,19 @@ internal sealed class ForgottenSegments(TieredPartition partition)
             : null;
     }
 
-    private bool IsForgotten(RemoteSegment segment, TierView view) =>
-        view.Remote.Find(segment.Id)?.State is null or RemoteSegmentState.CopyStarted
-        && view.Lineage.MatchingEnd(segment) > Math.Max(segment.StartOffset, partition.Log.LogStartOffset);
+    private async Task<RemoteSegment[]> FindAsync(TierView view, CancellationToken cancellation)
+    {
+        bool IsNeeded(RemoteSegment each) =>
+            (Math.Max(each.StartOffset, partition.Log.LogStartOffset), view.Lineage.MatchingEnd(each)) is var (from, to)
+            && from < to
+            && !(view.Chain.Has(from) && view.Chain.Has(to - 1));
+        RemoteSegment[] found = [.. (await services.UnrecordedSegments!(partition.Name, view.Remote, cancellation)).Where(IsNeeded)];
+        // Without restore points, retention deletes the oldest segments before the backup learns of it.
+        int deleted = 0;
+        while (deleted < found.Length && !await ExistsAsync(found[deleted], cancellation))
+            deleted++;
+        return found[deleted..];
+    }
 
     private async Task<bool> ExistsAsync(RemoteSegment segment, CancellationToken cancellation)
     {
@@ -72,7 +81,7 @@ internal sealed class ForgottenSegments(TieredPartition partition)
         }
     }
 
-    // The metadata ignores the first record if it has the segment, and both if it has deleted it.
+    // The first record has no effect if the metadata have it.
     private async Task RecordAsync(RemoteSegment segment, LeaderEpoch epoch, CancellationToken cancellation)
     {
         await services.RecordAsync(segment with { CustomMetadata = null }, RemoteSegmentState.CopyStarted, epoch, cancellation);

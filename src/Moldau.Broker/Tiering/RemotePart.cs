@@ -116,7 +116,7 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
     {
         TierView view = partition.View ?? await partition.ReadLatestAsync(cancellation);
         return partition.MayLackSegments(view)
-            ? throw new TierException("the remote log metadata lacks segments, which are being looked for in the backup")
+            ? throw new TierException("the remote log metadata lacks segments, which are being looked for in the object store")
             : view.Chain;
     }
 

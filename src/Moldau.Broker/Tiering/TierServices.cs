@@ -49,8 +49,11 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
     /// </summary>
     public Func<string, CancellationToken, Task>? Release { get; set; }
 
-    /// <summary>Gets or sets a function that returns the segments of a partition that the backup names, in order; null without a backup.</summary>
-    public Func<RemotePartition, CancellationToken, Task<IEnumerable<RemoteSegment>>>? SavedSegments { get; set; }
+    /// <summary>
+    /// Gets or sets a function that returns the segments of a partition in the store which its metadata lack, in order; null without a
+    /// backup.
+    /// </summary>
+    public Func<RemotePartition, RemoteLog, CancellationToken, Task<IEnumerable<RemoteSegment>>>? UnrecordedSegments { get; set; }
 
     /// <summary>Gets the store if it reads from origins and writes to one of its own; otherwise null.</summary>
     public IObjectStore? StoreWithOrigins { get; init; }

@@ -65,7 +65,7 @@ internal sealed class TieredPartition
     /// <summary>Gets <see cref="View"/> if what it lacks can be taken for gone; otherwise null (<see cref="ForgottenSegments"/>).</summary>
     public TierView? WholeView => View is { } now && !MayLackSegments(now) ? now : null;
 
-    /// <summary>Returns whether the backup may name segments that a view lacks.</summary>
+    /// <summary>Returns whether the store may have segments that a view lacks.</summary>
     public bool MayLackSegments(TierView known) => forgotten.MayExist(known);
 
     /// <summary>Returns the tier with every change that was committed before the call.</summary>
@@ -176,7 +176,7 @@ internal sealed class TieredPartition
             && !await TryAsync("Reading the remote log metadata", null, () => CatchUpAsync(epoch, cancellation))
         )
             return false;
-        if (!await TryAsync("Looking for segments in the backup", null, () => forgotten.RecordAsync(epoch, cancellation)))
+        if (!await TryAsync("Looking for segments in the object store", null, () => forgotten.RecordAsync(epoch, cancellation)))
             return false;
         bool isConfirmed = await TryAsync("Releasing copied segments", null, () => ConfirmAsync(cancellation));
         isConfirmed &= await TryAsync("Deleting a copy that was given up", null, () => copier.SettleAsync(cancellation));

@@ -14,7 +14,7 @@ public sealed class ReturnMark
     /// <summary>Gets whether the mark has not been removed. Thread-safe.</summary>
     public bool IsSet => isSet;
 
-    /// <summary>Gets or sets the offset from which this run has copied the records, so that a repeated truncation does not do it again.</summary>
+    /// <summary>Gets or sets the offset from which this run knows the records to be kept elsewhere, so that they need no copy.</summary>
     public long KeptFrom { get; set; } = long.MaxValue;
 
     /// <summary>Removes the mark, without a flush: one that comes back only has the log checked again. Blocking, and thread-safe.</summary>

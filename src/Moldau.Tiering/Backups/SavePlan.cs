@@ -162,12 +162,20 @@ public sealed record SavePlan(
     }
 
     /// <summary>
-    /// Returns whether the backup has records that a log lacks, from a leader that is not older than the log. So it is if the partition has
-    /// gone on without that log.
+    /// Returns whether the partition has gone on without a log: the backup has records that the log lacks, or a later leader has deleted
+    /// some that it has. The log of a later leader than the saved one is never outdated.
     /// </summary>
-    public static bool IsOutdated(SavedLog saved, LeaderLog log) =>
-        saved.Version.LeaderEpoch >= EpochAt(log.Epochs, log.LogEndOffset).Epoch
-        && CommonEnd(saved, log, Math.Max(saved.StartOffset, log.StartOffset)) < saved.EndOffset;
+    public static bool IsOutdated(SavedLog saved, LeaderLog log)
+    {
+        int latest = EpochAt(log.Epochs, log.LogEndOffset).Epoch;
+        return saved.Version.LeaderEpoch >= latest
+            && (
+                CommonEnd(saved, log, Math.Max(saved.StartOffset, log.StartOffset)) < saved.EndOffset
+                // These may lie below the start of the log, where no epochs can be compared.
+                || EpochAt(saved.Epochs, saved.EndOffset).Epoch > latest
+                || (saved.Version.LeaderEpoch > latest && saved.StartOffset > log.StartOffset)
+            );
+    }
 
     /// <summary>Returns whether a later description goes on from the end of an earlier one, and not from another history.</summary>
     public static bool IsPrefix(SavedLog earlier, SavedLog later) =>

@@ -65,6 +65,9 @@ public sealed class RemoteChain
         return low;
     }
 
+    /// <summary>Returns whether a span has an offset.</summary>
+    public bool Has(long offset) => IndexAfter(offset) is var index && index < Spans.Length && Spans[index].From <= offset;
+
     /// <summary>Returns the spans that end after an offset.</summary>
     public IEnumerable<RemoteSpan> After(long offset)
     {

@@ -1,5 +1,10 @@
 using Moldau.Client.Admin;
+using Moldau.Client.Producing;
+using Moldau.Metadata;
+using Moldau.Protocol;
+using Moldau.Simulation.Disk;
 using Moldau.Simulation.Tests.Nodes;
+using Moldau.Storage.Files;
 using static Moldau.Simulation.Tests.Backups.BackupChecks;
 using static Moldau.Simulation.Tests.Backups.VolumeScenario;
 
@@ -22,7 +27,8 @@ public sealed class ReturnedVolumeTests
         Play(
             static async (volumes, _) =>
             {
-                await volumes.UnmountAsync(2);
+                await volumes.StartAsync(2);
+                await volumes.UnmountAsync();
                 await volumes.GoOnAsync();
                 (SavedCluster cluster, SimulatedNode follower, SimulatedNode leader) = (
                     volumes.Cluster,
@@ -50,7 +56,8 @@ public sealed class ReturnedVolumeTests
         Play(
             async (volumes, _) =>
             {
-                await volumes.UnmountAsync(replicas);
+                await volumes.StartAsync(replicas);
+                await volumes.UnmountAsync();
                 await volumes.GoOnAsync();
                 await MountAllAsync(volumes);
 
@@ -65,7 +72,8 @@ public sealed class ReturnedVolumeTests
         Play(
             static async (volumes, store) =>
             {
-                await volumes.UnmountAsync(1);
+                await volumes.StartAsync(1);
+                await volumes.UnmountAsync();
                 await volumes.Cluster.SavedAsync();
                 store.IsDown = true;
                 await MountAllAsync(volumes);
@@ -87,7 +95,8 @@ public sealed class ReturnedVolumeTests
         Play(
             async (volumes, _) =>
             {
-                await volumes.UnmountAsync(replicas, isTiered: true, losesTierMetadata: true);
+                await volumes.StartAsync(replicas, SavedCluster.Tiered, hasTierMetadata: true);
+                await volumes.UnmountAsync();
                 await volumes.Cluster.PauseAsync(2 * SavedCluster.Age);
                 Assert.Equal(Saved, await NumbersAsync(volumes.Cluster));
                 await volumes.GoOnAsync();
@@ -96,6 +105,146 @@ public sealed class ReturnedVolumeTests
                 Assert.Equal([.. Saved, .. Interim], await NumbersAsync(volumes.Cluster));
             }
         );
+
+    [Fact]
+    public void A_volume_that_was_trimmed_beyond_the_backup_does_not_replace_it() =>
+        Play(
+            static async (volumes, _) =>
+            {
+                await volumes.StartAsync(1);
+                await volumes.UnmountAsync(() => TrimAsync(volumes.Cluster, 36));
+                await volumes.GoOnAsync();
+                await MountAllAsync(volumes);
+
+                Assert.Equal([.. Saved, .. Interim], await NumbersAsync(volumes.Cluster));
+            }
+        );
+
+    [Fact]
+    public void A_volume_does_not_bring_back_what_was_trimmed_meanwhile() =>
+        Play(
+            static async (volumes, _) =>
+            {
+                await volumes.StartAsync(1);
+                await volumes.UnmountAsync();
+                await TrimAsync(volumes.Cluster, 20);
+                await volumes.Cluster.SavedAsync();
+                await MountAllAsync(volumes);
+
+                Assert.Equal(Saved[20..], await NumbersAsync(volumes.Cluster));
+                Assert.Superset(Unsaved.ToHashSet(), StrayNumbers(volumes.Replicas[0]));
+            }
+        );
+
+    [Fact]
+    public void A_follower_gets_the_saved_values_back_that_it_had_compacted_away() =>
+        Play(
+            static async (volumes, _) =>
+            {
+                await volumes.StartAsync(2, SavedCluster.Compacted);
+                SavedCluster cluster = volumes.Cluster;
+                await volumes.UnmountAsync(async () =>
+                {
+                    await using Producer producer = cluster.NewProducer();
+                    for (int i = 0; i < 20; i++)
+                        await producer.ProduceAsync(SavedCluster.RecordOf("lines", 0, $"k{i % 5}", $"{1000 + i}"));
+                    await cluster.PauseAsync(2 * SavedCluster.Age);
+                });
+                await volumes.GoOnAsync();
+                foreach (SimulatedNode node in volumes.Replicas)
+                {
+                    await node.StopForGoodAsync();
+                    Mount(node);
+                    await cluster.StartAgainAsync(node);
+                    await cluster.PauseAsync(2 * SavedCluster.Age);
+                }
+
+                Assert.Equal([.. Saved, .. Interim], await NumbersAsync(cluster));
+            }
+        );
+
+    [Fact]
+    public void Segments_that_were_tiered_after_the_last_round_are_found_again() =>
+        BackupTests.Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 5, "moldau.backup.age.ms=3600000");
+                (SimulatedNode leader, SimulatedNode ofMetadata) = (cluster.Nodes[3], cluster.Nodes[4]);
+                await cluster.CreateOnAsync(TopicNames.RemoteLogMetadata, [5], "retention.ms=-1");
+                await cluster.CreateOnAsync("lines", [4], SavedCluster.Tiered);
+                await cluster.ProduceAsync("lines", 0, 40);
+                await cluster.UntilAsync(() => !leader.Host.Disk.FileExists($"{SavedCluster.Data}/lines-0/{0:D20}.log"));
+
+                await ofMetadata.StopForGoodAsync();
+                ofMetadata.Host.Disk.DeleteDirectory(SavedCluster.Data);
+                await cluster.StartAgainAsync(ofMetadata);
+                await cluster.PauseAsync(5 * SavedCluster.Age);
+
+                Assert.Equal(Enumerable.Range(0, 40), await NumbersAsync(cluster));
+            }
+        );
+
+    [Fact]
+    public void A_log_whose_mark_cannot_be_written_keeps_the_retention_of_its_topic() =>
+        BackupTests.Play(
+            static async (world, _) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(
+                    world,
+                    null!,
+                    4,
+                    "moldau.backup.enable=false",
+                    "log.retention.ms=1000"
+                );
+                SimulatedNode node = cluster.Nodes[3];
+                await cluster.CreateOnAsync("lines", [4], "retention.ms=-1");
+                await cluster.ProduceAsync("lines", 0, Saved.Length);
+                await node.StopForGoodAsync();
+                Unmount(node);
+                await cluster.StartAgainAsync(node);
+                await cluster.OffsetAsync("lines", 0, OffsetSpec.Latest);
+                await node.StopForGoodAsync();
+                Mount(node);
+
+                node.Host.Disk.Faults.Rule = static each =>
+                    each.Kind == DiskOperationKind.Create && each.Path.Contains("moldau.returned.", StringComparison.Ordinal)
+                        ? DiskFailure.Full
+                        : null;
+                Task starting = cluster.StartAgainAsync(node);
+                await cluster.PauseAsync(4 * SavedCluster.Age);
+                node.Host.Disk.Faults.Clear();
+                await starting;
+
+                Assert.Equal(Saved, await NumbersAsync(cluster));
+            }
+        );
+
+    [Fact]
+    public void A_replica_that_restarts_on_its_full_disk_has_not_returned_and_can_lead() =>
+        Play(
+            static async (volumes, _) =>
+            {
+                await volumes.StartAsync(2, ["unclean.leader.election.enable=true"]);
+                (SavedCluster cluster, SimulatedNode full) = (volumes.Cluster, volumes.Replicas[1]);
+                SimulatedDisk disk = full.Host.Disk;
+                using (IFile ballast = disk.Open("/ballast", FileOpen.CreateEmpty))
+                    ballast.Write(0, new byte[40 << 20]);
+                // Half of its reserve is left.
+                disk.CapacityBytes = 1L << 40;
+                disk.CapacityBytes += (200 << 10) - disk.FreeBytes("/");
+                await cluster.PauseAsync(TimeSpan.FromSeconds(40));
+                await volumes.GoOnAsync();
+                await full.StopForGoodAsync();
+                await cluster.StartAgainAsync(full);
+                await volumes.Replicas[0].StopForGoodAsync();
+
+                Assert.Equal(Saved, await NumbersAsync(cluster));
+                Assert.Empty(StrayNumbers(full));
+            }
+        );
+
+    private static Task TrimAsync(SavedCluster cluster, long before) =>
+        cluster.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("lines", 0)] = before });
 
     private static void Play(Func<VolumeScenario, SimulatedObjectStore, Task> test) =>
         BackupTests.Play((world, store) => test(new VolumeScenario(world, store), store));

@@ -67,11 +67,11 @@ internal sealed class VolumeScenario(SimulatedWorld world, SimulatedObjectStore 
         return numbers;
     }
 
-    /// <summary>Writes <see cref="Saved"/> and <see cref="Unsaved"/>, and starts the brokers with empty disks.</summary>
+    /// <summary>Starts the cluster, and saves <see cref="Saved"/>.</summary>
     /// <param name="replicas">The number of brokers.</param>
-    /// <param name="isTiered">Whether the topic is tiered.</param>
-    /// <param name="losesTierMetadata">Whether these brokers also have all replicas of <c>__remote_log_metadata</c>.</param>
-    public async Task UnmountAsync(int replicas, bool isTiered = false, bool losesTierMetadata = false)
+    /// <param name="configs">The configs of the topic.</param>
+    /// <param name="hasTierMetadata">Whether these brokers also have all replicas of <c>__remote_log_metadata</c>.</param>
+    public async Task StartAsync(int replicas, string[]? configs = null, bool hasTierMetadata = false)
     {
         Cluster = await SavedCluster.StartAsync(world, store, 3);
         for (int i = 0; i < replicas; i++)
@@ -79,27 +79,29 @@ internal sealed class VolumeScenario(SimulatedWorld world, SimulatedObjectStore 
         Replicas = [.. Cluster.Nodes.Skip(3)];
         int[] ids = [.. Enumerable.Range(4, replicas)];
         await Cluster.CreateOnAsync(TopicNames.ConsumerOffsets, ids, "min.insync.replicas=1", "cleanup.policy=compact");
-        if (losesTierMetadata)
+        if (hasTierMetadata)
             await Cluster.CreateOnAsync(TopicNames.RemoteLogMetadata, ids, "min.insync.replicas=1", "retention.ms=-1");
-        await Cluster.CreateOnAsync("lines", ids, ["min.insync.replicas=1", .. isTiered ? SavedCluster.Tiered : []]);
+        await Cluster.CreateOnAsync("lines", ids, ["min.insync.replicas=1", .. configs ?? []]);
         await ProduceAsync(Saved);
         await CommitAsync(Saved.Length);
-        if (isTiered)
+        if (configs?.SequenceEqual(SavedCluster.Tiered) == true)
             await Cluster.UntilAsync(() =>
                 Replicas.All(static node => !node.Host.Disk.FileExists($"{SavedCluster.Data}/lines-0/{0:D20}.log"))
             );
         await Cluster.SavedAsync();
+    }
+
+    /// <summary>Writes <see cref="Unsaved"/> while the store is down, and starts the brokers with empty disks.</summary>
+    /// <param name="unsaved">Does more that the backup does not get.</param>
+    public async Task UnmountAsync(Func<Task>? unsaved = null)
+    {
         store.IsDown = true;
         await ProduceAsync(Unsaved);
+        await (unsaved?.Invoke() ?? Task.CompletedTask);
         foreach (SimulatedNode node in Replicas)
             await node.StopForGoodAsync();
         store.IsDown = false;
-        foreach (SimulatedNode node in Replicas)
-        {
-            node.Host.Disk.Rename(SavedCluster.Data, Unmounted);
-            node.Host.Disk.FlushDirectory("/");
-        }
-
+        Array.ForEach(Replicas, Unmount);
         await Task.WhenAll(Replicas.Select(Cluster.StartAgainAsync));
         await Cluster.OffsetAsync("lines", 0, OffsetSpec.Latest);
     }
@@ -110,6 +112,13 @@ internal sealed class VolumeScenario(SimulatedWorld world, SimulatedObjectStore 
         await ProduceAsync(Interim);
         await CommitAsync(Saved.Length + Interim.Length);
         await Cluster.SavedAsync();
+    }
+
+    /// <summary>Takes the volume from a stopped broker.</summary>
+    public static void Unmount(SimulatedNode node)
+    {
+        node.Host.Disk.Rename(SavedCluster.Data, Unmounted);
+        node.Host.Disk.FlushDirectory("/");
     }
 
     /// <summary>Gives a stopped broker its volume back, in place of the disk that it has used meanwhile.</summary>
@@ -138,7 +147,16 @@ internal sealed class VolumeScenario(SimulatedWorld world, SimulatedObjectStore 
 
     private async Task RunAsync()
     {
-        await UnmountAsync(1 + random.Below(3), isTiered: random.Chance(500), losesTierMetadata: random.Chance(500));
+        await StartAsync(
+            1 + random.Below(3),
+            random.Pick([
+                [],
+                SavedCluster.Tiered,
+                SavedCluster.Compacted,
+            ]),
+            random.Chance(500)
+        );
+        await UnmountAsync();
         bool hasInterim = random.Chance(800);
         if (hasInterim)
             await GoOnAsync();

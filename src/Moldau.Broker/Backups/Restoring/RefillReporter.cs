@@ -32,12 +32,12 @@ internal sealed class RefillReporter(int nodeId, MetadataCache metadata, Partiti
 
     private IEnumerable<LeaderlessReplica> Leaderless(BackupState state)
     {
-        // The catalogs of all partitions stand for the metadata of the tier.
-        long catalogsAtMs = state.Cover() is { UnsavedPartitions: 0 } cover ? cover.CompleteAtMs : 0;
+        long completeAtMs = state.Cover()?.CompleteAtMs ?? 0;
         foreach (HostedPartition partition in hosted.All.Where(static each => each.Leadership.Leader < 0))
         {
+            // The leaders of tiered partitions fill this topic from the store.
             if (partition.Name.Topic == TopicNames.RemoteLogMetadata)
-                yield return new(partition.Name, partition.LogEndOffset, 0, 0, catalogsAtMs);
+                yield return new(partition.Name, partition.LogEndOffset, 0, 0, completeAtMs);
             else if (state.Find(partition.TopicId, partition.Name.Partition) is { } saved)
                 yield return new(
                     partition.Name,

@@ -147,7 +147,8 @@ internal sealed class RestorePlanner(BackupState state, BackupReader reader, Seg
             bool isTiered = TopicOf(partition)?.IsTiered == true;
             // The store may have copies that were compacted after the point, and lack its values without showing a gap.
             bool isDoubtful = IsOfPoint && TopicOf(partition) is { } topic && NeedsDisk(topic);
-            return (log, CatalogRebuild.Run(log, isDoubtful ? [] : await reader.FindSegmentsAsync(partition, cancellation), isTiered));
+            List<RemoteSegment> stored = isDoubtful ? [] : await reader.FindSegmentsAsync(partition, static _ => true, cancellation);
+            return (log, CatalogRebuild.Run(log, stored, isTiered));
         }
     }
 

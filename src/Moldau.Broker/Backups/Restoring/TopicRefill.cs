@@ -138,7 +138,7 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
         var own = new LeaderLog(log.LogStartOffset, log.LogEndOffset, TierView.EpochsOf(log.Epochs));
         if (saved is null || LogSource.IsRestoredSince(saved, leaderEpoch) || !SavePlan.IsOutdated(saved, own))
             return false;
-        services.Logger.ReturnedLogOutdated(name, own.LogEndOffset, saved.EndOffset);
+        services.Logger.ReturnedLogOutdated(name, own.StartOffset, own.LogEndOffset, saved.StartOffset, saved.EndOffset);
         return true;
     }
 
