@@ -25,7 +25,8 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
 
     private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning, burst: 5);
     private long failures,
-        writtenBytes;
+        writtenBytes,
+        turns;
     private volatile BackupFailure? lastFailure;
     private volatile IReadOnlySet<string>? salvaged;
     private volatile bool takesPoints;
@@ -101,6 +102,9 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         scheduler.FillRandom(bytes);
         return BinaryPrimitives.ReadInt64BigEndian(bytes);
     }
+
+    /// <summary>Returns a rank in <see cref="Tails"/> behind all earlier ones.</summary>
+    public long NextTurn() => Interlocked.Increment(ref turns);
 
     /// <summary>Writes an object, if the store still belongs to this cluster.</summary>
     public async Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation)

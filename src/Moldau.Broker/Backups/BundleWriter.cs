@@ -16,9 +16,12 @@ internal sealed class BundleWriter(BackupServices services, long timeMs)
     private List<byte[]> pieces = [];
     private BundleName name = new(timeMs, services.Random());
     private int size;
-    private bool isClosed;
-    private volatile bool hasFailed,
+    private volatile bool isClosed,
+        hasFailed,
         isWritten;
+
+    /// <summary>Gets whether the round has ended, and takes no more pieces.</summary>
+    public bool IsClosed => isClosed;
 
     /// <summary>Gets whether all pieces that were added are in the store.</summary>
     public bool IsWritten => isWritten;

@@ -50,6 +50,9 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
     private volatile SaveResult? result;
     private bool isHoldLogged;
 
+    // A round may end before all partitions are saved. Those that have waited longest go first, each with all its steps.
+    private long turn = services.NextTurn();
+
     public HostedPartition Hosted => hosted;
 
     /// <summary>Gets or sets the work that was begun last.</summary>
@@ -88,41 +91,14 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
         CancellationToken cancellation
     )
     {
-        SaveResult? last = ResultAfter(stored, services.NowMs) ?? await AdoptAsync(stored, cancellation);
-        LostObjects lost = services.Lost;
-        if (last is not null && lost.NeedsCatalog(last.Log.Key, last.Whole?.Key ?? last.Log.Catalog))
-            last = last with { Log = last.Log with { Catalog = null }, Whole = null };
-        bool isAnew = last is not null && await MustBeginAnewAsync(last, cut, lost, cancellation),
-            hasBacklog = false;
-        while (Describe(hasBacklog ? null : cut.Start) is { } log && !IsHeld(last, cut))
+        SaveResult? last = ResultAfter(stored, services.NowMs) ?? Known(stored);
+        if (last is null && stored is not null)
         {
-            SavePlan plan = isAnew ? SavePlan.Anew(log) : SavePlan.Continue(last?.Log, last?.Catalog ?? [], log);
-            var step = new SaveStep(name, log, plan, cut, LogVersion.After(last?.Log.Version, cut.Epoch), services)
-            {
-                IsBacklog = hasBacklog,
-            };
-            foreach (SavedSegment each in lost.OwnAmong(hasBacklog ? [] : plan.Segments))
-                await services.Uploads.RunAsync(() => TryReplaceAsync(step, each, cancellation), cancellation);
-            if (!step.IsIdle(sparse))
-                await services.Tails.RunAsync(
-                    () => services.Scheduler.RunBlockingOn(Log.Directory.Path, () => step.Open(Log, sparse)),
-                    cancellation
-                );
-            SaveResult? next = await step.RunAsync(last, bundles, Log.Directory.Path, cancellation);
-            isAnew = step.HasMissedCleaning;
-            // Only a follower truncates, so that what was read within one epoch is the leader's.
-            if (hosted.Leadership.Epoch.Value != cut.Epoch || (next is null && !isAnew))
-                return;
-            if (next is null)
-                continue;
-            // A restore rewrites the topics with the state of groups, so a difference is expected there.
-            if (plan.HasDiverged && !Restoring.GroupStateRewriter.Rewrites(name.Topic))
-                services.Logger.BackupDiverged(name, plan.From, last!.Log.EndOffset);
-            result = last = next with { Origin = stored?.Version };
-            hasBacklog = true;
-            if (next.Log.EndOffset >= cut.HighWatermark || next.Bundles is not null)
+            if (!await InTurnAsync(async () => last = await AdoptAsync(stored, cancellation), bundles, cancellation))
                 return;
         }
+
+        await ContinueAsync(last, stored?.Version, cut, bundles, sparse, cancellation);
     }
 
     /// <summary>
@@ -145,6 +121,50 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
         return new FinalSave(step, last, Log.Directory.Path, services.NowMs);
     }
 
+    private async Task ContinueAsync(
+        SaveResult? last,
+        LogVersion? origin,
+        LogCut cut,
+        BundleWriter bundles,
+        IReadOnlySet<BundleName> sparse,
+        CancellationToken cancellation
+    )
+    {
+        LostObjects lost = services.Lost;
+        if (last is not null && lost.NeedsCatalog(last.Log.Key, last.Whole?.Key ?? last.Log.Catalog))
+            last = last with { Log = last.Log with { Catalog = null }, Whole = null };
+        bool isAnew = last is not null && await MustBeginAnewAsync(last, cut, lost, cancellation),
+            hasBacklog = false;
+        while (Describe(hasBacklog ? null : cut.Start) is { } log && !IsHeld(last, cut))
+        {
+            SavePlan plan = isAnew ? SavePlan.Anew(log) : SavePlan.Continue(last?.Log, last?.Catalog ?? [], log);
+            var step = new SaveStep(name, log, plan, cut, LogVersion.After(last?.Log.Version, cut.Epoch), services)
+            {
+                IsBacklog = hasBacklog,
+                Turn = turn,
+            };
+            foreach (SavedSegment each in lost.OwnAmong(hasBacklog ? [] : plan.Segments))
+                await services.Uploads.RunAsync(() => TryReplaceAsync(step, each, cancellation), cancellation);
+            Task OpenAsync() => services.Scheduler.RunBlockingOn(Log.Directory.Path, () => step.Open(Log, sparse));
+            if (!step.IsIdle(sparse) && !await InTurnAsync(OpenAsync, bundles, cancellation))
+                return;
+            SaveResult? next = await step.RunAsync(last, bundles, Log.Directory.Path, cancellation);
+            isAnew = step.HasMissedCleaning;
+            // Only a follower truncates, so that what was read within one epoch is the leader's.
+            if (hosted.Leadership.Epoch.Value != cut.Epoch || (next is null && !isAnew))
+                return;
+            if (next is null)
+                continue;
+            // A restore rewrites the topics with the state of groups, so a difference is expected there.
+            if (plan.HasDiverged && !Restoring.GroupStateRewriter.Rewrites(name.Topic))
+                services.Logger.BackupDiverged(name, plan.From, last!.Log.EndOffset);
+            result = last = next with { Origin = origin };
+            (hasBacklog, turn) = (true, services.NextTurn());
+            if (next.Log.EndOffset >= cut.HighWatermark || next.Bundles is not null)
+                return;
+        }
+    }
+
     // After a salvage the description would go on naming the objects that could not be read. A compacted log cannot replace one segment:
     // its tombstones may be gone while the segments before it still have their values.
     private async Task<bool> MustBeginAnewAsync(SaveResult last, LogCut cut, LostObjects lost, CancellationToken cancellation) =>
@@ -155,32 +175,31 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
     private Task<bool> TryReplaceAsync(SaveStep step, SavedSegment lost, CancellationToken cancellation) =>
         services.TryAsync($"Replacing a segment of {name} in the backup", () => step.ReplaceAsync(lost, Log, cancellation), cancellation);
 
-    private async Task<SaveResult?> AdoptAsync(SavedLog? stored, CancellationToken cancellation)
+    // Returns false if the round has ended during the wait. The work would be in vain, and would keep the partition out of the next round.
+    private async Task<bool> InTurnAsync(Func<Task> work, BundleWriter bundles, CancellationToken cancellation)
     {
-        SaveResult? adopted = Known(stored);
-        if (adopted is not null || stored is null)
-            return adopted;
+        (bool hasOutlasted, bool isWanted) = (bundles.IsClosed, false);
         await services.Tails.RunAsync(
-            async () =>
-            {
-                try
-                {
-                    (ImmutableArray<SavedSegment> catalog, string? baseKey) = await services.Reader.ReadCatalogWithBaseAsync(
-                        stored,
-                        cancellation
-                    );
-                    adopted = new SaveResult(stored, catalog, stored.Version, null) { HasChangedCatalog = baseKey is not null };
-                }
-                catch (BackupException damaged)
-                {
-                    // The log is saved again from its start.
-                    services.Failed($"Continuing the backup of {name}", damaged);
-                    adopted = new SaveResult(stored with { Catalog = null, Tail = [], SavedAtMs = 0 }, [], stored.Version, null);
-                }
-            },
+            turn,
+            () => (isWanted = hasOutlasted || !bundles.IsClosed) ? work() : Task.CompletedTask,
             cancellation
         );
-        return adopted;
+        return isWanted;
+    }
+
+    private async Task<SaveResult> AdoptAsync(SavedLog stored, CancellationToken cancellation)
+    {
+        try
+        {
+            (ImmutableArray<SavedSegment> catalog, string? baseKey) = await services.Reader.ReadCatalogWithBaseAsync(stored, cancellation);
+            return new SaveResult(stored, catalog, stored.Version, null) { HasChangedCatalog = baseKey is not null };
+        }
+        catch (BackupException damaged)
+        {
+            // The log is saved again from its start.
+            services.Failed($"Continuing the backup of {name}", damaged);
+            return new SaveResult(stored with { Catalog = null, Tail = [], SavedAtMs = 0 }, [], stored.Version, null);
+        }
     }
 
     private bool IsHeld(SaveResult? last, LogCut cut)

@@ -26,6 +26,9 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
     /// <summary>Gets whether the step follows another. Its round may be over, so that it writes a segment however small.</summary>
     public bool IsBacklog { get; init; }
 
+    /// <summary>Gets the rank with which its pieces wait for a slot.</summary>
+    public long Turn { get; init; }
+
     /// <summary>Gets whether the topic is deleted.</summary>
     public bool IsFinal { get; init; }
 
@@ -98,6 +101,7 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
             while (isDone is null)
             {
                 await (isSegment ? services.Uploads : services.Tails).RunAsync(
+                    isSegment ? 0 : Turn,
                     async () => isDone = await WriteNextAsync(isSegment ? null : bundles, keepsOwn, directory, cancellation),
                     cancellation
                 );

@@ -43,6 +43,8 @@ public sealed class BackupDayTests
     {
         using SimulatedWorld world = new(seed: 1);
         world.Weather.PacketBytesMax = 1 << 20;
+        // The seed's disk takes up to 30 ms for each read. The rounds are ten times shorter, and would not reach 1,000 partitions.
+        world.Weather.FlushMax /= 10;
         var store = new SimulatedObjectStore(world.Driver.Scheduler) { Latency = TimeSpan.FromMilliseconds(20) };
         world.Run(() => RunAsync(world, store), TimeSpan.FromMilliseconds(2.0 * rounds * IntervalMs));
     }
@@ -90,6 +92,7 @@ public sealed class BackupDayTests
         Assert.InRange((toMs - beganMs) / IntervalMs, middle - 10, middle);
         (int least, int most) = (writes.Count(each => each.DoneMs < fromMs), writes.Count(each => each.BeganMs <= toMs));
         Print($"it has {least} to {most} rounds, and is complete up to {(toMs - fromMs) / 1000.0:0.0} s before its point");
+        Assert.InRange(toMs - fromMs, 0, IntervalMs / 2);
         foreach (int partition in Enumerable.Range(0, partitions))
             Assert.InRange(await restored.OffsetAsync("lines", partition, OffsetSpec.Latest), least, most);
     }

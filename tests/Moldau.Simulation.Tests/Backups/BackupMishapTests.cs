@@ -15,6 +15,30 @@ public sealed class BackupMishapTests
     private const string KeepsGarbage = "moldau.backup.delete.delay.ms=3600000";
 
     [Fact]
+    public void Rounds_that_are_too_short_for_all_partitions_save_them_in_turn() =>
+        Play(
+            static async (world, store) =>
+            {
+                const int Partitions = 48;
+                world.Weather.FlushMax = TimeSpan.FromMilliseconds(1);
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, KeepsGarbage, "moldau.durability=pagecache");
+                await cluster.CreateAsync("lines", Partitions);
+                await cluster.SavedAsync();
+                // Opening all logs alone takes longer than a round waits.
+                cluster.Nodes[0].Host.DiskDelay = TimeSpan.FromMilliseconds(70);
+                await using Producer producer = cluster.NewProducer();
+                for (int round = 0; round < 12; round++, await cluster.PauseAsync(SavedCluster.Age / 3))
+                {
+                    foreach (int partition in Enumerable.Range(0, Partitions))
+                        await producer.EnqueueAsync(SavedCluster.RecordOf("lines", partition, "k", $"{round}"));
+                    await producer.FlushAsync();
+                    Coverage cover = cluster.Backup.State.Cover()!;
+                    Assert.InRange(cover.NewestAtMs - cover.CompleteAtMs, 0, 4000);
+                }
+            }
+        );
+
+    [Fact]
     public void Without_a_damaged_round_a_restore_claims_only_the_time_of_what_it_has() =>
         Play(
             static async (world, store) =>
