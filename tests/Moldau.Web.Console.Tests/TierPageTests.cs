@@ -38,6 +38,19 @@ public sealed class TierPageTests
     }
 
     [Fact]
+    public async Task Pages_show_the_age_the_window_and_the_last_verification_of_the_backup()
+    {
+        await using Ward ward = await StartAsync(settings: ["moldau.backup.enable=true", "moldau.backup.age.ms=600"]);
+        await using WebConsole console = ConsoleOf(ward);
+        using var browser = new Browser(console.Url);
+        foreach (string address in (string[])["broker?id=1", ""])
+        {
+            string page = await browser.UntilAsync(address, "(window: 24 h); verified");
+            Assert.Matches("Backup in memory://store: .* old; restore points reach back", PageText.Of(page));
+        }
+    }
+
+    [Fact]
     public async Task Apache_Kafka_tells_the_offsets_but_no_sizes()
     {
         await using Ward ward = await StartAsync(isKafka: true);

@@ -141,12 +141,13 @@ public sealed class SecuredRestoreTests : IAsyncDisposable
     }
 
     // Completes when the backup has some consistent restore points after a time.
-    private static async Task HasPointsAsync(string[] from, DateTimeOffset after, int count = 2)
+    private async Task HasPointsAsync(string[] from, DateTimeOffset after, int count = 2)
     {
         using var pace = new PeriodicTimer(TimeSpan.FromSeconds(1));
         for (int found = 0; found < count; await pace.WaitForNextTickAsync(Cancellation))
         {
-            Assert.InRange((TimeProvider.System.GetUtcNow() - after).TotalMinutes, 0, 2);
+            if (TimeProvider.System.GetUtcNow() - after > TimeSpan.FromMinutes(2))
+                Assert.Fail($"no consistent restore points: {(await RunAsync(["doctor", "--watch", "0.1", .. AsAdmin])).Output}");
             using JsonDocument points = JsonDocument.Parse((await RunAsync(["backup", "list", "--json", .. from])).Succeeded().Output);
             found = points
                 .RootElement.EnumerateArray()

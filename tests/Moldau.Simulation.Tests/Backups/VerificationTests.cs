@@ -1,5 +1,6 @@
 using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Verifying;
+using Moldau.Insight;
 using Moldau.Tiering.Backups;
 using Moldau.Tiering.Objects;
 using static Moldau.Simulation.Tests.Backups.BackupChecks;
@@ -51,6 +52,28 @@ public sealed class VerificationTests
                 // The restore points move to the new objects, unless they end within a segment of the tier.
                 await cluster.PauseAsync(TwoSweeps / 2);
                 Assert.Equal(kind == "tiered", (await AuditAsync(world, store)).Problems.Count > 0);
+            }
+        );
+
+    [Fact]
+    public void Events_tell_of_a_verification_of_damage_and_of_an_old_backup() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, Often, LongWindow);
+                bool Has(EventKind kind) => cluster.Nodes[0].Running!.Context.Events.Read().Any(each => each.Kind == kind.Name);
+                (bool, bool, bool) Seen() =>
+                    (Has(EventCatalog.BackupVerified), Has(EventCatalog.BackupDamaged), Has(EventCatalog.BackupBehind));
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                Assert.Equal((true, false, false), Seen());
+                await store.Inner.DeleteAsync([await KeyAsync("bundle", store)], default);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                Assert.Equal((true, true, false), Seen());
+                store.IsDown = true;
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                Assert.Equal((true, true, true), Seen());
             }
         );
 
