@@ -7,9 +7,10 @@ namespace Moldau.Registry;
 /// Moves the ids of a restored registry ahead. The lost cluster may have given out further ids, which records and the caches of clients
 /// still have: given to other schemas, they would decode those records wrongly.
 /// </summary>
-public sealed class SchemaIdJump
+/// <param name="laterHistories">The number of clusters that were restored since the time of these records. Each has jumped too.</param>
+public sealed class SchemaIdJump(int laterHistories)
 {
-    /// <summary>The number of ids that are left out in each context.</summary>
+    /// <summary>The number of ids that are left out in each context, for the lost cluster and for each later one.</summary>
     public const int Distance = 100_000;
 
     private readonly RegistryState state = new();
@@ -22,7 +23,7 @@ public sealed class SchemaIdJump
         from context in state.Schemas.Contexts.Union(state.Contexts).Union([SubjectName.DefaultContext])
         let last = state.Schemas.LastId(context)
         // An import may have brought ids near the largest one.
-        let jump = Math.Min(Distance, (int.MaxValue - last) / 2)
+        let jump = (int)Math.Min((laterHistories + 1L) * Distance, (int.MaxValue - last) / 2)
         select new RegistryRecord(
             KeyFormat.Write(new RegistryKey(RegistryKeyType.LastId, context)),
             SettingFormat.WriteLastId(last + jump)

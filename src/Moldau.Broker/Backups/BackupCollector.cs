@@ -100,7 +100,7 @@ internal sealed class BackupCollector(BackupServices services)
     // Returns the time up to which objects may be needed by a restore point that cannot be read.
     private async Task<DateTimeOffset?> KeepAsync(BackupState state, BackupGarbage garbage, CancellationToken cancellation)
     {
-        var kept = new KeptObjects(services, state, garbage);
+        var kept = new KeptObjects(services, state, await FindLatestAsync(BackupKeys.State, cancellation), garbage);
         await kept.FindAsync(cancellation);
         (damaged, damagedPoints) = ([.. kept.Unreadable], [.. kept.DamagedPoints]);
         if (kept.DamagedPoints is [var newest, ..] all)

@@ -10,7 +10,11 @@ namespace Moldau.Broker.Backups;
 /// Tells the garbage of one sweep what the newest state and the restore points need. On the way it moves the points onto the objects of
 /// later descriptions, as far as those have the same records.
 /// </summary>
-internal sealed class KeptObjects(BackupServices services, BackupState state, BackupGarbage garbage)
+/// <param name="services">The services of the backup.</param>
+/// <param name="state">The newest state.</param>
+/// <param name="writtenAt">When the state was written last, by the clock of the store.</param>
+/// <param name="garbage">Is told what is needed.</param>
+internal sealed class KeptObjects(BackupServices services, BackupState state, DateTimeOffset? writtenAt, BackupGarbage garbage)
 {
     private readonly long beganMs = services.NowMs;
 
@@ -99,7 +103,7 @@ internal sealed class KeptObjects(BackupServices services, BackupState state, Ba
     {
         bool isNeeded = state.Metadata!.Topics.FirstOrDefault(topic => BackupKeys.Copy(topic.Id) == listed.Key) is { } created
             ? state.LogsOf(created).Count() < created.Partitions
-            : services.NowMs - listed.Modified.ToUnixTimeMilliseconds() < services.Options.DeleteDelayMs;
+            : ((writtenAt ?? listed.Modified) - listed.Modified).TotalMilliseconds < services.Options.DeleteDelayMs;
         if (!isNeeded)
             await services.DeleteAsync([listed.Key], cancellation);
         else if (await ReadAsync(listed, cancellation) is { } copy)

@@ -85,6 +85,7 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
             services.Logger.BackupCarriesSecrets(BackupConfigKeys.Secret.Name);
         }
 
+        ReportOtherSecret(state);
         state = await WriteAsync(state, image, round, cancellation);
         await History.RememberAsync(state, image);
         return state;
@@ -95,6 +96,24 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
     {
         SavedMetadata all = Describe(state.Metadata, image, services.NowMs);
         return all with { Topics = [.. all.LiveTopics] };
+    }
+
+    // The operator may be changing the secret, so this broker encrypts with its own. Brokers that differ do so in each round.
+    private void ReportOtherSecret(BackupState state)
+    {
+        if (
+            services.Options.Secret is not { } secret
+            || state.Metadata?.Secrets is not [_, ..] box
+            || SecretBox.Open(box, secret) is not null
+        )
+            return;
+        services.Failed(
+            "Opening the secrets in the backup",
+            new BackupException(
+                $"they were encrypted with another {BackupConfigKeys.Secret.Name}. All brokers need the same one, and earlier restore "
+                    + "points need the one of their time"
+            )
+        );
     }
 
     private async Task<BackupState> WriteAsync(BackupState state, MetadataImage image, RoundHeader round, CancellationToken cancellation)

@@ -42,6 +42,9 @@ public static class BackupKeys
     /// <summary>The prefix of damaged rounds that brokers have put aside.</summary>
     public const string Damaged = Root + "damaged/";
 
+    /// <summary>The key of the object that a take-over writes and deletes, to learn the time of the store.</summary>
+    public const string Clock = Root + "clock";
+
     /// <summary>The prefix of the bundles.</summary>
     public const string Bundles = Root + "tails/";
 

@@ -83,13 +83,32 @@ public sealed class RestoredStartTests : IDisposable
         );
     }
 
+    [Fact]
+    public void The_nodes_have_the_secret_if_the_file_of_each_broker_has_it()
+    {
+        string data = Path.Join(folder, "new"),
+            secret = $"moldau.backup.secret={new string('x', 32)}";
+        string controller = FileOf(3, "process.roles=controller", "listeners=CONTROLLER://host3:19092");
+        Assert.True(RestoreNodes.Of(data, null, [FileOf(1, secret), FileOf(2, secret), controller]).HaveSecret);
+        Assert.False(RestoreNodes.Of(data, null, [FileOf(1, secret), FileOf(2)]).HaveSecret);
+        Assert.False(RestoreNodes.Of(data, null, []).HaveSecret);
+    }
+
+    [Fact]
+    public void The_newest_state_is_not_called_complete_while_a_partition_is_unsaved()
+    {
+        Assert.EndsWith("up to 1970-01-01T00:00:01.000Z.", BackupCommand.Describe(new(1000, 2000, 0, null)), StringComparison.Ordinal);
+        Assert.Contains("except in 2 partitions", BackupCommand.Describe(new(1000, 2000, 2, null)), StringComparison.Ordinal);
+    }
+
     [Theory]
-    [InlineData("orders-value")]
-    [InlineData(":.staging:orders-value")]
-    public void Schema_ids_jump_ahead_in_each_context(string subject)
+    [InlineData("orders-value", 0, 100_002)]
+    [InlineData(":.staging:orders-value", 0, 100_002)]
+    [InlineData("orders-value", 2, 300_002)]
+    public void Schema_ids_jump_ahead_in_each_context_and_beyond_those_of_later_histories(string subject, int laterHistories, int id)
     {
         var restored = new SchemaRegistry(new RegistryOptions());
-        ILogSupplement supplement = SchemaIdSupplement.For("_schemas")!;
+        ILogSupplement supplement = SchemaIdSupplement.For("_schemas", laterHistories)!;
         foreach (RegistryRecord record in Register(restored, subject, "int").Records)
         {
             restored.Replay(record);
@@ -97,7 +116,7 @@ public sealed class RestoredStartTests : IDisposable
         }
 
         Assert.All(supplement.Complete(), record => Assert.Null(restored.Replay(new RegistryRecord(record.Key, record.Value))));
-        Assert.StartsWith("{\"id\":100002,", Register(restored, $"{subject}2", "long").Response.Body, StringComparison.Ordinal);
+        Assert.StartsWith($"{{\"id\":{id},", Register(restored, $"{subject}2", "long").Response.Body, StringComparison.Ordinal);
     }
 
     public void Dispose() => Directory.Delete(folder, recursive: true);

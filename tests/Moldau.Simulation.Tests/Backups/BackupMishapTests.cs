@@ -39,6 +39,22 @@ public sealed class BackupMishapTests
         );
 
     [Fact]
+    public void A_broker_with_another_secret_says_so() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, $"moldau.backup.secret={SavedCluster.Secret}");
+                await cluster.Client.Admin.ScramUsers.SetAsync("carol", "her password");
+                await cluster.SavedAsync();
+                Assert.Null(cluster.Backup.Report().Failure);
+                cluster.Nodes[0].Properties["moldau.backup.secret"] = SavedCluster.Secret + "x";
+                await cluster.Nodes[0].RestartAsync();
+                await cluster.SavedAsync();
+                Assert.Contains("another moldau.backup.secret", cluster.Backup.Report().Failure, StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
     public void Without_a_damaged_round_a_restore_claims_only_the_time_of_what_it_has() =>
         Play(
             static async (world, store) =>

@@ -76,6 +76,53 @@ public sealed class RestorePointTests
             }
         );
 
+    [Fact]
+    public void A_topic_is_not_restored_silently_from_a_point_that_its_leader_has_missed() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3, LongWindow);
+                await cluster.CreateOnAsync("lines", [3]);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.PointAsync();
+                store.BeforeRequest = FailRoundsOfBroker3;
+                await cluster.ProduceAsync("lines", 5, 5);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                long beforeMs = cluster.NowMs;
+                store.BeforeRequest = null;
+                await cluster.PointAsync();
+                Assert.Contains("lines-0 only up to", (await CopyAsync(cluster, beforeMs)).Message, StringComparison.Ordinal);
+                (await CopyAsync(cluster, beforeMs, allowsInconsistent: true)).ThrowIfFailed();
+                Assert.Equal(5, (await cluster.ReadAsync("before")).Count);
+            }
+        );
+
+    [Fact]
+    public void A_copy_waits_for_its_topic_although_the_clock_of_the_broker_is_ahead_of_the_store() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                cluster.Nodes[0].Host.MoveClock(TimeSpan.FromHours(1));
+                Task SweptAsync()
+                {
+                    string List() =>
+                        store.Memory.Keys.Last(static key => key.StartsWith(BackupKeys.GarbageLists, StringComparison.Ordinal));
+                    string before = List();
+                    return cluster.UntilAsync(() => List() != before);
+                }
+
+                await SweptAsync();
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                string key = BackupKeys.Copy(new Uuid(1, 2));
+                await store.Inner.PutAsync(key, BackupCodec.Encode(RestorePoint.Of(cluster.Backup.State)), default);
+                await SweptAsync();
+                Assert.NotNull(store.Memory.Find(key));
+                await SweptAsync();
+                Assert.Null(store.Memory.Find(key));
+            }
+        );
+
     [Theory]
     [InlineData(BackupKeys.Bundles, "before-0 lacks the offsets 0 to 4")]
     [InlineData(BackupKeys.Copies, "before-0 is empty, because the object")]
@@ -186,10 +233,7 @@ public sealed class RestorePointTests
                 await cluster.ProduceAsync("lines", 0, 10);
                 await cluster.PauseAsync(2 * SavedCluster.Age);
                 await cluster.PointAsync();
-                store.BeforeRequest = static request =>
-                    request.Kind == StoreRequestKind.Put && request.Key.Contains("-3-", StringComparison.Ordinal)
-                        ? throw new ObjectStoreException(ObjectStoreFailure.Unavailable, "down")
-                        : Task.CompletedTask;
+                store.BeforeRequest = FailRoundsOfBroker3;
                 await cluster.ProduceAsync("lines", 10, 10);
                 await cluster.PauseAsync(2 * SavedCluster.Age);
                 Assert.Contains("broker 3", cluster.Backup.Report().Points!.Obstacle, StringComparison.Ordinal);
@@ -208,6 +252,20 @@ public sealed class RestorePointTests
                     }
                 );
                 Assert.Equal((20, false), ((await NumbersAsync(newest)).Count(), newest.Report.IsConsistent));
+
+                SavedCluster owner = await SavedCluster.RestoreAsync(
+                    world,
+                    store,
+                    "owner",
+                    1,
+                    static options => options with { TakesOver = true },
+                    more: LongWindow
+                );
+                await owner.PointAsync();
+                string advised = owner.Report.Warnings.Single().Split("--at ")[1].Split(' ')[0];
+                long advisedMs = DateTimeOffset.Parse(advised, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds();
+                (await CopyAsync(owner, advisedMs, allowsInconsistent: true)).ThrowIfFailed();
+                Assert.Equal((10, 20), ((await owner.ReadAsync("lines")).Count, (await owner.ReadAsync("before")).Count));
             }
         );
 
@@ -365,17 +423,22 @@ public sealed class RestorePointTests
     private static bool Has(SimulatedObjectStore store, string text) =>
         store.Memory.Keys.Any(key => store.Memory.Find(key).AsSpan().IndexOf(Encoding.ASCII.GetBytes(text)) >= 0);
 
+    private static Task FailRoundsOfBroker3(StoreRequest request) =>
+        request.Kind == StoreRequestKind.Put && request.Key.Contains("-3-", StringComparison.Ordinal)
+            ? throw new ObjectStoreException(ObjectStoreFailure.Unavailable, "down")
+            : Task.CompletedTask;
+
     private static Task TrimAsync(SavedCluster cluster) =>
         cluster.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("lines", 0)] = -1 });
 
     private static Task<SavedCluster> RestoreAtAsync(SimulatedWorld world, SimulatedObjectStore store, string name, long timeMs) =>
         SavedCluster.RestoreAsync(world, store, name, 1, options => options with { AtMs = timeMs });
 
-    private static async Task<TopicCreation> CopyAsync(SavedCluster cluster, long timeMs)
+    private static async Task<TopicCreation> CopyAsync(SavedCluster cluster, long timeMs, bool allowsInconsistent = false)
     {
         var configs = new Dictionary<string, string>
         {
-            [Metadata.RestoredTopicId.Key] = new Metadata.TopicAtTime("lines", timeMs, false).ToString(),
+            [Metadata.RestoredTopicId.Key] = new Metadata.TopicAtTime("lines", timeMs, allowsInconsistent).ToString(),
         };
         return (await cluster.Client.Admin.Topics.CreateAsync([new NewTopic("before", -1, -1) { Configs = configs }]))[0];
     }

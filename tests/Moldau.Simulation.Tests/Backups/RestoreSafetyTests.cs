@@ -16,16 +16,21 @@ namespace Moldau.Simulation.Tests.Backups;
 [Trait("category", "full")]
 public sealed class RestoreSafetyTests
 {
-    [Fact]
-    public void A_take_over_is_refused_while_the_cluster_writes_and_does_not_wait_after_its_shutdown() =>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(60)]
+    public void A_take_over_is_refused_while_the_cluster_writes_and_does_not_wait_after_its_shutdown(int clockBehindSeconds) =>
         Play(
-            static async (world, store) =>
+            async (world, store) =>
             {
                 SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                cluster.Nodes[0].Host.MoveClock(TimeSpan.FromSeconds(-clockBehindSeconds));
+                await cluster.PauseAsync(2 * SavedCluster.Age);
                 BackupException refusal = await Assert.ThrowsAsync<BackupException>(() =>
                     SavedCluster.RestoreAsync(world, store, "early", 1, static options => options with { TakesOver = true })
                 );
                 Assert.Contains("--force", refusal.Message, StringComparison.Ordinal);
+                Assert.Null(store.Memory.Find(BackupKeys.Clock));
                 await cluster.ProduceAsync("lines", 5, 5);
                 await cluster.Nodes[0].StopForGoodAsync();
                 HashSet<RestoreStep> steps = [];
@@ -218,10 +223,43 @@ public sealed class RestoreSafetyTests
                 SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, static options =>
                     options with
                     {
-                        SupplementOf = static _ => new Counter(),
+                        SupplementOf = static (_, _) => new Counter(),
                     }
                 );
                 Assert.Equal(Enumerable.Range(0, 26), await NumbersAsync(restored));
+            }
+        );
+
+    [Fact]
+    public void A_supplement_learns_how_many_clusters_have_taken_over_since_its_point() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                List<long> times = [];
+                List<int> told = [];
+                ILogSupplement? Note(string topic, int laterHistories)
+                {
+                    told.Add(laterHistories);
+                    return null;
+                }
+
+                foreach (int history in (int[])[0, 0, 1, 3])
+                {
+                    times.Add(await cluster.PointAsync());
+                    await cluster.LoseAsync();
+                    cluster = await SavedCluster.RestoreAsync(
+                        world,
+                        store,
+                        $"new{times.Count}-",
+                        1,
+                        options => options with { AtMs = times[history], TakesOver = true, SupplementOf = Note },
+                        more: LongWindow
+                    );
+                }
+
+                Assert.Equal([0, 1, 1, 0], told);
             }
         );
 

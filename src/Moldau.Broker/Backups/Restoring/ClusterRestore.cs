@@ -16,7 +16,7 @@ using Moldau.Tiering.Backups;
 namespace Moldau.Broker.Backups.Restoring;
 
 /// <summary>
-/// Makes the directories of a new cluster from a backup. It writes to the store only for a take-over, and only at the end.
+/// Makes the directories of a new cluster from a backup. It changes the backup only for a take-over, and only at the end.
 /// </summary>
 internal sealed class ClusterRestore
 {
@@ -212,7 +212,7 @@ internal sealed class ClusterRestore
             from log in topic.Logs
             select new PlacedLog(topic, log, directories.Place(topic.Topic.Replicas))
             {
-                Supplement = options.SupplementOf(topic.Topic.Name),
+                Supplement = options.SupplementOf(topic.Topic.Name, source.LaterHistories),
             },
         ];
         tier = TierMetadataTopic.Distribute(

@@ -46,8 +46,11 @@ internal sealed record RestoreOptions(IObjectStore Store, string Url, IReadOnlyL
     /// </summary>
     public required Func<string, IObjectStore> OpenOrigin { get; init; }
 
-    /// <summary>Gets the function that returns what adds records to a partition of a topic; it returns null for most topics.</summary>
-    public Func<string, ILogSupplement?> SupplementOf { get; init; } = static _ => null;
+    /// <summary>
+    /// Gets the function that returns what adds records to a partition of a topic; it returns null for most topics. It is also given
+    /// <see cref="RestoreSource.LaterHistories"/>.
+    /// </summary>
+    public Func<string, int, ILogSupplement?> SupplementOf { get; init; } = static (_, _) => null;
 
     /// <summary>Gets what is told the progress. Called by many threads.</summary>
     public Action<RestoreProgress>? Progress { get; init; }

@@ -28,6 +28,12 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
     /// <summary>Gets whether each transaction is whole or absent.</summary>
     public bool IsConsistent { get; private init; }
 
+    /// <summary>Gets the time of the restore point as which a take-over keeps the newest state. Needs <see cref="Points"/>.</summary>
+    public long EndMs => Math.Max(Newest.Cover()?.NewestAtMs ?? 0, Points[^1].TimeMs + 1);
+
+    /// <summary>Gets the number of clusters that have taken over the store since the restore point.</summary>
+    public int LaterHistories => Points.Count(each => each.TakenOverMs > 0 && each.TimeMs >= Point?.TimeMs);
+
     /// <summary>Gets the offsets that the newest state has beyond the restored one. None if it is that of another cluster.</summary>
     public IEnumerable<NewerRecords> Newer =>
         from topic in Newest.Metadata?.ClusterId == State.Metadata!.ClusterId ? Newest.Metadata.LiveTopics : []

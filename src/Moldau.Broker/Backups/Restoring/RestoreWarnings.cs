@@ -29,7 +29,8 @@ internal static class RestoreWarnings
             yield return $"These offsets are newer than the last consistent restore point, {point}, and are not restored: {newer}. "
                 + (
                     options.TakesOver
-                        ? "They stay in the backup for its window: 'moldau topic restore' with --at and --inconsistent brings them back."
+                        ? "They stay in the backup for its window: "
+                            + $"'moldau topic restore NAME --as NEW --at {PointName.Format(source.EndMs)} --inconsistent' brings them back."
                         : "--inconsistent restores them, and may cut transactions."
                 );
         }

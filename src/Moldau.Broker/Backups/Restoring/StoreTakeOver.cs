@@ -33,8 +33,8 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
     /// <exception cref="BackupException">A node has written a round.</exception>
     public async Task WatchAsync(Action<RestoreProgress>? progress, CancellationToken cancellation)
     {
-        long begunMs = scheduler.Time.MonotonicMs,
-            waitMs = state.LastRounds.Values.Select(SilenceOwedMs).Append(0).Max();
+        long waitMs = await SilenceOwedMsAsync(cancellation),
+            begunMs = scheduler.Time.MonotonicMs;
         for (long waitedMs = 0; waitedMs < waitMs; waitedMs = scheduler.Time.MonotonicMs - begunMs)
         {
             progress?.Invoke(new RestoreProgress(RestoreStep.Watching, waitedMs / 1000, (waitMs + 999) / 1000));
@@ -95,7 +95,7 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
             // Without a newest state, a copy of the last point marks the take-over.
             RestorePoint end = state.Cover() is null ? await reader.ReadPointAsync(last, cancellation) : RestorePoint.Of(state);
             bool isConsistent = !end.Metadata.HasTransactions || (source.Point is null && source.IsConsistent);
-            var name = new PointName(Math.Max(end.BeganMs, last.TimeMs + 1), isConsistent, PointName.HistoryOf(end.Metadata.ClusterId));
+            var name = new PointName(source.EndMs, isConsistent, PointName.HistoryOf(end.Metadata.ClusterId));
             await store.PutAsync((name with { TakenOverMs = NowMs }).Key, BackupCodec.Encode(end), cancellation);
         }
 
@@ -171,9 +171,25 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
             await store.DeleteAsync(some, cancellation);
     }
 
-    // The next round begins within one interval, and is published within another. The clock of its node may be ahead of this one.
-    private long SilenceOwedMs(RoundHeader last) =>
-        last.NodeId == RoundHeader.NoNode || last.Traits?.IsStopping == true
-            ? 0
-            : 2L * (last.Traits?.IntervalMs ?? UsualIntervalMs) - Math.Max(0, NowMs - last.TimeMs);
+    // The next round begins within one interval, and is published within another. Both times are the store's: a running cluster would
+    // look silent to a machine whose clock is ahead of its own.
+    private async Task<long> SilenceOwedMsAsync(CancellationToken cancellation)
+    {
+        RoundHeader[] open =
+        [
+            .. state.LastRounds.Values.Where(static last => last.NodeId != RoundHeader.NoNode && last.Traits?.IsStopping != true),
+        ];
+        if (open.Length == 0)
+            return 0;
+        await store.PutAsync(BackupKeys.Clock, "clock\n"u8.ToArray(), cancellation);
+        Dictionary<string, DateTimeOffset> times = (await reader.ListObjectsAsync(BackupKeys.Clock, cancellation))
+            .Concat(await reader.ListObjectsAsync(BackupKeys.Rounds, cancellation))
+            .ToDictionary(static each => each.Key, static each => each.Modified);
+        await store.DeleteAsync([BackupKeys.Clock], cancellation);
+        long AgeMs(RoundHeader last) =>
+            times.TryGetValue(BackupKeys.Clock, out DateTimeOffset now) && times.TryGetValue(last.Key, out DateTimeOffset written)
+                ? Math.Max(0, (long)(now - written).TotalMilliseconds)
+                : 0;
+        return open.Max(last => 2L * (last.Traits?.IntervalMs ?? UsualIntervalMs) - AgeMs(last));
+    }
 }

@@ -91,16 +91,8 @@ internal sealed class TopicReturn(BackupServices services, NodeBackup backup, Me
         )
             return new ApiError(ErrorCode.UnknownTopicOrPartition, $"The restore point {name} has no records of a topic '{wanted.Topic}'.");
         ImmutableArray<SavedLog> logs = [.. point.Logs.Where(log => log.Partition.TopicId == found.Id)];
-        if (!wanted.AllowsInconsistent && found.Partitions - logs.Count(static log => log.SavedAtMs > 0) is > 0 and var lacking)
-            return new ApiError(
-                ErrorCode.InvalidRequest,
-                $"At {name}, the backup had not caught up with {lacking} partitions of '{wanted.Topic}'. --inconsistent restores what it had."
-            );
-        if (!wanted.AllowsInconsistent && await FindFaultAsync(logs, cancellation) is { } fault)
-            return new ApiError(
-                ErrorCode.InvalidRequest,
-                $"At {name}, {fault.Partition} lacks the offsets {fault.From} to {fault.To - 1}: {fault.Reason}. --inconsistent restores the rest."
-            );
+        if (!wanted.AllowsInconsistent && await FindLackAsync(found, logs, point.BeganMs, cancellation) is { } lack)
+            return new ApiError(ErrorCode.InvalidRequest, $"At {name}, {lack}. --inconsistent restores the rest.");
         KeyValuePair<string, string>[] kept = [new(TopicKeys.RetentionMs.Name, "-1"), new(TopicKeys.RetentionBytes.Name, "-1")];
         SavedTopic copy = found with
         {
@@ -119,6 +111,20 @@ internal sealed class TopicReturn(BackupServices services, NodeBackup backup, Me
         await services.PutAsync(BackupKeys.Copy(copy.Id), BackupCodec.Encode(new RestorePoint(services.NowMs, only, logs)), cancellation);
         services.Logger.TopicRestoredFromPoint(topic.Name, found.Name, name);
         return ApiError.None;
+    }
+
+    // Returns which of its records at a restore point a topic would not get; null if it gets all.
+    private async Task<string?> FindLackAsync(SavedTopic topic, ImmutableArray<SavedLog> logs, long pointMs, CancellationToken cancellation)
+    {
+        if (topic.Partitions - logs.Count(static log => log.SavedAtMs > 0) is > 0 and var lacking)
+            return $"the backup had not caught up with {lacking} partitions of '{topic.Name}'";
+        // Without transactions, a point is consistent although partitions have missed its round. The margin is for the point of a
+        // take-over, whose partitions have the times of their brokers.
+        if (logs.MinBy(static log => log.SavedAtMs) is { } oldest && oldest.SavedAtMs < pointMs - services.Options.IntervalMs / 2)
+            return $"the backup had {oldest.Partition} only up to {PointName.Format(oldest.SavedAtMs)}";
+        return await FindFaultAsync(logs, cancellation) is { } fault
+            ? $"{fault.Partition} lacks the offsets {fault.From} to {fault.To - 1}: {fault.Reason}"
+            : null;
     }
 
     private async Task<BackupFault?> FindFaultAsync(ImmutableArray<SavedLog> logs, CancellationToken cancellation)

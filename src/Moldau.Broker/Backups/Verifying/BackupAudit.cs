@@ -29,7 +29,8 @@ internal sealed record AuditProblem(
 /// <param name="Points">The restore points that were checked.</param>
 /// <param name="ReadBytes">The size of the records that were read.</param>
 /// <param name="Problems">What restores would miss.</param>
-internal sealed record AuditReport(IReadOnlyList<PointName> Points, long ReadBytes, IReadOnlyList<AuditProblem> Problems);
+/// <param name="Newest">Up to when the newest state has everything; null if it is lost.</param>
+internal sealed record AuditReport(IReadOnlyList<PointName> Points, long ReadBytes, IReadOnlyList<AuditProblem> Problems, Coverage? Newest);
 
 /// <summary>Verifies the newest state and all restore points of a backup, without a cluster. It changes nothing.</summary>
 /// <param name="store">The store.</param>
@@ -103,7 +104,7 @@ internal sealed class BackupAudit(IObjectStore store, Func<string, IObjectStore>
         }
 
         intact = audit.Intact;
-        return new AuditReport(points, readBytes += audit.ReadBytes, Join(findings));
+        return new AuditReport(points, readBytes += audit.ReadBytes, Join(findings), state.Cover());
 
         async Task CheckAsync(PointName? name, IEnumerable<SavedLog> logs)
         {

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Moldau.Operations.Formats;
+using Moldau.Tiering.Backups;
 
 namespace Moldau.Commands.Stores;
 
@@ -14,4 +16,13 @@ internal static class BackupCommand
             BackupListCommand.Create(),
             BackupVerifyCommand.Create(),
         }.WithExamples("moldau backup list --from s3://bucket/prod", "moldau backup verify --from s3://bucket/prod");
+
+    /// <summary>Returns a sentence that tells how far the newest state reaches.</summary>
+    public static string Describe(Coverage newest) =>
+        $"The newest state has everything up to {PointName.Format(newest.CompleteAtMs)}"
+        + (
+            newest.UnsavedPartitions > 0
+                ? $", except in {Numbers.Of(newest.UnsavedPartitions, "partition")} with which the backup has never caught up."
+                : "."
+        );
 }

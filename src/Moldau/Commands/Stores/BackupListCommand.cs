@@ -54,7 +54,7 @@ internal static class BackupListCommand
             Terminal.Warning(PointRules.ExplainLack(points, 0));
         string reach = points.Count > 0 ? "Each point stands for the time up to the next. " : "";
         if (state.Cover() is { } newest && !parsed.GetValue(BackupStores.Json))
-            Console.Error.WriteLine($"{reach}The newest state has everything up to {PointName.Format(newest.CompleteAtMs)}.");
+            Console.Error.WriteLine(reach + BackupCommand.Describe(newest));
         return ExitCode.Success;
     }
 }

@@ -88,6 +88,9 @@ internal static class BackupVerifyCommand
             $"Verified the newest state and {Numbers.Of(report.Points.Count, "restore point")}, and read {ByteSize.Text(report.ReadBytes)} of records. "
                 + (report.Problems.Count == 0 ? "Nothing is missing." : $"Found {Numbers.Of(report.Problems.Count, "problem")}.")
         );
+        // A backup that has ended long ago is intact too.
+        if (report.Newest is { } newest)
+            Console.Error.WriteLine(BackupCommand.Describe(newest));
     }
 
     private static JsonObject ToJson(AuditReport report) =>

@@ -15,6 +15,11 @@ namespace Moldau.Commands.Stores;
 /// <param name="Files">The properties file of each, with its options; empty if they have none.</param>
 internal sealed record RestoreNodes(IReadOnlyList<NewNode> Nodes, IReadOnlyList<(string Path, NodeOptions Options)> Files)
 {
+    /// <summary>Gets whether each broker has a file with the secret of the backup.</summary>
+    public bool HaveSecret =>
+        Files.Count > 0
+        && Files.Zip(Nodes).All(static each => !each.Second.IsBroker || each.First.Options.Values.Get(BackupConfigKeys.Secret) is [_, ..]);
+
     /// <summary>Returns the nodes that the options describe.</summary>
     /// <param name="data"><c>--data</c>.</param>
     /// <param name="cluster"><c>--cluster</c>.</param>

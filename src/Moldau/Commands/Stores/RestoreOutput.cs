@@ -120,7 +120,7 @@ internal static class RestoreOutput
             : "Copy each directory to the machine of its node, and start the nodes with:";
         foreach (ShellCommand command in nodes.StartCommands(needsFiles: isSecured))
             yield return $"  {command}";
-        if (options.TakesOver && options.Secret is not null)
+        if (options.TakesOver && options.Secret is not null && !nodes.HaveSecret)
             yield return $"The nodes need {BackupConfigKeys.Secret.Name} too: without it their backup saves no changes of users and other secrets.";
     }
 
