@@ -44,14 +44,14 @@ internal static partial class BackupLogMessages
     [LoggerMessage(
         9207,
         LogLevel.Warning,
-        "The log of {Partition}, with the offsets from {Start} to {End}, is from a directory that the cluster had given up. The partition has gone on without it, and the backup has {SavedStart} to {SavedEnd}. The log is kept as a stray folder, and the partition is filled from the backup"
+        "The log of {Partition} is from a directory that the cluster had given up, and the partition has gone on without it. The log is put aside, and the partition is filled from the backup"
     )]
-    public static partial void ReturnedLogOutdated(
-        this ILogger logger,
-        RemotePartition partition,
-        long start,
-        long end,
-        long savedStart,
-        long savedEnd
-    );
+    public static partial void ReturnedLogOutdated(this ILogger logger, RemotePartition partition);
+
+    [LoggerMessage(
+        9209,
+        LogLevel.Warning,
+        "The offsets {From} to {To} of {Partition} have come back with a volume, and the backup does not have these records. They are kept in a -stray folder in {Directory}, which 'moldau log dump --records' prints"
+    )]
+    public static partial void ReturnedRecordsUnsaved(this ILogger logger, RemotePartition partition, long from, long to, string directory);
 }

@@ -24,7 +24,7 @@ internal sealed class FailureLog(TimeProvider time)
         new("A coordinator", [63, 64, 65]),
         new("Verifying transactions", [67]) { MustLast = true },
         new("Replication", [70, 9501]) { MustLast = true },
-        new("Replication", [74, 110, 9206]) { IsLoss = true },
+        new("Replication", [74, 110]) { IsLoss = true },
         new("Authentication", [94, 210]),
         new("Opening files", [103]),
         new("Deleting files", [112]),
@@ -39,7 +39,8 @@ internal sealed class FailureLog(TimeProvider time)
         new("A dead letter queue", [3000]) { IsLoss = true },
         new("The scrubber", [861, 863]),
         new("Tiered storage", [4553, 4554, 4555]) { IsLoss = true },
-        new("The backup", [4709, 4720, 9200, 9207]) { IsLoss = true },
+        new("The backup", [4709, 4720, 9200]) { IsLoss = true },
+        new("A refill from the backup", [9206, 9209]) { IsLoss = true },
         new("Allocating memory", [9100]) { MustLast = true },
         new("Allocating memory", [9101, 9102]),
     ];

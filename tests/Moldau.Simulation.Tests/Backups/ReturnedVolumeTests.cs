@@ -107,6 +107,25 @@ public sealed class ReturnedVolumeTests
         );
 
     [Fact]
+    public void An_outdated_leader_names_the_offsets_that_only_its_old_log_has() =>
+        BackupTests.Play(
+            static async (world, store) =>
+            {
+                List<string> lines = [];
+                var volumes = new VolumeScenario(world, store);
+                await volumes.StartAsync(1);
+                await volumes.UnmountAsync();
+                await volumes.GoOnAsync();
+                world.Trace.Lines = lines.Add;
+                await MountAllAsync(volumes);
+                await volumes.Cluster.PauseAsync(SavedCluster.Age);
+
+                string line = Assert.Single(lines, static each => each.Contains("come back with a volume, and", StringComparison.Ordinal));
+                Assert.Contains("The offsets 30 to 39 of lines-0", line, StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
     public void A_volume_that_was_trimmed_beyond_the_backup_does_not_replace_it() =>
         Play(
             static async (volumes, _) =>

@@ -138,7 +138,11 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
         var own = new LeaderLog(log.LogStartOffset, log.LogEndOffset, TierView.EpochsOf(log.Epochs));
         if (saved is null || LogSource.IsRestoredSince(saved, leaderEpoch) || !SavePlan.IsOutdated(saved, own))
             return false;
-        services.Logger.ReturnedLogOutdated(name, own.StartOffset, own.LogEndOffset, saved.StartOffset, saved.EndOffset);
+        services.Logger.ReturnedLogOutdated(name);
+        long start = Math.Max(saved.StartOffset, own.StartOffset),
+            unsaved = Math.Max(start, SavePlan.CommonEnd(saved, own, start));
+        if (unsaved < own.LogEndOffset)
+            services.Logger.ReturnedRecordsUnsaved(name, unsaved, own.LogEndOffset - 1, log.Directory.Path);
         return true;
     }
 
