@@ -13,10 +13,10 @@ internal interface ILogRefill
     bool MayHaveRecords(HostedPartition replica);
 
     /// <summary>
-    /// Returns whether the backup has records that the log of a new leader lacks. Returns null until the backup has been read for that
+    /// Returns whether the backup has a later history than the log of a new leader. Returns null until the backup has been read for that
     /// leader epoch; the caller asks again.
     /// </summary>
-    bool? HasMoreThan(PartitionLog log, PartitionChange partition);
+    bool? HasGoneOnWithout(PartitionLog log, PartitionChange partition);
 
     /// <summary>Returns whether a log is being filled.</summary>
     bool IsRunning(PartitionLog log);

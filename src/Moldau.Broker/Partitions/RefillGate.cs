@@ -29,7 +29,7 @@ internal sealed class RefillGate(ILogRefill refill, LogStore store, int nodeId)
     /// </summary>
     public bool? IsOutdated(HostedPartition hosted, PartitionChange change) =>
         hosted.ReturnMark is not null
-            ? refill.HasMoreThan(hosted.Log, change)
+            ? refill.HasGoneOnWithout(hosted.Log, change)
             : hosted.LogEndOffset == 0 && Own(change).LeadsUncleanly && refill.MayHaveRecords(hosted);
 
     /// <summary>Begins to fill a new log in place of one that is no longer served. Its records are kept in a stray folder.</summary>

@@ -112,11 +112,11 @@ public sealed class ReturnedVolumeTests
             static async (world, store) =>
             {
                 List<string> lines = [];
+                world.Trace.Lines = lines.Add;
                 var volumes = new VolumeScenario(world, store);
                 await volumes.StartAsync(1);
                 await volumes.UnmountAsync();
                 await volumes.GoOnAsync();
-                world.Trace.Lines = lines.Add;
                 await MountAllAsync(volumes);
                 await volumes.Cluster.PauseAsync(SavedCluster.Age);
 

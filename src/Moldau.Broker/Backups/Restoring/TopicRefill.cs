@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Scheduling;
-using Moldau.Broker.Tiering;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Storage;
@@ -25,10 +24,11 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
 
     private readonly HashSet<PartitionLog> running = [];
     private readonly ConditionalWeakTable<PartitionLog, Refill> begun = [];
-    private readonly ConditionalWeakTable<PartitionLog, Comparison> compared = [];
     private readonly Tiering.Slots slots = new(static () => 8);
     private readonly CancellationTokenSource stopping = new();
     private readonly WorkCounter work = new();
+
+    private ReturnedLogCheck Returned => field ??= new(services, known, work, stopping.Token);
 
     /// <inheritdoc/>
     public bool IsFor(PartitionRegistration partition, int node) =>
@@ -43,24 +43,10 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
         && (state.Metadata is null || state.Find(replica.TopicId, replica.Name.Partition)?.Log.EndOffset != 0);
 
     /// <inheritdoc/>
-    public bool? HasMoreThan(PartitionLog log, PartitionChange partition)
-    {
-        if (begun.TryGetValue(log, out _) || !SavedTopic.HasSavedRecords(partition.Topic))
-            return false;
-        int epoch = partition.After!.LeaderEpoch;
-        if (compared.TryGetValue(log, out Comparison? last) && last.LeaderEpoch == epoch && last.Answer.Task is var answer)
-        {
-            if (!answer.IsCompleted)
-                return null;
-            if (answer.Result is { } hasMore)
-                return hasMore;
-        }
-
-        var next = new Comparison(epoch, new());
-        compared.AddOrUpdate(log, next);
-        Start("comparison with the backup", async () => next.Answer.SetResult(await CompareAsync(log, epoch)));
-        return null;
-    }
+    public bool? HasGoneOnWithout(PartitionLog log, PartitionChange partition) =>
+        begun.TryGetValue(log, out _) || !SavedTopic.HasSavedRecords(partition.Topic)
+            ? false
+            : Returned.IsOutdated(log, partition.After!.LeaderEpoch);
 
     /// <inheritdoc/>
     public bool IsRunning(PartitionLog log)
@@ -76,7 +62,8 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
             running.Add(log);
         var refill = new Refill(log, partition, isWanted);
         begun.Add(log, refill);
-        Start("restore of a partition", async () =>
+        work.Begin();
+        _ = services.Scheduler.Start("restore of a partition", async () =>
         {
             try
             {
@@ -87,6 +74,7 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
             {
                 lock (running)
                     running.Remove(log);
+                work.End();
             }
         });
     }
@@ -103,47 +91,6 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
     {
         stopping.Cancel();
         return work.IdleAsync();
-    }
-
-    private void Start(string name, Func<Task> task)
-    {
-        work.Begin();
-        _ = services.Scheduler.Start(name, async () =>
-        {
-            try
-            {
-                await task();
-            }
-            finally
-            {
-                work.End();
-            }
-        });
-    }
-
-    // Returns null, after a pause, if the backup cannot be read. The known state may lack the last round of the previous leader.
-    private async Task<bool?> CompareAsync(PartitionLog log, int leaderEpoch)
-    {
-        var name = new RemotePartition(log.TopicId, log.Partition.Topic, log.Partition.Partition);
-        SavedLog? saved = null;
-        async Task ReadAsync() =>
-            saved = (await services.Reader.RefreshAsync(known(), stopping.Token)).Find(name.TopicId, name.Partition)?.Log;
-        string what = $"Comparing {name}, which has come back with a volume, with the backup";
-        if (!await services.TryAsync(what, () => slots.RunAsync(ReadAsync, stopping.Token), stopping.Token))
-        {
-            await services.Scheduler.Delay(Retry, stopping.Token);
-            return null;
-        }
-
-        var own = new LeaderLog(log.LogStartOffset, log.LogEndOffset, TierView.EpochsOf(log.Epochs));
-        if (saved is null || LogSource.IsRestoredSince(saved, leaderEpoch) || !SavePlan.IsOutdated(saved, own))
-            return false;
-        services.Logger.ReturnedLogOutdated(name);
-        long start = Math.Max(saved.StartOffset, own.StartOffset),
-            unsaved = Math.Max(start, SavePlan.CommonEnd(saved, own, start));
-        if (unsaved < own.LogEndOffset)
-            services.Logger.ReturnedRecordsUnsaved(name, unsaved, own.LogEndOffset - 1, log.Directory.Path);
-        return true;
     }
 
     private async Task<bool> TryAsync(Refill refill)
@@ -241,8 +188,6 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
                 throw new IOException($"{log.FolderPath} is closed");
         }
     }
-
-    private sealed record Comparison(int LeaderEpoch, TaskCompletionSource<bool?> Answer);
 
     private sealed class Refill(PartitionLog log, PartitionChange change, Func<bool> isWanted)
     {
