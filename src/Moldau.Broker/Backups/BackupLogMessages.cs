@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Protocol;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 
@@ -54,4 +55,18 @@ internal static partial class BackupLogMessages
         "The offsets {From} to {To} of {Partition} have come back with a volume, and the backup does not have these records. They are kept in a -stray folder in {Directory}, which 'moldau log dump --records' prints"
     )]
     public static partial void ReturnedRecordsUnsaved(this ILogger logger, RemotePartition partition, long from, long to, string directory);
+
+    [LoggerMessage(
+        9210,
+        LogLevel.Warning,
+        "The backup of {Partition} ends within {Count} transactions whose outcome is lost. They are aborted in this partition, and may be committed in others"
+    )]
+    public static partial void RefillAborted(this ILogger logger, RemotePartition partition, int count);
+
+    [LoggerMessage(
+        9211,
+        LogLevel.Warning,
+        "The last round before the shutdown has not saved all records of {Count} partitions, such as {Partition}. Keep the disks of this broker until a leader has saved them"
+    )]
+    public static partial void LastRoundIncomplete(this ILogger logger, int count, TopicPartition partition);
 }

@@ -92,6 +92,10 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         lock (gate)
             finished.RemoveRange(0, ended.Length);
         point?.Saved(state, header);
+        if (
+            isLast && cuts.FindAll(each => (StoredOf(each.Saver.Hosted)?.EndOffset ?? 0) < each.Cut.HighWatermark) is [var first, ..] behind
+        )
+            services.Logger.LastRoundIncomplete(behind.Count, first.Saver.Hosted.Name);
     }
 
     /// <summary>Lets a round in progress publish what is ready, so that the last one has its time. Thread-safe.</summary>

@@ -61,11 +61,20 @@ internal sealed class ForgottenSegments(TieredPartition partition)
             && from < to
             && !(view.Chain.Has(from) && view.Chain.Has(to - 1));
         RemoteSegment[] found = [.. (await services.UnrecordedSegments!(partition.Name, view.Remote, cancellation)).Where(IsNeeded)];
-        // Without restore points, retention deletes the oldest segments before the backup learns of it.
-        int deleted = 0;
-        while (deleted < found.Length && !await ExistsAsync(found[deleted], cancellation))
-            deleted++;
-        return found[deleted..];
+        List<RemoteSegment> present = [];
+        foreach ((int index, RemoteSegment each) in found.Index())
+        {
+            // Without restore points, the oldest segments and those that were replaced are deleted before the backup learns of it.
+            bool mayBeDeleted =
+                present is not [.., var previous]
+                || previous.EndOffset >= each.StartOffset
+                || found.ElementAtOrDefault(index + 1)?.StartOffset <= each.EndOffset;
+            if (!mayBeDeleted || await ExistsAsync(each, cancellation))
+                present.Add(each);
+        }
+
+        await services.Claim.ConfirmAsync(cancellation);
+        return [.. present];
     }
 
     private async Task<bool> ExistsAsync(RemoteSegment segment, CancellationToken cancellation)

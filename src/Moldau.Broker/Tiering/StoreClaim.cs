@@ -41,8 +41,14 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
     /// <exception cref="TierException">Another cluster owns the store, or the store has failed.</exception>
     public async Task EnsureAsync(CancellationToken cancellation)
     {
-        if (time.MonotonicMs < Volatile.Read(ref trustedUntilMs))
-            return;
+        if (time.MonotonicMs >= Volatile.Read(ref trustedUntilMs))
+            await ConfirmAsync(cancellation);
+    }
+
+    /// <summary>Reads the marker now. Precedes conclusions from missing objects: an empty mount point lacks them too.</summary>
+    /// <exception cref="TierException">The store has failed, or is not that of this cluster.</exception>
+    public async Task ConfirmAsync(CancellationToken cancellation)
+    {
         if (await FindObjectionAsync(cancellation) is { } found)
             throw new TierException(found);
     }

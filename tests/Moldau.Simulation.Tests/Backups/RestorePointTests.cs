@@ -8,6 +8,7 @@ using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Simulation.Tests.Clients;
+using Moldau.Simulation.Tests.Nodes;
 using Moldau.Tiering.Backups;
 using static Moldau.Simulation.Tests.Backups.BackupChecks;
 using static Moldau.Simulation.Tests.Backups.BackupTests;
@@ -91,6 +92,14 @@ public sealed class RestorePointTests
                 long beforeMs = cluster.NowMs;
                 store.BeforeRequest = null;
                 await cluster.PointAsync();
+                // The settings of today do not count.
+                foreach (SimulatedNode node in cluster.Nodes)
+                {
+                    await node.StopForGoodAsync();
+                    node.Properties["moldau.backup.age.ms"] = "300000";
+                    await cluster.StartAgainAsync(node);
+                }
+
                 Assert.Contains("lines-0 only up to", (await CopyAsync(cluster, beforeMs)).Message, StringComparison.Ordinal);
                 (await CopyAsync(cluster, beforeMs, allowsInconsistent: true)).ThrowIfFailed();
                 Assert.Equal(5, (await cluster.ReadAsync("before")).Count);

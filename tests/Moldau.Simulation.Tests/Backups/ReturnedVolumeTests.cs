@@ -1,6 +1,5 @@
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
-using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Simulation.Disk;
 using Moldau.Simulation.Tests.Nodes;
@@ -125,6 +124,37 @@ public sealed class ReturnedVolumeTests
             }
         );
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(150)]
+    public void A_last_round_says_so_if_a_slow_disk_keeps_it_from_saving_everything(int delayMs) =>
+        BackupTests.Play(
+            async (world, store) =>
+            {
+                const int Partitions = 60;
+                int warnings = 0;
+                world.Trace.Lines = line => warnings += line.Contains("has not saved all records", StringComparison.Ordinal) ? 1 : 0;
+                world.Weather.FlushMax = TimeSpan.FromMilliseconds(1);
+                SavedCluster cluster = await SavedCluster.StartAsync(
+                    world,
+                    store,
+                    1,
+                    "moldau.backup.age.ms=60000",
+                    "moldau.durability=pagecache"
+                );
+                await cluster.CreateAsync("lines", Partitions);
+                await cluster.SavedAsync();
+                foreach (int partition in Enumerable.Range(0, Partitions))
+                    await cluster.ProduceAsync("lines", 0, 1, partition);
+
+                cluster.Nodes[0].Host.DiskDelay = TimeSpan.FromMilliseconds(delayMs);
+                await cluster.Nodes[0].StopForGoodAsync();
+
+                int saved = (await SavedCluster.VerifyAsync(store.Memory)).Logs.Values.Count(static each => each.Log.EndOffset == 1);
+                Assert.Equal(delayMs == 0 ? (true, 0) : (false, 1), (saved == Partitions, warnings));
+            }
+        );
+
     [Fact]
     public void A_volume_that_was_trimmed_beyond_the_backup_does_not_replace_it() =>
         Play(
@@ -179,27 +209,6 @@ public sealed class ReturnedVolumeTests
                 }
 
                 Assert.Equal([.. Saved, .. Interim], await NumbersAsync(cluster));
-            }
-        );
-
-    [Fact]
-    public void Segments_that_were_tiered_after_the_last_round_are_found_again() =>
-        BackupTests.Play(
-            static async (world, store) =>
-            {
-                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 5, "moldau.backup.age.ms=3600000");
-                (SimulatedNode leader, SimulatedNode ofMetadata) = (cluster.Nodes[3], cluster.Nodes[4]);
-                await cluster.CreateOnAsync(TopicNames.RemoteLogMetadata, [5], "retention.ms=-1");
-                await cluster.CreateOnAsync("lines", [4], SavedCluster.Tiered);
-                await cluster.ProduceAsync("lines", 0, 40);
-                await cluster.UntilAsync(() => !leader.Host.Disk.FileExists($"{SavedCluster.Data}/lines-0/{0:D20}.log"));
-
-                await ofMetadata.StopForGoodAsync();
-                ofMetadata.Host.Disk.DeleteDirectory(SavedCluster.Data);
-                await cluster.StartAgainAsync(ofMetadata);
-                await cluster.PauseAsync(5 * SavedCluster.Age);
-
-                Assert.Equal(Enumerable.Range(0, 40), await NumbersAsync(cluster));
             }
         );
 

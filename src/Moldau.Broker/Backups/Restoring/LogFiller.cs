@@ -80,14 +80,21 @@ internal sealed class LogFiller(LogSource source, IReadOnlyList<PartitionLog> re
         Progress?.Add(batches.Length);
     }
 
-    /// <summary>Aborts the open transactions, and commits everything.</summary>
-    public Task FinishAsync(long nowMs) =>
+    /// <summary>Returns the producers whose transactions are open after the download.</summary>
+    public async Task<ProducerId[]> OpenProducersAsync()
+    {
+        await OnDiskAsync(() => Begin(StartOffset));
+        return [.. OpenTransactions().Select(static open => open.ProducerId)];
+    }
+
+    /// <summary>Aborts the open transactions, except those of some producers, and commits everything.</summary>
+    public Task FinishAsync(long nowMs, IReadOnlySet<ProducerId>? stayOpen = null) =>
         OnDiskAsync(() =>
         {
             Begin(StartOffset);
             EndOffset = replicas[0].LogEndOffset;
             // The next epoch fences the producer, should it still run.
-            foreach (ProducerInfo open in OpenTransactions())
+            foreach (ProducerInfo open in OpenTransactions().Where(each => stayOpen?.Contains(each.ProducerId) != true))
                 Abort(open, (short)Math.Min(open.ProducerEpoch + 1, short.MaxValue), (LeaderEpoch)source.LeaderEpoch, nowMs);
             if (Supplement is not null)
                 AppendSupplement(Supplement, nowMs);

@@ -7,12 +7,18 @@ using Moldau.Tiering.Backups;
 namespace Moldau.Broker.Backups.Restoring;
 
 /// <summary>Creates the <see cref="RefillReport"/> of this broker. Takes time in proportion to its partitions. Thread-safe.</summary>
-/// <param name="nodeId">The id of this broker.</param>
+/// <param name="services">The services of the backup.</param>
 /// <param name="metadata">The published metadata.</param>
 /// <param name="hosted">Its partitions.</param>
 /// <param name="refill">Fills its logs.</param>
 /// <param name="known">Returns the state of the backup that it has read last.</param>
-internal sealed class RefillReporter(int nodeId, MetadataCache metadata, PartitionTable hosted, TopicRefill refill, Func<BackupState> known)
+internal sealed class RefillReporter(
+    BackupServices services,
+    MetadataCache metadata,
+    PartitionTable hosted,
+    TopicRefill refill,
+    Func<BackupState> known
+)
 {
     /// <summary>Returns the report, with the refills of a topic.</summary>
     public RefillReport Report(Uuid topicId)
@@ -21,7 +27,7 @@ internal sealed class RefillReporter(int nodeId, MetadataCache metadata, Partiti
         RefillProgress[] led =
         [
             .. from partition in hosted.All
-            where partition.TopicId == topicId && partition.Leadership.Leader == nodeId
+            where partition.TopicId == topicId && partition.Leadership.Leader == services.NodeId
             select new RefillProgress(partition.Name.Partition, RefillState.Unknown),
         ];
         return new RefillReport([.. refill.ProgressOf(topicId).UnionBy(led, static each => each.Partition)], [.. Leaderless(known())])
@@ -32,10 +38,10 @@ internal sealed class RefillReporter(int nodeId, MetadataCache metadata, Partiti
 
     private IEnumerable<LeaderlessReplica> Leaderless(BackupState state)
     {
-        long completeAtMs = state.Cover()?.CompleteAtMs ?? 0;
+        // The leaders of tiered partitions fill __remote_log_metadata from the store. One that cannot would give its segments up.
+        long completeAtMs = services.TakesPoints && state.Cover() is { UnsavedPartitions: 0 } cover ? cover.CompleteAtMs : 0;
         foreach (HostedPartition partition in hosted.All.Where(static each => each.Leadership.Leader < 0))
         {
-            // The leaders of tiered partitions fill this topic from the store.
             if (partition.Name.Topic == TopicNames.RemoteLogMetadata)
                 yield return new(partition.Name, partition.LogEndOffset, 0, 0, completeAtMs);
             else if (state.Find(partition.TopicId, partition.Name.Partition) is { } saved)

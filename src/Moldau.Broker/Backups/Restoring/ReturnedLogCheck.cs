@@ -52,7 +52,12 @@ internal sealed class ReturnedLogCheck(BackupServices services, Func<BackupState
     {
         var name = new RemotePartition(log.TopicId, log.Partition.Topic, log.Partition.Partition);
         SavedLog? saved = null;
-        async Task ReadAsync() => saved = (await services.Reader.RefreshAsync(known(), stopping)).Find(name.TopicId, name.Partition)?.Log;
+        async Task ReadAsync()
+        {
+            saved = (await services.Reader.RefreshAsync(known(), stopping)).Find(name.TopicId, name.Partition)?.Log;
+            await services.Claim.ConfirmAsync(stopping);
+        }
+
         string what = $"Comparing {name}, which has come back with a volume, with the backup";
         if (await services.TryAsync(what, () => slots.RunAsync(ReadAsync, stopping), stopping))
             return saved is not null && !LogSource.IsRestoredSince(saved, leaderEpoch) && Judge(log, saved);

@@ -14,7 +14,7 @@ namespace Moldau.Broker.Backups.Restoring;
 /// Fills the logs of a restored topic, and those of leaders that have lost all records, on the leaders; the followers copy them from there.
 /// A log gets the id of its topic when it is complete and durable, so that one without an id is begun again after a crash. Thread-safe.
 /// </summary>
-internal sealed class TopicRefill(BackupServices services, Func<BackupState> known) : ILogRefill
+internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, Func<BackupState> known) : ILogRefill
 {
     // The log has the others.
     private const int ReportedGapsMax = 5;
@@ -128,7 +128,12 @@ internal sealed class TopicRefill(BackupServices services, Func<BackupState> kno
             Damaged = damage => Lacks((damage with { Partition = name }).ToString()),
         };
         await filler.DownloadAsync(services.Reader, services.Objects, cancellation);
-        await filler.FinishAsync(services.NowMs);
+        // The source of a copy has another name, and no coordinator knows the new one.
+        ProducerId[] open = source.Log.Partition == name ? await filler.OpenProducersAsync() : [];
+        IReadOnlySet<ProducerId>? owed = open.Length > 0 ? await markers.FindAsync(source.Log, open) : null;
+        await filler.FinishAsync(services.NowMs, owed);
+        if (open.Length > owed?.Count)
+            services.Logger.RefillAborted(name, open.Length - owed.Count);
         await FlushAsync(log, refill.IsWanted, cancellation);
         await services.Scheduler.RunBlockingOn(log.Directory.Path, () =>
         {

@@ -91,7 +91,9 @@ internal sealed class TopicReturn(BackupServices services, NodeBackup backup, Me
         )
             return new ApiError(ErrorCode.UnknownTopicOrPartition, $"The restore point {name} has no records of a topic '{wanted.Topic}'.");
         ImmutableArray<SavedLog> logs = [.. point.Logs.Where(log => log.Partition.TopicId == found.Id)];
-        if (!wanted.AllowsInconsistent && await FindLackAsync(found, logs, point.BeganMs, cancellation) is { } lack)
+        // In the point of a take-over the partitions have the times of their brokers.
+        long completeMs = point.BeganMs - (name.TakenOverMs > 0 ? services.Options.IntervalMs / 2 : 0);
+        if (!wanted.AllowsInconsistent && await FindLackAsync(found, logs, completeMs, cancellation) is { } lack)
             return new ApiError(ErrorCode.InvalidRequest, $"At {name}, {lack}. --inconsistent restores the rest.");
         KeyValuePair<string, string>[] kept = [new(TopicKeys.RetentionMs.Name, "-1"), new(TopicKeys.RetentionBytes.Name, "-1")];
         SavedTopic copy = found with
@@ -118,9 +120,8 @@ internal sealed class TopicReturn(BackupServices services, NodeBackup backup, Me
     {
         if (topic.Partitions - logs.Count(static log => log.SavedAtMs > 0) is > 0 and var lacking)
             return $"the backup had not caught up with {lacking} partitions of '{topic.Name}'";
-        // Without transactions, a point is consistent although partitions have missed its round. The margin is for the point of a
-        // take-over, whose partitions have the times of their brokers.
-        if (logs.MinBy(static log => log.SavedAtMs) is { } oldest && oldest.SavedAtMs < pointMs - services.Options.IntervalMs / 2)
+        // Without transactions, a point is consistent although partitions have missed its round.
+        if (logs.MinBy(static log => log.SavedAtMs) is { } oldest && oldest.SavedAtMs < pointMs)
             return $"the backup had {oldest.Partition} only up to {PointName.Format(oldest.SavedAtMs)}";
         return await FindFaultAsync(logs, cancellation) is { } fault
             ? $"{fault.Partition} lacks the offsets {fault.From} to {fault.To - 1}: {fault.Reason}"

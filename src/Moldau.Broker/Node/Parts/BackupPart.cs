@@ -21,7 +21,8 @@ internal sealed class BackupPart(
 ) : NodePart
 {
     private TopicRefill? refill;
-    private BrokerChannel? channel;
+    private BrokerChannel? channel,
+        coordinators;
 
     public BackupServices Services { get; private set; } = null!;
 
@@ -53,9 +54,9 @@ internal sealed class BackupPart(
         History = new HistoryGuard(Services, node.Files, node.Options.MetadataLogDir, storage.Identity.MetadataDirectoryId);
         Backup = NewBackup(channel = node.Channel("restore-points"));
         Returns = new TopicReturn(Services, Backup, node.Metadata);
-        refill = new TopicRefill(Services, () => Backup.State);
+        refill = new TopicRefill(Services, new OwedMarkers(node.Metadata, coordinators = node.Channel("refills")), () => Backup.State);
         partitions.Changes.Refills = new RefillGate(refill, storage.Store, node.Options.NodeId);
-        Refills = new RefillReporter(node.Options.NodeId, node.Metadata, storage.Partitions, refill, () => Backup.State);
+        Refills = new RefillReporter(Services, node.Metadata, storage.Partitions, refill, () => Backup.State);
         partitions.Changes.TopicDeleting = Backup.Deleting;
         node.RepairSources.Add(new BackupRepairSource(Services, tiering.Services.Reads, () => Backup.State));
         tiering.Services.KeepsDeleted = Backup.Keeps;
@@ -69,6 +70,7 @@ internal sealed class BackupPart(
     public override async Task StopAsync(bool clean)
     {
         await (channel?.CloseAsync() ?? Task.CompletedTask);
+        await (coordinators?.CloseAsync() ?? Task.CompletedTask);
         await (refill?.StopAsync() ?? Task.CompletedTask);
     }
 

@@ -145,8 +145,7 @@ internal sealed class RemoteSegmentRepair(TieredPartition partition, RemoteSegme
     // Neither an empty mount point nor the work of retention may pass for the loss of the objects.
     private async Task<bool> IsExpectedAsync(CancellationToken cancellation)
     {
-        if (await services.Claim.FindObjectionAsync(cancellation) is { } objection)
-            throw new TierException(objection);
+        await services.Claim.ConfirmAsync(cancellation);
         if (IsIn(await partition.ReadLatestAsync(cancellation)))
             return true;
         End(DamageState.Removed, Gone);
