@@ -66,7 +66,7 @@ internal static partial class BackupLogMessages
     [LoggerMessage(
         9211,
         LogLevel.Warning,
-        "The last round before the shutdown has not saved all records of {Count} partitions, such as {Partition}. Keep the disks of this broker until a leader has saved them"
+        "At its shutdown this broker has not saved all records of {Count} partitions, such as {Partition}. Keep its disks until a leader has saved them"
     )]
     public static partial void LastRoundIncomplete(this ILogger logger, int count, TopicPartition partition);
 }

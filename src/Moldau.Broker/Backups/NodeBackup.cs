@@ -191,6 +191,13 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         wake.Dispose();
     }
 
+    /// <summary>Warns if a node that stops has records that the backup lacks.</summary>
+    public void ReportUnsaved()
+    {
+        if (writer.FindUnsaved() is [var first, ..] all)
+            services.Logger.LastRoundIncomplete(all.Count, first);
+    }
+
     private void Request()
     {
         isWanted = true;

@@ -92,10 +92,19 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         lock (gate)
             finished.RemoveRange(0, ended.Length);
         point?.Saved(state, header);
-        if (
-            isLast && cuts.FindAll(each => (StoredOf(each.Saver.Hosted)?.EndOffset ?? 0) < each.Cut.HighWatermark) is [var first, ..] behind
-        )
-            services.Logger.LastRoundIncomplete(behind.Count, first.Saver.Hosted.Name);
+    }
+
+    /// <summary>Returns the partitions of the last round that have unsaved records, and that no other broker leads.</summary>
+    public List<TopicPartition> FindUnsaved()
+    {
+        lock (gate)
+            return
+            [
+                .. from partition in savers.Keys
+                where !partition.IsGone && (partition.Leadership.Leader < 0 || partition.Leadership.Leader == nodeId)
+                where (StoredOf(partition)?.EndOffset ?? 0) < partition.HighWatermark
+                select partition.Name,
+            ];
     }
 
     /// <summary>Lets a round in progress publish what is ready, so that the last one has its time. Thread-safe.</summary>

@@ -79,6 +79,53 @@ public sealed class RefilledTransactionTests
             }
         );
 
+    [Fact]
+    public void A_coordinator_that_has_only_an_earlier_transaction_leaves_none_hanging() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 6);
+                (SimulatedNode current, SimulatedNode stale) = (cluster.Nodes[4], cluster.Nodes[5]);
+                string[] configs = ["cleanup.policy=compact", "min.insync.replicas=1", "unclean.leader.election.enable=true"];
+                await cluster.CreateOnAsync(TopicNames.TransactionState, [5, 6], configs);
+                await cluster.CreateOnAsync("lines", [4]);
+                Producer producer = cluster.NewProducer("writer");
+                Transaction first = await WriteAsync(producer, 1);
+                await stale.StopForGoodAsync();
+                await first.CommitAsync();
+                await (await WriteAsync(producer, 2)).CommitAsync();
+                await WriteAsync(producer, 3);
+                await cluster.Nodes[3].StopForGoodAsync();
+                await current.StopForGoodAsync();
+
+                await cluster.StartAgainAsync(stale);
+                await ReplaceDiskAsync(cluster);
+                await cluster.ProduceAsync("lines", 9, 1);
+
+                Assert.Equal([1, 2, 9], await NumbersAsync(cluster));
+            }
+        );
+
+    [Fact]
+    public void A_single_node_restores_a_deleted_topic_that_had_an_open_transaction() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 3);
+                await using Producer producer = cluster.NewProducer("writer");
+                Transaction open = await WriteAsync(producer, 7);
+                await cluster.SavedAsync();
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                await open.AbortAsync();
+                await cluster.PauseAsync(SavedCluster.Age);
+
+                (await RestoreTopicAsync(cluster, "lines")).ThrowIfFailed();
+                await cluster.ProduceAsync("lines", 9, 1);
+
+                Assert.Equal([0, 1, 2, 9], await NumbersAsync(cluster));
+            }
+        );
+
     private static async Task<SavedCluster> StartAsync(SimulatedWorld world, SimulatedObjectStore store, int[] coordinators)
     {
         SavedCluster cluster = await SavedCluster.StartAsync(world, store, 5);

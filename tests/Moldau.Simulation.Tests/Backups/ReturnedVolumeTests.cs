@@ -156,6 +156,22 @@ public sealed class ReturnedVolumeTests
         );
 
     [Fact]
+    public void A_broker_that_stops_while_the_store_is_down_says_that_it_has_unsaved_records() =>
+        BackupTests.Play(
+            static async (world, store) =>
+            {
+                List<string> lines = [];
+                world.Trace.Lines = lines.Add;
+                var volumes = new VolumeScenario(world, store);
+                await volumes.StartAsync(1);
+                await volumes.UnmountAsync();
+
+                string line = Assert.Single(lines, static each => each.Contains("has not saved all records", StringComparison.Ordinal));
+                Assert.Contains("of 1 partitions, such as lines-0", line, StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
     public void A_volume_that_was_trimmed_beyond_the_backup_does_not_replace_it() =>
         Play(
             static async (volumes, _) =>

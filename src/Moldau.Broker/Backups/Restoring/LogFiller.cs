@@ -52,6 +52,9 @@ internal sealed class LogFiller(LogSource source, IReadOnlyList<PartitionLog> re
     /// <summary>Gets the number of transactions that were aborted, at the end and at gaps.</summary>
     public int Aborted { get; private set; }
 
+    /// <summary>Gets the description of the saved log.</summary>
+    public SavedLog Saved => source.Log;
+
     private long StartOffset => source.Log.StartOffset;
 
     /// <summary>Downloads the records.</summary>
@@ -81,10 +84,10 @@ internal sealed class LogFiller(LogSource source, IReadOnlyList<PartitionLog> re
     }
 
     /// <summary>Returns the producers whose transactions are open after the download.</summary>
-    public async Task<ProducerId[]> OpenProducersAsync()
+    public async Task<ProducerInfo[]> OpenProducersAsync()
     {
         await OnDiskAsync(() => Begin(StartOffset));
-        return [.. OpenTransactions().Select(static open => open.ProducerId)];
+        return [.. OpenTransactions()];
     }
 
     /// <summary>Aborts the open transactions, except those of some producers, and commits everything.</summary>

@@ -20,6 +20,7 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
     private const int ReportedGapsMax = 5;
 
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(5),
+        CoordinatorRetry = TimeSpan.FromSeconds(1),
         FlushPoll = TimeSpan.FromMilliseconds(20);
 
     private readonly HashSet<PartitionLog> running = [];
@@ -97,15 +98,20 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
     {
         try
         {
-            await slots.RunAsync(() => FillAsync(refill, stopping.Token), stopping.Token);
+            await FillAsync(refill, stopping.Token);
             return true;
         }
         catch (Exception failure) when (BackupServices.IsFailure(failure))
         {
-            services.Failed($"Restoring {refill.Name}", failure);
-            refill.Progress = refill.Progress with { Problem = failure.Message };
+            Report(refill, failure);
             return false;
         }
+    }
+
+    private void Report(Refill refill, Exception failure)
+    {
+        services.Failed($"Restoring {refill.Name}", failure);
+        refill.Progress = refill.Progress with { Problem = failure.Message };
     }
 
     private async Task FillAsync(Refill refill, CancellationToken cancellation)
@@ -120,20 +126,9 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
             gaps.Enqueue(gap);
         }
 
-        LogSource source = await PlanAsync(name, log.Config.IsTiered, Lacks, cancellation);
-        // The markers of open transactions get the epoch in which the partition returns.
-        source = source with { Log = source.Log with { Version = new LogVersion(refill.LeaderEpoch - LogSource.EpochJump, 0) } };
-        var filler = new LogFiller(source, [log], services.Scheduler)
-        {
-            Damaged = damage => Lacks((damage with { Partition = name }).ToString()),
-        };
-        await filler.DownloadAsync(services.Reader, services.Objects, cancellation);
-        // The source of a copy has another name, and no coordinator knows the new one.
-        ProducerId[] open = source.Log.Partition == name ? await filler.OpenProducersAsync() : [];
-        IReadOnlySet<ProducerId>? owed = open.Length > 0 ? await markers.FindAsync(source.Log, open) : null;
-        await filler.FinishAsync(services.NowMs, owed);
-        if (open.Length > owed?.Count)
-            services.Logger.RefillAborted(name, open.Length - owed.Count);
+        LogFiller filler = null!;
+        await slots.RunAsync(async () => filler = await DownloadAsync(refill, Lacks, cancellation), cancellation);
+        await filler.FinishAsync(services.NowMs, await FindOwedAsync(refill, filler, cancellation));
         await FlushAsync(log, refill.IsWanted, cancellation);
         await services.Scheduler.RunBlockingOn(log.Directory.Path, () =>
         {
@@ -144,6 +139,46 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         });
         services.Logger.TopicRestored(name, log.LogStartOffset, filler.EndOffset);
         refill.Progress = new(name.Partition, RefillState.Done, gaps.IsEmpty ? null : string.Join(' ', gaps.Take(ReportedGapsMax)));
+    }
+
+    private async Task<LogFiller> DownloadAsync(Refill refill, Action<string> lacks, CancellationToken cancellation)
+    {
+        LogSource source = await PlanAsync(refill.Name, refill.Log.Config.IsTiered, lacks, cancellation);
+        // The markers of open transactions get the epoch in which the partition returns.
+        source = source with { Log = source.Log with { Version = new LogVersion(refill.LeaderEpoch - LogSource.EpochJump, 0) } };
+        var filler = new LogFiller(source, [refill.Log], services.Scheduler)
+        {
+            Damaged = damage => lacks((damage with { Partition = refill.Name }).ToString()),
+        };
+        await filler.DownloadAsync(services.Reader, services.Objects, cancellation);
+        await services.Claim.ConfirmAsync(cancellation);
+        return filler;
+    }
+
+    // Returns the producers whose transactions stay open. No coordinator knows the name of a copy.
+    private async Task<IReadOnlySet<ProducerId>?> FindOwedAsync(Refill refill, LogFiller filler, CancellationToken cancellation)
+    {
+        ProducerInfo[] open = filler.Saved.Partition == refill.Name ? await filler.OpenProducersAsync() : [];
+        for (; open.Length > 0; await services.Scheduler.Delay(CoordinatorRetry, cancellation))
+        {
+            if (!refill.IsWanted())
+                throw new IOException($"{refill.Log.FolderPath} is closed");
+            if (!markers.CanAsk(refill.Change))
+                continue;
+            try
+            {
+                IReadOnlySet<ProducerId> owed = await markers.FindAsync(filler.Saved, open);
+                if (owed.Count < open.Length)
+                    services.Logger.RefillAborted(refill.Name, open.Length - owed.Count);
+                return owed;
+            }
+            catch (BackupException failure)
+            {
+                Report(refill, failure);
+            }
+        }
+
+        return null;
     }
 
     // A topic that is made from a restore point has another id than the segments, so that none of them can stay in the store.
@@ -201,6 +236,8 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         public PartitionLog Log => log;
 
         public RemotePartition Name => new(change.TopicId, change.Topic, change.Partition);
+
+        public PartitionChange Change => change;
 
         public int LeaderEpoch => change.After!.LeaderEpoch;
 

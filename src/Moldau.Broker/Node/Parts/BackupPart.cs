@@ -3,6 +3,7 @@ using Moldau.Broker.Backups.Points;
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Backups.Verifying;
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
@@ -54,7 +55,8 @@ internal sealed class BackupPart(
         History = new HistoryGuard(Services, node.Files, node.Options.MetadataLogDir, storage.Identity.MetadataDirectoryId);
         Backup = NewBackup(channel = node.Channel("restore-points"));
         Returns = new TopicReturn(Services, Backup, node.Metadata);
-        refill = new TopicRefill(Services, new OwedMarkers(node.Metadata, coordinators = node.Channel("refills")), () => Backup.State);
+        var markers = new OwedMarkers(node.Options.NodeId, node.Metadata, coordinators = node.Channel("refills"), KeyPartitioner.Partition);
+        refill = new TopicRefill(Services, markers, () => Backup.State);
         partitions.Changes.Refills = new RefillGate(refill, storage.Store, node.Options.NodeId);
         Refills = new RefillReporter(Services, node.Metadata, storage.Partitions, refill, () => Backup.State);
         partitions.Changes.TopicDeleting = Backup.Deleting;
@@ -69,6 +71,9 @@ internal sealed class BackupPart(
 
     public override async Task StopAsync(bool clean)
     {
+        // Clients have written until the listeners closed, also after the last round.
+        if (clean)
+            Backup.ReportUnsaved();
         await (channel?.CloseAsync() ?? Task.CompletedTask);
         await (coordinators?.CloseAsync() ?? Task.CompletedTask);
         await (refill?.StopAsync() ?? Task.CompletedTask);
