@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Node;
@@ -67,6 +68,9 @@ public sealed class BrokerNode
     /// configuration still needs <c>remote.log.storage.system.enable</c>.
     /// </summary>
     public IObjectStore? Store { get; init; }
+
+    /// <summary>Gets what adds records to the partitions of a topic that are filled from the backup; null for none.</summary>
+    internal Func<string, ILogSupplement?>? SupplementOf { get; init; }
 
     /// <summary>Gets the configuration that the node starts with.</summary>
     internal NodeOptions Options => options;
@@ -182,6 +186,7 @@ public sealed class BrokerNode
             ServeMonitor = ServeMonitor,
             StoreProviders = StoreProviders,
             ReadyStore = Store,
+            SupplementOf = SupplementOf,
         };
         running = new RunningNode(context, NodeComposition.Create(context, NodeRoles.OrBoth(options.Values), progress));
         try

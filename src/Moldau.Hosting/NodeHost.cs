@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
@@ -35,6 +36,9 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
     /// <summary>Gets a store that replaces the configured one.</summary>
     public IObjectStore? Store { get; init; }
 
+    /// <summary>Gets what adds records to the partitions of a topic that are filled from the backup; null for none.</summary>
+    public Func<string, ILogSupplement?>? SupplementOf { get; init; }
+
     /// <summary>Creates a node.</summary>
     public BrokerNode Create(NodeOptions options, ILoggerFactory log)
     {
@@ -55,6 +59,7 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
             ServeMonitor = MonitoringServer.Start,
             StoreProviders = StoreProviders,
             Store = Store,
+            SupplementOf = SupplementOf,
         };
     }
 

@@ -1,3 +1,4 @@
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Insight;
@@ -123,6 +124,9 @@ internal sealed class NodeContext(
 
     /// <summary>Gets the store that the host gives instead of a configured one.</summary>
     public IObjectStore? ReadyStore { get; init; }
+
+    /// <summary>Gets what adds records to the partitions of a topic that are filled from the backup; null for none.</summary>
+    public Func<string, ILogSupplement?>? SupplementOf { get; init; }
 
     /// <summary>
     /// Gets or sets the object store of a broker, with keys relative to its prefix; null without one. Set when

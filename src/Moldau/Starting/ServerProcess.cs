@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Commands.Stores;
 using Moldau.Hosting;
 using Moldau.Hosting.Services;
 
@@ -27,6 +28,7 @@ internal sealed class ServerProcess : IDisposable
         Nodes = new NodeHost(Time, nodes, minimumLevel)
         {
             StoreProviders = ProgramStores.Providers,
+            SupplementOf = static topic => SchemaIdSupplement.For(topic, laterHistories: 0),
             // Fail fast: this process has nothing but nodes.
             LoopFailed = static (_, loop, e) => Environment.FailFast($"{loop}: {e.Message}", e),
         };

@@ -231,6 +231,19 @@ public sealed class RestoreSafetyTests
         );
 
     [Fact]
+    public void A_supplement_also_ends_a_partition_that_is_filled_from_the_backup() =>
+        Play(
+            static async (world, store) =>
+            {
+                var volumes = new VolumeScenario(world, store);
+                await volumes.StartAsync(1);
+                volumes.Replicas[0].SupplementOf = static topic => topic == "lines" ? new Counter() : null;
+                await volumes.UnmountAsync();
+                Assert.Equal(Enumerable.Range(0, 31), await NumbersAsync(volumes.Cluster));
+            }
+        );
+
+    [Fact]
     public void A_supplement_learns_how_many_clusters_have_taken_over_since_its_point() =>
         Play(
             static async (world, store) =>

@@ -1,4 +1,5 @@
 using Moldau.Broker;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Node.Parts;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
@@ -40,6 +41,9 @@ internal sealed class SimulatedNode
 
     /// <summary>Gets or sets the object store that each process is given.</summary>
     public IObjectStore? Store { get; set; }
+
+    /// <summary>Gets or sets what adds records to refilled partitions from the next start on.</summary>
+    public Func<string, ILogSupplement?>? SupplementOf { get; set; }
 
     /// <summary>The node in the running process, from the beginning of its start; null: no process runs.</summary>
     public BrokerNode? Running => Host.Process is null ? null : node;
@@ -166,6 +170,7 @@ internal sealed class SimulatedNode
         )
         {
             Store = Store,
+            SupplementOf = SupplementOf,
         };
         try
         {

@@ -29,6 +29,9 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
     private readonly CancellationTokenSource stopping = new();
     private readonly WorkCounter work = new();
 
+    /// <summary>Gets what adds records to the partitions of a topic; null for none.</summary>
+    public Func<string, ILogSupplement?>? SupplementOf { get; init; }
+
     private ReturnedLogCheck Returned => field ??= new(services, known, work, stopping.Token);
 
     /// <inheritdoc/>
@@ -149,6 +152,7 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         var filler = new LogFiller(source, [refill.Log], services.Scheduler)
         {
             Damaged = damage => lacks((damage with { Partition = refill.Name }).ToString()),
+            Supplement = SupplementOf?.Invoke(refill.Name.Topic),
         };
         await filler.DownloadAsync(services.Reader, services.Objects, cancellation);
         await services.Claim.ConfirmAsync(cancellation);

@@ -56,7 +56,7 @@ internal sealed class BackupPart(
         Backup = NewBackup(channel = node.Channel("restore-points"));
         Returns = new TopicReturn(Services, Backup, node.Metadata);
         var markers = new OwedMarkers(node.Options.NodeId, node.Metadata, coordinators = node.Channel("refills"), KeyPartitioner.Partition);
-        refill = new TopicRefill(Services, markers, () => Backup.State);
+        refill = new TopicRefill(Services, markers, () => Backup.State) { SupplementOf = node.SupplementOf };
         partitions.Changes.Refills = new RefillGate(refill, storage.Store, node.Options.NodeId);
         Refills = new RefillReporter(Services, node.Metadata, storage.Partitions, refill, () => Backup.State);
         partitions.Changes.TopicDeleting = Backup.Deleting;
