@@ -9,10 +9,12 @@ using Moldau.Tiering.Objects;
 namespace Moldau.Broker.Backups;
 
 /// <summary>Tells <see cref="ForgottenSegments"/> which segments of the tier the store has. Thread-safe.</summary>
-/// <param name="reader">Reads the backup.</param>
+/// <param name="services">The services of the backup.</param>
 /// <param name="known">Returns the state of the backup that this node has read last.</param>
-internal sealed class SavedTier(BackupReader reader, Func<BackupState> known)
+internal sealed class SavedTier(BackupServices services, Func<BackupState> known)
 {
+    private readonly BackupReader reader = services.Reader;
+
     /// <summary>
     /// Returns the segments of a partition that are neither finished according to its metadata nor deleted, in the order of their offsets.
     /// The catalog names those of a restore, and a listing those that were copied after the last round.
@@ -44,7 +46,7 @@ internal sealed class SavedTier(BackupReader reader, Func<BackupState> known)
         }
     }
 
-    // Damage must not keep the partition waiting: it is not saved meanwhile, so that nothing would repair it. The rounds report it.
+    // A damaged catalog must not block the search: only a round writes it again, and rounds skip the partition until the search ends.
     private async Task<ImmutableArray<SavedSegment>> ReadCatalogAsync(RemotePartition partition, CancellationToken cancellation)
     {
         try
@@ -54,8 +56,9 @@ internal sealed class SavedTier(BackupReader reader, Func<BackupState> known)
                 ? await reader.ReadCatalogAsync(saved.Log, cancellation)
                 : [];
         }
-        catch (BackupException)
+        catch (BackupException damaged)
         {
+            services.Failed($"Reading the tiered segments of {partition} in the backup", damaged);
             return [];
         }
     }

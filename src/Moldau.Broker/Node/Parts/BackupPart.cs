@@ -63,7 +63,7 @@ internal sealed class BackupPart(
         node.RepairSources.Add(new BackupRepairSource(Services, tiering.Services.Reads, () => Backup.State));
         tiering.Services.KeepsDeleted = Backup.Keeps;
         tiering.Services.KeepsSegments = Backup.Holds;
-        tiering.Services.UnrecordedSegments = new SavedTier(Services.Reader, () => Backup.State).FindAsync;
+        tiering.Services.UnrecordedSegments = new SavedTier(Services, () => Backup.State).FindAsync;
         if (options.WindowMs > 0)
             tiering.Services.Release = (path, ended) => Services.PutAsync(BackupKeys.Released + path, BackupKeys.Mark, ended);
         return Task.CompletedTask;
