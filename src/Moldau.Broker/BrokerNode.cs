@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Node;
@@ -8,6 +7,7 @@ using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Membership;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;

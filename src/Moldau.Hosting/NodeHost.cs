@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;

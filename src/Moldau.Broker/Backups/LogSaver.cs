@@ -156,7 +156,7 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
             if (next is null)
                 continue;
             // A restore rewrites the topics with the state of groups, so a difference is expected there.
-            if (plan.HasDiverged && !Restoring.GroupStateRewriter.Rewrites(name.Topic))
+            if (plan.HasDiverged && !Restoring.LogSource.IsRewritten(name.Topic))
                 services.Logger.BackupDiverged(name, plan.From, last!.Log.EndOffset);
             result = last = next with { Origin = origin };
             (hasBacklog, turn) = (true, services.NextTurn());

@@ -45,7 +45,7 @@ internal static class NodeComposition
         if (node.Store is { } store)
         {
             Add(new RemoteMetadataPart(node, () => parts.OfType<TopicsPart>().Single()));
-            tiering = Add(new TieringPart(node, store, storage));
+            tiering = Add(new TieringPart(node, store, storage, replication!));
             replication!.TierStarts = new TierStarts((topicId, partition) => tiering.Tier.Find(topicId, partition));
             if (BackupOptions.From(node.Options.Values) is { } backupOptions)
                 backup = Add(new BackupPart(node, backupOptions, storage, partitions!, tiering));

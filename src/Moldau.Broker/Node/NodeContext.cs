@@ -1,4 +1,3 @@
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Insight;
@@ -10,6 +9,8 @@ using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Quotas;
+using Moldau.Broker.Recovery.Refills;
+using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;
 using Moldau.Broker.Tiering;
@@ -51,10 +52,10 @@ internal sealed class NodeContext(
     public NodeClaim Claim => new(options.NodeId, IncarnationId);
 
     /// <summary>Gets the places besides other replicas from which damaged records can be repaired. Parts add theirs when they start.</summary>
-    public List<Repair.IRepairSource> RepairSources { get; } = [];
+    public List<IRepairSource> RepairSources { get; } = [];
 
     /// <summary>Gets the damage that the node knows of.</summary>
-    public Repair.DamageLedger Damage { get; } = new();
+    public Recovery.DamageTable Damage { get; } = new();
 
     /// <summary>Gets the network.</summary>
     public ITransport Transport => transport;

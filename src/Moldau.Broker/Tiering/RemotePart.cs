@@ -1,7 +1,6 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
-using Moldau.Broker.Tiering.Repairs;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Storage;
@@ -240,8 +239,8 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
         }
         catch (TierException failure) when (SegmentObjects.IsDamage(failure))
         {
-            RemoteDamage? damage = partition.Services.Repair.Suspect(partition, segment, failure);
-            throw new TierException(failure.Message, failure.InnerException) { IsLost = damage?.IsLost(from, to) == true };
+            bool isLost = partition.Services.Repair.Suspect(partition, segment, failure, from, to);
+            throw new TierException(failure.Message, failure.InnerException) { IsLost = isLost };
         }
     }
 

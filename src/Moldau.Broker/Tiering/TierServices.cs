@@ -4,7 +4,6 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
-using Moldau.Broker.Tiering.Repairs;
 using Moldau.Client.Waiting;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
@@ -31,7 +30,7 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
 
     public required LeadershipCheck Leadership { get; init; }
 
-    public required TierRepair Repair { get; init; }
+    public required IRemoteRepair Repair { get; init; }
 
     public required MemoryBudget Memory { get; init; }
 

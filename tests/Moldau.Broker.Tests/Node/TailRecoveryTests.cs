@@ -1,5 +1,5 @@
 using Moldau.Broker.Node.Parts;
-using Moldau.Broker.Node.Tails;
+using Moldau.Broker.Recovery.Tails;
 using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;

@@ -1,5 +1,6 @@
 using Moldau.Broker.Node.Parts;
-using Moldau.Broker.Repair;
+using Moldau.Broker.Recovery;
+using Moldau.Broker.Recovery.Replicas;
 using Moldau.Broker.Tests.Node;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;

@@ -1,5 +1,6 @@
 using System.Text;
-using Moldau.Broker.Repair;
+using Moldau.Broker.Recovery;
+using Moldau.Broker.Recovery.Replicas;
 using Moldau.Broker.Tests.Coordination.Failover;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;

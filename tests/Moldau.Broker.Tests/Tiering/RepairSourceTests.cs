@@ -1,5 +1,5 @@
 using Moldau.Broker.Partitions;
-using Moldau.Broker.Repair;
+using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;

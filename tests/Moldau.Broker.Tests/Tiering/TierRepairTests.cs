@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Partitions;
-using Moldau.Broker.Repair;
+using Moldau.Broker.Recovery;
+using Moldau.Broker.Recovery.Replicas;
+using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Tests.Node;
 using Moldau.Broker.Tiering;
 using Moldau.Protocol;

@@ -1,4 +1,4 @@
-using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.Commands.Topics;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;

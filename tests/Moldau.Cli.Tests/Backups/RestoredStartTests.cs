@@ -1,6 +1,7 @@
 using Moldau.Broker;
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.Commands.Stores;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;

@@ -152,10 +152,10 @@ public sealed class ScrubCommandTests(MoldauCli cli)
     public async Task A_damaged_file_stays_visible_until_it_is_repaired_or_forgotten()
     {
         await using Ward ward = await Ward.StartAsync(1);
-        Broker.Repair.DamageLedger ledger = ward.Nodes.Find(1)!.Context.Damage;
-        ledger.Report(new("/data/journal", "an entry is lost", IsRepaired: false, "the others are replayed"));
-        ledger.Report(new("/data/snapshot", "it is short", IsRepaired: false, "it is fetched"));
-        ledger.Report(new("/data/snapshot", "it is short", IsRepaired: true, "it was fetched"));
+        Broker.Recovery.DamageTable table = ward.Nodes.Find(1)!.Context.Damage;
+        table.Report(new("/data/journal", "an entry is lost", IsRepaired: false, "the others are replayed"));
+        table.Report(new("/data/snapshot", "it is short", IsRepaired: false, "it is fetched"));
+        table.Report(new("/data/snapshot", "it is short", IsRepaired: true, "it was fetched"));
 
         (Finding finding, _) = await Visit.ExpectAsync(ward.Bootstrap, RuleNames.FileDamaged, ["/data/journal", "an entry is lost"]);
         ClusterInsight insight = await ReadAsync(ward);

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Moldau.Broker.Backups;
-using Moldau.Broker.Backups.Verifying;
+using Moldau.Restore;
 using Moldau.Tiering.Backups;
 using Moldau.Tiering.Objects;
 

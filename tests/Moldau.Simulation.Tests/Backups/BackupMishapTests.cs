@@ -1,7 +1,7 @@
 using Moldau.Broker;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Client.Producing;
 using Moldau.Metadata.Configuration;
+using Moldau.Restore;
 using Moldau.Tiering.Backups;
 using Moldau.Tiering.Objects;
 using static Moldau.Simulation.Tests.Backups.BackupTests;

@@ -1,5 +1,4 @@
 using System.Text;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Node.Parts;
 using Moldau.Client;
 using Moldau.Client.Admin;
@@ -9,6 +8,7 @@ using Moldau.Client.Sharing;
 using Moldau.Metadata.Image;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Restore;
 using Moldau.Security;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Tiering.Backups;

@@ -1,6 +1,6 @@
 using Moldau.Broker.Backups;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Node.Parts;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.Client.Admin;
 using Moldau.Insight;
 using Moldau.ObjectStores;

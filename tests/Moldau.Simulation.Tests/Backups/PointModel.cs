@@ -1,10 +1,9 @@
 using System.Globalization;
-using Moldau.Broker.Backups.Restoring;
-using Moldau.Broker.Backups.Verifying;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
+using Moldau.Restore;
 using Moldau.Simulation.Tests.Clients;
 
 namespace Moldau.Simulation.Tests.Backups;

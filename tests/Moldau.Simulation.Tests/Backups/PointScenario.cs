@@ -1,8 +1,7 @@
 using Moldau.Broker.Backups;
-using Moldau.Broker.Backups.Restoring;
-using Moldau.Broker.Backups.Verifying;
 using Moldau.Client.Admin;
 using Moldau.ObjectStores;
+using Moldau.Restore;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Tiering.Backups;
 

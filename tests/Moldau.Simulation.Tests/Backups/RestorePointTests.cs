@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Moldau.Broker.Backups;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Node.Parts;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.Client.Admin;
 using Moldau.ObjectStores;
 using Moldau.Protocol;

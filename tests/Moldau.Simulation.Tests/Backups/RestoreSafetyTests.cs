@@ -1,7 +1,9 @@
 using System.Text;
 using Moldau.Broker;
 using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.ObjectStores;
+using Moldau.Restore;
 using Moldau.Simulation.Disk;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Nodes;

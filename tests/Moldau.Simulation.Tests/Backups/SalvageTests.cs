@@ -5,6 +5,7 @@ using Moldau.Client.Connections;
 using Moldau.Client.Producing;
 using Moldau.Insight;
 using Moldau.Protocol;
+using Moldau.Restore;
 using Moldau.Tiering.Backups;
 using Moldau.Tiering.Objects;
 using static Moldau.Simulation.Tests.Backups.BackupChecks;

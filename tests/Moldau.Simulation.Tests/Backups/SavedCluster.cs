@@ -1,6 +1,5 @@
 using System.Text;
 using Moldau.Broker.Backups;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Client;
@@ -9,6 +8,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Restore;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Nodes;

@@ -1,6 +1,6 @@
 using Moldau.Broker.Backups;
-using Moldau.Broker.Backups.Verifying;
 using Moldau.Insight;
+using Moldau.Restore;
 using Moldau.Tiering.Backups;
 using Moldau.Tiering.Objects;
 using static Moldau.Simulation.Tests.Backups.BackupChecks;

@@ -1,6 +1,6 @@
 using Moldau.Broker;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Node.Parts;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Simulation.Disk;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Moldau.Metadata;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 
@@ -43,6 +44,9 @@ internal sealed record LogSource(SavedLog Log, ImmutableArray<SavedSegment> Remo
                     each.SizeBytes
                 ))
             );
+
+    /// <summary>Returns whether a restore rewrites the records of a topic, because they have the positions of groups.</summary>
+    public static bool IsRewritten(string topic) => topic is TopicNames.ConsumerOffsets or TopicNames.ShareGroupState;
 
     /// <summary>Returns the source of a partition that the backup lacks.</summary>
     public static LogSource Empty(RemotePartition partition) =>

@@ -1,4 +1,4 @@
-using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.Broker.Requests;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;

@@ -1,7 +1,7 @@
 using Moldau.Broker.Backups.Points;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Insight;

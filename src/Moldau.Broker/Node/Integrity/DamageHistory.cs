@@ -1,5 +1,5 @@
 using Moldau.Broker.Insight;
-using Moldau.Broker.Repair;
+using Moldau.Broker.Recovery;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Storage.Integrity;
@@ -10,7 +10,7 @@ namespace Moldau.Broker.Node.Integrity;
 internal readonly record struct DamageCounts(long Found, long Repaired);
 
 /// <summary>
-/// Turns the announcements of the <see cref="DamageLedger"/> into events and counts, and remembers the damaged files and the latest damage
+/// Turns the announcements of the <see cref="DamageTable"/> into events and counts, and remembers the damaged files and the latest damage
 /// that has ended. Thread-safe.
 /// </summary>
 internal sealed class DamageHistory(EventLog events, TimeProvider time)

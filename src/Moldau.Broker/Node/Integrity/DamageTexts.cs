@@ -1,4 +1,4 @@
-using Moldau.Broker.Repair;
+using Moldau.Broker.Recovery;
 using Moldau.Insight;
 using Moldau.Storage.Integrity;
 

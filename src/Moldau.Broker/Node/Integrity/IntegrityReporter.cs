@@ -1,4 +1,4 @@
-using Moldau.Broker.Repair;
+using Moldau.Broker.Recovery;
 using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.Storage;
@@ -6,7 +6,7 @@ using Moldau.Storage;
 namespace Moldau.Broker.Node.Integrity;
 
 /// <summary>Reads the damage of a node and the progress of its scrubber, for reports and metrics. Touches no disk. Thread-safe.</summary>
-internal sealed class IntegrityReporter(LogStore store, DamageLedger ledger, DamageHistory history, TimeProvider time)
+internal sealed class IntegrityReporter(LogStore store, DamageTable table, DamageHistory history, TimeProvider time)
 {
     /// <summary>Maximum number of damaged ranges in a report. Each takes about 400 bytes.</summary>
     private const int ReportedRanges = 2000;
@@ -26,7 +26,7 @@ internal sealed class IntegrityReporter(LogStore store, DamageLedger ledger, Dam
     }
 
     /// <summary>Returns the ranges that are damaged now, the most urgent first.</summary>
-    /// <remarks>The ledger learns of a range only when the loop of the repairs is free, so that the logs are asked too.</remarks>
+    /// <remarks>The table learns of a range only when the loop of the repairs is free, so that the logs are asked too.</remarks>
     public IReadOnlyList<DamageEntry> Ranges()
     {
         long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -38,7 +38,7 @@ internal sealed class IntegrityReporter(LogStore store, DamageLedger ledger, Dam
         ];
         return
         [
-            .. ledger
+            .. table
                 .Open.UnionBy(inLogs, static each => (each.Partition, each.Range.From, each.Range.To))
                 .OrderByDescending(static each => each.State)
                 .Select(DamageTexts.EntryOf),

@@ -1,12 +1,13 @@
 using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Points;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Backups.Verifying;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
+using Moldau.Broker.Recovery.Refills;
+using Moldau.Broker.Recovery.Sources;
 using Moldau.Metadata.Configuration;
 using Moldau.Tiering.Backups;
 
@@ -102,7 +103,7 @@ internal sealed class BackupPart(
                 RepairTiered = (hosted, segment, cause) =>
                 {
                     if (tiering.Tier.Find(hosted.TopicId, hosted.Name.Partition) is { } tiered)
-                        tiering.Services.Repair.Suspect(tiered, tiered.View?.Remote.Find(segment.Id) ?? segment, cause);
+                        tiering.Repair.Suspect(tiered, tiered.View?.Remote.Find(segment.Id) ?? segment, cause, 0, 0);
                 },
             },
         };

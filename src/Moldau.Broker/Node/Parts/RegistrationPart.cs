@@ -1,8 +1,8 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Node.Monitoring;
-using Moldau.Broker.Node.Tails;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
+using Moldau.Broker.Recovery.Tails;
 
 namespace Moldau.Broker.Node.Parts;
 
@@ -40,7 +40,7 @@ internal sealed class RegistrationPart(
             {
                 Previous = new PreviousRegistration(node, storage.Store, () => quorum.Raft.Status),
                 Tails = new TailRecovery(
-                    node,
+                    new TailServices(node.Options, node.DynamicConfig, node.Metadata, node.Scheduler, node.Logger),
                     storage.Store,
                     () => quorum.Raft.Status,
                     replication!.ConnectTo,

@@ -1,6 +1,6 @@
-using Moldau.Broker.Node.Integrity;
-using Moldau.Broker.Repair;
-using Moldau.Broker.Tiering.Repairs;
+using Moldau.Broker.Recovery.Remote;
+using Moldau.Broker.Recovery.Replicas;
+using Moldau.Broker.Recovery.Sources;
 
 namespace Moldau.Broker.Node.Parts;
 
@@ -13,27 +13,23 @@ internal sealed class RepairPart(
     TieringPart? tiering
 ) : NodePart
 {
-    // A source is used by one caller at a time, so each loop has its own.
-    private readonly RepairSources forReplicas = new(node, replication),
-        forTier = new(node, replication);
+    private readonly RepairSources sources = replication.NewRepairSources();
     private ReplicaRepair? repair;
 
     /// <summary>Gets the repairs of replicas. Set by the start.</summary>
     public ReplicaRepair Repair => repair!;
 
-    /// <summary>Gets the repairs of remote segments; null without a store. Set by the start.</summary>
-    public TierRepair? TierRepair { get; private set; }
+    /// <summary>Gets the repairs of remote segments; null without a store.</summary>
+    public TierRepair? TierRepair => tiering?.Repair;
 
     public override Task StartAsync(CancellationToken cancellation)
     {
         repair = new ReplicaRepair(
             storage.Store,
             storage.Partitions,
-            new RepairServices(forReplicas.Of, suspension.Check, node.Damage, node.Scheduler)
+            new RepairServices(sources.Of, suspension.Check, node.Damage, node.Scheduler)
         );
         storage.LogDamaged += repair.Wake;
-        TierRepair = tiering?.Services.Repair;
-        TierRepair?.SourcesOf = forTier.Of;
         return Task.CompletedTask;
     }
 
@@ -47,8 +43,7 @@ internal sealed class RepairPart(
         storage.LogDamaged -= repair.Wake;
         Task ended = repair.StopAsync(),
             tierEnded = TierRepair?.StopAsync() ?? Task.CompletedTask;
-        await forReplicas.CloseAsync();
-        await forTier.CloseAsync();
+        await sources.CloseAsync();
         await ended;
         await tierEnded;
         repair.Dispose();

@@ -1,4 +1,5 @@
 using Moldau.Broker.Publishing;
+using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Replication;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
@@ -22,6 +23,9 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
 
     /// <summary>Creates a connection to another broker, for requests that no fetcher sends.</summary>
     public LeaderConnection ConnectTo(BrokerId broker) => ConnectionTo(broker, 0, Options);
+
+    /// <summary>Creates the sources for one loop of repairs. A source is used by one caller at a time.</summary>
+    public RepairSources NewRepairSources() => new(node.Options.NodeId, node.Metadata, ConnectTo, node.RepairSources, node.Scheduler);
 
     private ReplicaFetcherOptions Options => ReplicaFetcherOptions.From(node.Options) with { Security = () => node.PeerSecurity.ToBrokers };
 

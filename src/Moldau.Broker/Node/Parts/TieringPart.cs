@@ -1,10 +1,11 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Publishing;
+using Moldau.Broker.Recovery.Remote;
+using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Monitoring;
 using Moldau.Broker.Tiering.Objects;
-using Moldau.Broker.Tiering.Repairs;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 using Moldau.Storage;
@@ -12,7 +13,7 @@ using Moldau.Storage;
 namespace Moldau.Broker.Node.Parts;
 
 /// <summary>Copies segments to the object store of a broker, and serves them from there. The properties are set by the start.</summary>
-internal sealed class TieringPart(NodeContext node, IObjectStore store, StoragePart storage) : NodePart
+internal sealed class TieringPart(NodeContext node, IObjectStore store, StoragePart storage, ReplicationPart replication) : NodePart
 {
     private const long CacheBytesMax = 4L << 30;
     private const int CacheShareOfVolume = 10;
@@ -20,6 +21,8 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
     public Tier Tier { get; private set; } = null!;
 
     public TierServices Services { get; private set; } = null!;
+
+    public TierRepair Repair { get; } = new(node.Damage, replication.NewRepairSources(), node.Scheduler);
 
     public TierMonitor Monitor { get; private set; } = null!;
 
@@ -52,7 +55,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             Probe = new CopyProbe(objects, node.Scheduler.Time),
             Leadership = node.Leadership,
             Memory = node.Memory,
-            Repair = new TierRepair(node.Damage, node.Scheduler),
+            Repair = Repair,
             CopyQuota = Quota(
                 RemoteStorageKeys.RemoteLogManagerCopyMaxBytesPerSecond,
                 RemoteStorageKeys.RemoteLogManagerCopyQuotaWindowNum,

@@ -1,10 +1,10 @@
 using System.CommandLine;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Commands.Stores;
 using Moldau.ObjectStores;
 using Moldau.Operations;
 using Moldau.Operations.Diagnosing;
 using Moldau.Output;
+using Moldau.Restore;
 using Moldau.Starting;
 
 namespace Moldau.Commands.Storage;

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Moldau.Broker.Backups;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.ObjectStores;
 using Moldau.Operations.Formats;
 using Moldau.Output;
+using Moldau.Restore;
 using Moldau.Starting;
 using Moldau.Tiering.Backups;
 

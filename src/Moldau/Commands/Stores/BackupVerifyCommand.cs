@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Moldau.Broker.Backups.Restoring;
-using Moldau.Broker.Backups.Verifying;
 using Moldau.Commands.Storage;
 using Moldau.ObjectStores;
 using Moldau.Operations.Formats;
 using Moldau.Output;
+using Moldau.Restore;
 using Moldau.Starting;
 
 namespace Moldau.Commands.Stores;

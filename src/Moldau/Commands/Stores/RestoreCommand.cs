@@ -1,10 +1,10 @@
 using System.CommandLine;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Commands.Storage;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Output;
+using Moldau.Restore;
 using Moldau.Starting;
 
 namespace Moldau.Commands.Stores;

@@ -1,11 +1,11 @@
 using Moldau.Broker;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Quorum;
 using Moldau.Commands.Storage;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Operations.Diagnosing;
+using Moldau.Restore;
 using Moldau.Starting;
 
 namespace Moldau.Commands.Stores;

@@ -5,6 +5,7 @@ using Moldau.Metadata.Configuration;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Formats;
 using Moldau.Output;
+using Moldau.Restore;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 

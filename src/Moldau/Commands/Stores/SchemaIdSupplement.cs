@@ -1,4 +1,4 @@
-using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.Client.Admin;
 using Moldau.Registry;
 

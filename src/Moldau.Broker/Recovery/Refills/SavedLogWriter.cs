@@ -1,0 +1,277 @@
+using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Tiering;
+using Moldau.Broker.Tiering.Objects;
+using Moldau.ObjectStores;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Protocol.Transport;
+using Moldau.Storage;
+using Moldau.Storage.Epochs;
+using Moldau.Storage.Extracts;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Tiers;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Broker.Recovery.Refills;
+
+/// <summary>Writes a saved log into the logs of its replicas, and aborts the transactions that are open at its end.</summary>
+/// <param name="source">The saved log.</param>
+/// <param name="replicas">The logs, which are configured as tiered ones if the source has segments that stay in the store.</param>
+/// <param name="scheduler">Runs the work on the disk.</param>
+internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLog> replicas, IScheduler scheduler)
+{
+    // A log rolls only between appends.
+    private const int AppendBytes = 1 << 20;
+
+    private bool hasBegun;
+
+    // The offset from which the batches of the current part are left out.
+    private long wantedTo = long.MaxValue;
+
+    /// <summary>Gets a function that replaces each batch, or returns null to leave it out.</summary>
+    public Func<ReadOnlyMemory<byte>, byte[]?>? Rewrite { get; init; }
+
+    /// <summary>Gets what is told of an object that cannot be read. It throws unless its offsets may become a gap.</summary>
+    public required Action<RestoreDamage> Damaged { get; init; }
+
+    /// <summary>Gets the offset up to which the logs have the records already; 0 if their content does not count.</summary>
+    public long ResumeOffset
+    {
+        get;
+        init => (field, hasBegun) = (value, value > 0);
+    }
+
+    /// <summary>Gets what counts the downloaded bytes.</summary>
+    public StepCounter? Progress { get; init; }
+
+    /// <summary>Gets what reads the records, and adds some after them.</summary>
+    public ILogSupplement? Supplement { get; init; }
+
+    /// <summary>Gets the offset after the records, before the markers of aborted transactions. Set by <see cref="FinishAsync"/>.</summary>
+    public long EndOffset { get; private set; }
+
+    /// <summary>Gets the number of transactions that were aborted, at the end and at gaps.</summary>
+    public int Aborted { get; private set; }
+
+    /// <summary>Gets the description of the saved log.</summary>
+    public SavedLog Saved => source.Log;
+
+    private long StartOffset => source.Log.StartOffset;
+
+    /// <summary>Downloads the records.</summary>
+    /// <exception cref="ObjectStoreException">The store has failed.</exception>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public async Task DownloadAsync(BackupReader reader, SegmentObjects objects, CancellationToken cancellation)
+    {
+        foreach (SavedSegment segment in source.Downloads.Where(each => each.EndOffset > ResumeOffset))
+            await TakeAsync(source.EndOf(segment), () => DownloadAsync(segment, objects, cancellation));
+        foreach (TailPiece[] some in source.Log.Tail.Where(each => each.EndOffset > ResumeOffset).Chunk(4))
+        {
+            Task<byte[]>[] reads = Array.ConvertAll(some, piece => reader.ReadAsync(piece, cancellation));
+            // All are awaited first, so that none outlives a failure.
+            await ((Task)Task.WhenAll(reads)).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+            );
+            foreach ((TailPiece piece, Task<byte[]> read) in some.Zip(reads))
+                await TakeAsync(Math.Min(piece.EndOffset, source.Log.EndOffset), async () => await AppendAsync(await read));
+        }
+    }
+
+    /// <summary>Adds batches that have their offsets.</summary>
+    public async Task AppendAsync(ReadOnlyMemory<byte> batches)
+    {
+        await OnDiskAsync(() => Append(batches));
+        Progress?.Add(batches.Length);
+    }
+
+    /// <summary>Returns the producers whose transactions are open after the download.</summary>
+    public async Task<ProducerInfo[]> OpenProducersAsync()
+    {
+        await OnDiskAsync(() => Begin(StartOffset));
+        return [.. OpenTransactions()];
+    }
+
+    /// <summary>Aborts the open transactions, except those of some producers, and commits everything.</summary>
+    public Task FinishAsync(long nowMs, IReadOnlySet<ProducerId>? stayOpen = null) =>
+        OnDiskAsync(() =>
+        {
+            Begin(StartOffset);
+            EndOffset = replicas[0].LogEndOffset;
+            // The next epoch fences the producer, should it still run.
+            foreach (ProducerInfo open in OpenTransactions().Where(each => stayOpen?.Contains(each.ProducerId) != true))
+                Abort(open, (short)Math.Min(open.ProducerEpoch + 1, short.MaxValue), (LeaderEpoch)source.LeaderEpoch, nowMs);
+            if (Supplement is not null)
+                AppendSupplement(Supplement, nowMs);
+            foreach (PartitionLog log in replicas)
+            {
+                log.SetHighWatermark(log.LogEndOffset);
+                Require(log, log.DeleteRecords((Offset)Math.Min(StartOffset, log.LogEndOffset)));
+            }
+        });
+
+    private static void Require(PartitionLog log, ErrorCode error, string? reason = null)
+    {
+        if (error != ErrorCode.None)
+            throw new IOException($"{log.FolderPath} cannot be written: {reason ?? log.Directory.Failure?.Message ?? error.KafkaName()}");
+    }
+
+    private Task OnDiskAsync(Action work) => scheduler.RunBlockingOn(replicas[0].Directory.Path, work);
+
+    private IEnumerable<ProducerInfo> OpenTransactions() =>
+        replicas[0].ActiveProducers().Where(static producer => producer.CurrentTransactionStartOffset.Value >= 0);
+
+    private void Abort(ProducerInfo open, short producerEpoch, LeaderEpoch leaderEpoch, long timeMs)
+    {
+        int coordinator = Math.Max(0, open.CoordinatorEpoch);
+        Write(ControlBatch.EndTxnMarker(open.ProducerId, producerEpoch, false, coordinator, timeMs, replicas[0].LogEndOffset, leaderEpoch));
+        Aborted++;
+    }
+
+    // Takes a segment or a piece. What cannot be read of it becomes a gap, so that the records after it keep their offsets.
+    private async Task TakeAsync(long endOffset, Func<Task> take)
+    {
+        wantedTo = endOffset;
+        try
+        {
+            await take();
+        }
+        catch (TierException failure)
+            when (failure.InnerException is ObjectStoreException { Failure: not ObjectStoreFailure.NoSuchObject } store)
+        {
+            throw new ObjectStoreException(store.Failure, failure.Message, failure);
+        }
+        catch (Exception failure)
+            when (failure
+                    is BackupException
+                        or TierException
+                        or RecordFormatException
+                        or WireFormatException
+                        or UnexpectedAppendOffsetException
+            )
+        {
+            await OnDiskAsync(() => Begin(StartOffset));
+            // The damage is behind the end of a restore point.
+            if (replicas[0].LogEndOffset >= endOffset)
+                return;
+            Damaged(new RestoreDamage(source.Log.Partition, failure.Message, Math.Max(StartOffset, replicas[0].LogEndOffset), endOffset));
+            await OnDiskAsync(() => FillGap(endOffset));
+        }
+    }
+
+    // The gap may have had the markers of open transactions. Without one, an aborted transaction would be committed with its successor.
+    private void FillGap(long to)
+    {
+        PartitionLog log = replicas[0];
+        foreach (ProducerInfo open in OpenTransactions().TakeWhile(_ => log.LogEndOffset < to))
+            Abort(open, open.ProducerEpoch, EpochAt(log.LogEndOffset), open.LastTimestampMs);
+        while (log.LogEndOffset.Value is var from && from < to)
+        {
+            long nextEpoch = source.Log.Epochs.Select(static each => each.StartOffset).FirstOrDefault(start => start > from, to);
+            Write(GapBatch.Create(from, Math.Min(Math.Min(to, nextEpoch), from + int.MaxValue), EpochAt(from)));
+        }
+    }
+
+    private LeaderEpoch EpochAt(long offset) =>
+        (LeaderEpoch)(Rewrite is null ? SavePlan.EpochAt(source.Log.Epochs, offset).Epoch : source.LeaderEpoch);
+
+    private void AppendSupplement(ILogSupplement supplement, long nowMs)
+    {
+        using var builder = new RecordBatchBuilder(
+            new RecordBatchOptions { BaseOffset = replicas[0].LogEndOffset, LeaderEpoch = (LeaderEpoch)source.LeaderEpoch }
+        );
+        foreach ((byte[] key, byte[]? value) in supplement.Complete())
+            builder.Append(nowMs, key, value);
+        if (builder.Count > 0)
+            Write(builder.Build());
+    }
+
+    private void ShowSupplement(ReadOnlyMemory<byte> batch)
+    {
+        using RecordReader records = RecordReader.Open(batch);
+        while (records.MoveNext())
+        {
+            if (records.Current.Key.ToArray() is { } key)
+                Supplement!.Read(key, records.Current.Value.ToArray());
+        }
+    }
+
+    private async Task DownloadAsync(SavedSegment saved, SegmentObjects objects, CancellationToken cancellation)
+    {
+        var download = new SegmentDownload(saved.Segment, objects, scheduler);
+        while (await download.NextAsync(cancellation) is { IsEmpty: false } batches)
+            await AppendAsync(batches);
+    }
+
+    private void Append(ReadOnlyMemory<byte> batches)
+    {
+        // The segments of a rebuilt catalog may overlap.
+        long wantedFrom = hasBegun ? Math.Max(StartOffset, replicas[0].LogEndOffset) : StartOffset;
+        var walk = new RecordBatchEnumerator(batches.Span);
+        (int from, long firstOffset) = (0, -1);
+        while (walk.MoveNextOrThrow())
+        {
+            RecordBatchHeader batch = walk.Current;
+            bool isSkipped = batch.LastOffset.Value < wantedFrom || batch.BaseOffset.Value >= wantedTo;
+            if (Supplement is not null && !batch.IsControl)
+                ShowSupplement(batches.Slice(walk.Position, batch.SizeInBytes));
+            // One append must fit the relative offsets of one segment.
+            if (
+                isSkipped
+                || Rewrite is not null
+                || walk.Position - from >= AppendBytes
+                || batch.LastOffset.Value - firstOffset > int.MaxValue
+            )
+            {
+                Write(batches[from..walk.Position]);
+                from = walk.Position;
+            }
+
+            if (from == walk.Position)
+                firstOffset = batch.BaseOffset.Value;
+            if (!isSkipped && Rewrite is null)
+                continue;
+            from += batch.SizeInBytes;
+            if (!isSkipped)
+                Write(Rewrite!(batches[walk.Position..from]));
+        }
+
+        Write(batches[from..walk.Position]);
+    }
+
+    private void Write(ReadOnlyMemory<byte> batches)
+    {
+        if (batches.IsEmpty)
+            return;
+        // The first batch may begin before the start of the log.
+        Begin(Math.Clamp(new RecordBatchHeader(batches.Span).BaseOffset.Value, 0, StartOffset));
+        foreach (PartitionLog log in replicas)
+        {
+            AppendResult result = log.AppendAsFollower(batches);
+            Require(log, result.Error, result.ErrorMessage);
+        }
+    }
+
+    private void Begin(long offset)
+    {
+        if (hasBegun)
+            return;
+        hasBegun = true;
+        foreach (PartitionLog log in replicas)
+        {
+            if (!source.Remote.IsEmpty)
+                Require(log, NewTieredStart().Apply(log, int.MaxValue));
+            else if (offset > 0 || log.LogEndOffset.Value > 0)
+                Require(log, log.TruncateFullyAndStartAt((Offset)offset));
+        }
+    }
+
+    // One for each log, which takes over the state of its producers and changes it.
+    private TieredStart NewTieredStart() =>
+        new(
+            StartOffset,
+            source.LocalStart,
+            BatchRun.EpochFile(source.Log.Epochs.Select(static each => new EpochStart((LeaderEpoch)each.Epoch, each.StartOffset))),
+            BatchRun.SnapshotFile(source.OpenAtLocalStart)
+        );
+}

@@ -1,0 +1,256 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Partitions;
+using Moldau.Broker.Scheduling;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Storage;
+using Moldau.Tiering;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Broker.Recovery.Refills;
+
+/// <summary>
+/// Fills the logs of a restored topic, and those of leaders that have lost all records, on the leaders; the followers copy them from there.
+/// A log gets the id of its topic when it is complete and durable, so that one without an id is begun again after a crash. Thread-safe.
+/// </summary>
+internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, Func<BackupState> known) : ILogRefill
+{
+    // The log has the others.
+    private const int ReportedGapsMax = 5;
+
+    private static readonly TimeSpan Retry = TimeSpan.FromSeconds(5),
+        CoordinatorRetry = TimeSpan.FromSeconds(1),
+        FlushPoll = TimeSpan.FromMilliseconds(20);
+
+    private readonly HashSet<PartitionLog> running = [];
+    private readonly ConditionalWeakTable<PartitionLog, Refill> begun = [];
+    private readonly Tiering.Slots slots = new(static () => 8);
+    private readonly CancellationTokenSource stopping = new();
+    private readonly WorkCounter work = new();
+
+    /// <summary>Gets what adds records to the partitions of a topic; null for none.</summary>
+    public Func<string, ILogSupplement?>? SupplementOf { get; init; }
+
+    private ReturnedLogCheck Returned => field ??= new(services, known, work, stopping.Token);
+
+    /// <inheritdoc/>
+    public bool IsFor(PartitionRegistration partition, int node) =>
+        partition.LeaderEpoch >= LogSource.EpochJump
+        && partition.Isr.Concat(partition.Elr).Concat(partition.LastKnownElr).Distinct().SequenceEqual([node]);
+
+    /// <inheritdoc/>
+    public bool MayHaveRecords(HostedPartition replica) =>
+        !begun.TryGetValue(replica.Log, out _)
+        && SavedTopic.HasSavedRecords(replica.Name.Topic)
+        && known() is var state
+        && (state.Metadata is null || state.Find(replica.TopicId, replica.Name.Partition)?.Log.EndOffset != 0);
+
+    /// <inheritdoc/>
+    public bool? HasGoneOnWithout(PartitionLog log, PartitionChange partition) =>
+        begun.TryGetValue(log, out _) || !SavedTopic.HasSavedRecords(partition.Topic)
+            ? false
+            : Returned.IsOutdated(log, partition.After!.LeaderEpoch);
+
+    /// <inheritdoc/>
+    public bool IsRunning(PartitionLog log)
+    {
+        lock (running)
+            return running.Contains(log);
+    }
+
+    /// <inheritdoc/>
+    public void Begin(PartitionLog log, PartitionChange partition, Func<bool> isWanted)
+    {
+        lock (running)
+            running.Add(log);
+        var refill = new Refill(log, partition, isWanted);
+        begun.Add(log, refill);
+        work.Begin();
+        _ = services.Scheduler.Start("restore of a partition", async () =>
+        {
+            try
+            {
+                while (isWanted() && !await TryAsync(refill))
+                    await services.Scheduler.Delay(Retry, stopping.Token);
+            }
+            finally
+            {
+                lock (running)
+                    running.Remove(log);
+                work.End();
+            }
+        });
+    }
+
+    /// <summary>Returns the refills of a topic since the start of the node, as far as it still has their logs.</summary>
+    public IEnumerable<RefillProgress> ProgressOf(Uuid topicId) =>
+        from each in begun
+        where each.Value.Name.TopicId == topicId && each.Value.IsWanted()
+        orderby each.Value.Name.Partition
+        select each.Value.Progress;
+
+    /// <summary>Ends the work. The next start begins it again.</summary>
+    public Task StopAsync()
+    {
+        stopping.Cancel();
+        return work.IdleAsync();
+    }
+
+    private async Task<bool> TryAsync(Refill refill)
+    {
+        try
+        {
+            await FillAsync(refill, stopping.Token);
+            return true;
+        }
+        catch (Exception failure) when (BackupServices.IsFailure(failure))
+        {
+            Report(refill, failure);
+            return false;
+        }
+    }
+
+    private void Report(Refill refill, Exception failure)
+    {
+        services.Failed($"Restoring {refill.Name}", failure);
+        refill.Progress = refill.Progress with { Problem = failure.Message };
+    }
+
+    private async Task FillAsync(Refill refill, CancellationToken cancellation)
+    {
+        (PartitionLog log, RemotePartition name) = (refill.Log, refill.Name);
+        ConcurrentQueue<string> gaps = new();
+        // Waiting does not bring back a damaged object: the partition gets what can be read.
+        void Lacks(string gap)
+        {
+            services.Logger.TopicRestoreDamaged(name, gap);
+            services.FoundDamage(gap, $"{name} is restored without these records");
+            gaps.Enqueue(gap);
+        }
+
+        SavedLogWriter filler = null!;
+        await slots.RunAsync(async () => filler = await DownloadAsync(refill, Lacks, cancellation), cancellation);
+        await filler.FinishAsync(services.NowMs, await FindOwedAsync(refill, filler, cancellation));
+        await FlushAsync(log, refill.IsWanted, cancellation);
+        await services.Scheduler.RunBlockingOn(log.Directory.Path, () =>
+        {
+            if (log.PersistLogStart() is not ErrorCode.None and var error)
+                throw new IOException($"the start of the log could not be saved: {error.KafkaName()}");
+            log.AssignTopicId(name.TopicId);
+            log.PrepareFirstAppend();
+        });
+        services.Logger.TopicRestored(name, log.LogStartOffset, filler.EndOffset);
+        refill.Progress = new(name.Partition, RefillState.Done, gaps.IsEmpty ? null : string.Join(' ', gaps.Take(ReportedGapsMax)));
+    }
+
+    private async Task<SavedLogWriter> DownloadAsync(Refill refill, Action<string> lacks, CancellationToken cancellation)
+    {
+        LogSource source = await PlanAsync(refill.Name, refill.Log.Config.IsTiered, lacks, cancellation);
+        // The markers of open transactions get the epoch in which the partition returns.
+        source = source with { Log = source.Log with { Version = new LogVersion(refill.LeaderEpoch - LogSource.EpochJump, 0) } };
+        var filler = new SavedLogWriter(source, [refill.Log], services.Scheduler)
+        {
+            Damaged = damage => lacks((damage with { Partition = refill.Name }).ToString()),
+            Supplement = SupplementOf?.Invoke(refill.Name.Topic),
+        };
+        await filler.DownloadAsync(services.Reader, services.Objects, cancellation);
+        await services.Claim.ConfirmAsync(cancellation);
+        return filler;
+    }
+
+    // Returns the producers whose transactions stay open. No coordinator knows the name of a copy.
+    private async Task<IReadOnlySet<ProducerId>?> FindOwedAsync(Refill refill, SavedLogWriter filler, CancellationToken cancellation)
+    {
+        ProducerInfo[] open = filler.Saved.Partition == refill.Name ? await filler.OpenProducersAsync() : [];
+        for (; open.Length > 0; await services.Scheduler.Delay(CoordinatorRetry, cancellation))
+        {
+            if (!refill.IsWanted())
+                throw new IOException($"{refill.Log.FolderPath} is closed");
+            if (!markers.CanAsk(refill.Change))
+                continue;
+            try
+            {
+                IReadOnlySet<ProducerId> owed = await markers.FindAsync(filler.Saved, open);
+                if (owed.Count < open.Length)
+                    services.Logger.RefillAborted(refill.Name, open.Length - owed.Count);
+                return owed;
+            }
+            catch (BackupException failure)
+            {
+                Report(refill, failure);
+            }
+        }
+
+        return null;
+    }
+
+    // A topic that is made from a restore point has another id than the segments, so that none of them can stay in the store.
+    private async Task<LogSource> PlanAsync(RemotePartition name, bool isTiered, Action<string> lacks, CancellationToken cancellation)
+    {
+        // Before the state: the copy is deleted when the state describes the partition.
+        (RestorePoint? copy, string? damage) = await ReadCopyAsync(name.TopicId, cancellation);
+        BackupState state = await services.Reader.RefreshAsync(known(), cancellation);
+        bool isCopied = copy is not null && state.Find(name.TopicId, name.Partition) is null;
+        RemotePartition saved = isCopied ? new(copy!.Metadata.Topics[0].Id, copy.Metadata.Topics[0].Name, name.Partition) : name;
+        state = isCopied ? copy!.ToState() : state;
+        SavedLog? described = state.Find(saved.TopicId, saved.Partition)?.Log;
+        if (described is null && SavedTopic.HasSavedRecords(name.Topic))
+            lacks($"{name} is empty, because {damage ?? "the backup has no description of it"}.");
+        var planner = new LogPlanner(state, services.Reader, services.Objects, found => lacks((found with { Partition = name }).ToString()))
+        {
+            NowMs = services.NowMs,
+            IsOfPoint = isCopied,
+        };
+        LogSource source = await planner.PlanAsync(saved, cancellation);
+        // The planner excuses what retention may have deleted, which it must not for a restore point.
+        if (isCopied && source.Log.StartOffset > described?.StartOffset)
+            lacks(new RestoreDamage(name, "its oldest segments are missing", described!.StartOffset, source.Log.StartOffset).ToString());
+        return isCopied || !isTiered ? source.Downloaded() : source;
+    }
+
+    private async Task<(RestorePoint? Copy, string? Damage)> ReadCopyAsync(Uuid topicId, CancellationToken cancellation)
+    {
+        try
+        {
+            return (await services.Reader.TryReadPointAsync(BackupKeys.Copy(topicId), cancellation), null);
+        }
+        catch (BackupException failure)
+        {
+            return (null, failure.Message);
+        }
+    }
+
+    // The listener of flushes knows only the partitions that are served.
+    private async Task FlushAsync(PartitionLog log, Func<bool> isWanted, CancellationToken cancellation)
+    {
+        for (log.RequestFlush(); log.FlushedOffset < log.LogEndOffset; await services.Scheduler.Delay(FlushPoll, cancellation))
+        {
+            if (!isWanted() || log.Directory.IsOffline)
+                throw new IOException($"{log.FolderPath} is closed");
+        }
+    }
+
+    private sealed class Refill(PartitionLog log, PartitionChange change, Func<bool> isWanted)
+    {
+        private volatile RefillProgress progress = new(change.Partition, RefillState.Running);
+
+        public PartitionLog Log => log;
+
+        public RemotePartition Name => new(change.TopicId, change.Topic, change.Partition);
+
+        public PartitionChange Change => change;
+
+        public int LeaderEpoch => change.After!.LeaderEpoch;
+
+        public Func<bool> IsWanted => isWanted;
+
+        public RefillProgress Progress
+        {
+            get => progress;
+            set => progress = value;
+        }
+    }
+}

@@ -1,0 +1,69 @@
+using Moldau.Broker.Controllers;
+using Moldau.Broker.Tiering;
+using Moldau.Broker.Tiering.Objects;
+using Moldau.Protocol;
+using Moldau.Storage.Extracts;
+using Moldau.Tiering;
+using Moldau.Tiering.Objects;
+
+namespace Moldau.Broker.Recovery.Remote;
+
+/// <summary>
+/// Replaces a remote segment with a new copy, by the ordinary records of <c>__remote_log_metadata</c>. The old one is given up only after
+/// the new one has been read back and counts, so that a crash leaves one of them or both.
+/// </summary>
+internal static class RemoteReplacement
+{
+    /// <summary>Uploads a log for a segment, and begins the deletion of that segment, which the leader completes.</summary>
+    /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
+    public static async Task RunAsync(
+        TieredPartition partition,
+        StagedSegment staged,
+        PatchedLog log,
+        RebuiltIndexes indexes,
+        CancellationToken cancellation
+    )
+    {
+        (TierServices services, RemoteSegment damaged) = (partition.Services, staged.Segment);
+        LeaderEpoch epoch = partition.Hosted.Leadership.Epoch;
+        SegmentContent content = ContentOf(partition, staged, log, indexes);
+        TierView view = await partition.ReadLatestAsync(cancellation);
+        RemoteSegment copy = damaged with
+        {
+            Id = RandomIds.Next(services.Scheduler),
+            StartOffset = staged.Bounds.BaseOffset,
+            SizeBytes = log.SizeBytes,
+            IsTransactionIndexEmpty = content.TransactionIndex is null,
+            CustomMetadata = null,
+            State = RemoteSegmentState.CopyStarted,
+            BrokerId = services.NodeId,
+            EventTimeMs = SegmentExpiry.TimeOfReplacement(view, damaged, services.NowMs),
+        };
+        await services.Metadata.WriteAsync(copy, epoch, cancellation);
+        copy = copy with { CustomMetadata = await services.Objects.UploadAsync(copy, content, services.CopyQuota.TakeAsync, cancellation) };
+        await new SegmentDownload(copy, services.Objects, services.Scheduler).VerifyAsync(cancellation);
+        await services.RecordAsync(copy, RemoteSegmentState.CopyFinished, epoch, cancellation);
+        if ((await partition.ReadLatestAsync(cancellation)).Remote.Find(copy.Id)?.State != RemoteSegmentState.CopyFinished)
+        {
+            await services.DiscardAsync(copy, cancellation);
+            throw new TierException("the leader has given up the new copy of the segment");
+        }
+
+        partition.Counts.Copies.Succeeded(copy.SizeBytes);
+        await services.RecordAsync(damaged, RemoteSegmentState.DeleteStarted, epoch, cancellation);
+    }
+
+    private static SegmentContent ContentOf(TieredPartition partition, StagedSegment staged, PatchedLog log, RebuiltIndexes indexes)
+    {
+        byte[] aborted = staged.IndexOf(SegmentIndexKind.Transaction) ?? indexes.TransactionIndex();
+        return new SegmentContent(
+            log,
+            indexes.OffsetIndex(),
+            indexes.TimeIndex(),
+            staged.IndexOf(SegmentIndexKind.ProducerSnapshot) ?? [],
+            staged.IndexOf(SegmentIndexKind.LeaderEpochs)
+                ?? BatchRun.EpochFile(partition.Log.Epochs.Where(each => each.StartOffset <= staged.Segment.EndOffset)),
+            aborted.Length > 0 ? aborted : null
+        );
+    }
+}

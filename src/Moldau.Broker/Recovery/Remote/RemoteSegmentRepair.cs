@@ -1,0 +1,204 @@
+using Moldau.Broker.Recovery.Replicas;
+using Moldau.Broker.Recovery.Sources;
+using Moldau.Broker.Tiering;
+using Moldau.Broker.Tiering.Cache;
+using Moldau.Insight;
+using Moldau.Protocol.Transport;
+using Moldau.Storage.Integrity;
+using Moldau.Tiering;
+using Moldau.Tiering.Objects;
+
+namespace Moldau.Broker.Recovery.Remote;
+
+/// <summary>
+/// Examines a remote segment that a read has found damaged, and replaces it once all its records are found or given up. Used by one loop.
+/// </summary>
+/// <param name="partition">The partition.</param>
+/// <param name="segment">The segment.</param>
+/// <param name="cause">The failure of the read.</param>
+/// <param name="damage">Lists the ranges.</param>
+/// <param name="table">Is told of damaged objects that have no records.</param>
+internal sealed class RemoteSegmentRepair(
+    TieredPartition partition,
+    RemoteSegment segment,
+    TierException cause,
+    RemoteDamage damage,
+    DamageTable table
+)
+{
+    // Each attempt downloads the whole segment.
+    private const long FirstRetryMs = 2_000,
+        LongestRetryMs = 5 * 60_000,
+        LostRetryMs = 60 * 60_000,
+        IntactPauseMs = 60_000;
+
+    private const string Gone = "its object has been replaced or deleted";
+
+    private readonly TierServices services = partition.Services;
+    private readonly List<AcceptedGap> consents = [];
+    private long retryMs = FirstRetryMs,
+        endsAtMs = long.MaxValue;
+
+    public TieredPartition Partition => partition;
+
+    public RemoteSegment Segment => segment;
+
+    public RemoteDamage Damage => damage;
+
+    /// <summary>Gets the time of the next attempt on the monotonic clock.</summary>
+    public long DueMs { get; private set; } = long.MinValue;
+
+    private long NowMs => services.Scheduler.Time.MonotonicMs;
+
+    /// <summary>Ends the damage if its records are no longer read from this segment. Returns whether the repair is over.</summary>
+    public bool Review()
+    {
+        long start = partition.Log.LogStartOffset;
+        if (partition.Hosted.IsGone)
+            End(DamageState.Removed, "the replica has left this node");
+        else if (start > segment.EndOffset || (damage.Open.Count > 0 && damage.Open.All(each => each.Range.To <= start)))
+            End(DamageState.Removed, "its records have left the log");
+        else if (!partition.Log.Config.IsTiered || (partition.View is { } view && !IsIn(view)))
+            End(DamageState.Removed, Gone);
+        return NowMs >= endsAtMs;
+    }
+
+    /// <summary>Notes the consent of the operator. Returns all consents if they now cover the damage, and otherwise none.</summary>
+    public IReadOnlyList<AcceptedGap> Accept(AcceptedGap gap)
+    {
+        if (!damage.Open.Any(each => each.Range.Overlaps(gap.From, gap.To)))
+            return [];
+        if (!consents.Contains(gap))
+            consents.Add(gap);
+        if (!damage.Open.All(each => Covers(consents, each.Range.From, each.Range.To, needsForce: false)))
+        {
+            const string Reason = "an object in tiered storage is replaced as a whole, so all its lost offsets have to be accepted";
+            damage.List(damage.Open.Select(static each => each with { Reason = Reason }));
+            return [];
+        }
+
+        AcceptedGap[] all = [.. consents];
+        consents.Clear();
+        return all;
+    }
+
+    /// <summary>Examines the segment, replaces it if possible, and sets <see cref="DueMs"/>.</summary>
+    /// <param name="sourcesOf">Returns the places that may have a copy.</param>
+    /// <param name="accepted">The gaps that may be given up.</param>
+    /// <param name="cancellation">Ends the attempt when the node stops.</param>
+    public async Task AttemptAsync(
+        Func<TieredPartition, IReadOnlyList<IRepairSource>> sourcesOf,
+        IReadOnlyList<AcceptedGap> accepted,
+        CancellationToken cancellation
+    )
+    {
+        // The partition may stop following the metadata meanwhile.
+        using IDisposable following = services.Metadata.Follow(partition.Name);
+        try
+        {
+            await ExamineAsync(sourcesOf(partition), accepted, cancellation);
+        }
+        catch (TierException failure) when (damage.Open.Count == 0)
+        {
+            services.Failed(TierWork.Reading, partition.Name, failure);
+        }
+        catch (Exception failure) when (failure is TierException or IOException)
+        {
+            IEnumerable<DamagedRange> ranges = damage.Open.Select(static each => each.Range).DefaultIfEmpty(damage.Whole);
+            damage.List(ranges.Select(range => damage.EntryOf(range, DamageState.Waiting, failure.Message)));
+        }
+
+        bool isLost = damage.Open.Count > 0 && damage.Open.All(static each => each.State == DamageState.Lost);
+        DueMs = endsAtMs < long.MaxValue ? long.MaxValue : NowMs + (isLost ? LostRetryMs : retryMs);
+        retryMs = isLost ? FirstRetryMs : Math.Min(2 * retryMs, LongestRetryMs);
+    }
+
+    private static bool Covers(IReadOnlyList<AcceptedGap> gaps, long from, long to, bool needsForce) =>
+        gaps.Any(gap => gap.From <= from && to <= gap.To && (gap.IsForced || !needsForce));
+
+    private bool IsIn(TierView view) => view.Remote.Find(segment.Id)?.State == RemoteSegmentState.CopyFinished;
+
+    private async Task ExamineAsync(
+        IReadOnlyList<IRepairSource> sources,
+        IReadOnlyList<AcceptedGap> accepted,
+        CancellationToken cancellation
+    )
+    {
+        if (!await IsExpectedAsync(cancellation))
+            return;
+        await using ScratchFile scratch = await services.Reads.Folder.CreateScratchAsync();
+        var staged = new StagedSegment(segment, services.Objects, scratch);
+        await staged.DownloadAsync(cancellation);
+        if (!await IsExpectedAsync(cancellation))
+            return;
+        if (staged is { Damage: [], DamagedObject: null })
+        {
+            if (damage.Open.Count == 0)
+                services.Failed(TierWork.Reading, partition.Name, cause);
+            // Reads that fail all the same must not cause one download after the other.
+            End(DamageState.Repaired, "from tiered storage", IntactPauseMs);
+            return;
+        }
+
+        damage.Locate(staged.Damage);
+        if (staged.MayBeEncoded && Holds(staged, accepted, "the records may be intact, but compressed or encrypted"))
+            return;
+        var refill = new RemoteRefill(staged, partition, sources, accepted.Any(static gap => gap.IsForced));
+        await refill.RunAsync(cancellation);
+        if (refill.Missing.TrueForAll(each => Covers(accepted, each.From, each.To, needsForce: !each.IsCertain)))
+            await ReplaceAsync(staged, refill, accepted, cancellation);
+        else
+            damage.List(refill.Missing.Select(each => damage.EntryOf(each)));
+    }
+
+    // Neither an empty mount point nor the work of retention may pass for the loss of the objects.
+    private async Task<bool> IsExpectedAsync(CancellationToken cancellation)
+    {
+        await services.Claim.ConfirmAsync(cancellation);
+        if (IsIn(await partition.ReadLatestAsync(cancellation)))
+            return true;
+        End(DamageState.Removed, Gone);
+        return false;
+    }
+
+    // Returns whether the segment stays as it is, because its replacement would lose what the operator may still be able to restore.
+    private bool Holds(StagedSegment staged, IReadOnlyList<AcceptedGap> accepted, string risk)
+    {
+        if (Covers(accepted, damage.Whole.From, damage.Whole.To, needsForce: true))
+            return false;
+        (string key, string problem) = staged.DamagedObject!.Value;
+        damage.List([damage.EntryOf(damage.Whole, DamageState.Waiting, $"without this object, {risk}. Put it back: {problem}", key)]);
+        return true;
+    }
+
+    private async Task ReplaceAsync(
+        StagedSegment staged,
+        RemoteRefill refill,
+        IReadOnlyList<AcceptedGap> accepted,
+        CancellationToken cancellation
+    )
+    {
+        RebuiltIndexes indexes = null!;
+        await staged.Scratch.RunAsync(() => indexes = new RebuiltIndexes(refill.Log, staged.Bounds with { Size = refill.Log.SizeBytes }));
+        if (staged.Aborted is null && indexes.HasAborts && Holds(staged, accepted, "it is not known where aborted transactions begin"))
+            return;
+        bool lacksProducers = staged.DamagedObject is not null && staged.IndexOf(SegmentIndexKind.ProducerSnapshot) is null;
+        if (lacksProducers && indexes.HasOpenTransactions && Holds(staged, accepted, "it is not known which transactions are open"))
+            return;
+        if (damage.Open.Count == 0)
+            damage.List(staged.Damage.Select(range => damage.EntryOf(range, DamageState.Repairing, "")));
+        await RemoteReplacement.RunAsync(partition, staged, refill.Log, indexes, cancellation);
+        if (staged.DamagedObject is var (key, problem))
+            table.Report(new DamagedFile(key, problem, IsRepaired: true, "the segment was copied again, with new indexes"));
+        if (refill.Missing.Count > 0)
+            End(DamageState.Accepted, "the operator has accepted the gap");
+        else
+            End(DamageState.Repaired, $"from {string.Join(" and ", refill.Used.DefaultIfEmpty(RemoteRefill.OwnBytes))}");
+    }
+
+    private void End(DamageState state, string reason, long pauseMs = 0)
+    {
+        damage.End(state, reason);
+        (endsAtMs, DueMs) = (NowMs + pauseMs, long.MaxValue);
+    }
+}

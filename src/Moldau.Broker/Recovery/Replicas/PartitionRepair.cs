@@ -1,0 +1,225 @@
+using Moldau.Broker.Partitions;
+using Moldau.Broker.Recovery.Sources;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Storage;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Repairs;
+
+namespace Moldau.Broker.Recovery.Replicas;
+
+/// <summary>Represents what the repairs of a node use.</summary>
+/// <param name="SourcesOf">Returns the places that may have a copy of a replica, the best one first.</param>
+/// <param name="HandOver">Called when a partition has set <see cref="ReplicaDamage.WantsOtherLeader"/>.</param>
+/// <param name="Table">Lists the damage.</param>
+/// <param name="Scheduler">The scheduler.</param>
+internal sealed record RepairServices(
+    Func<HostedPartition, IEnumerable<IRepairSource>> SourcesOf,
+    Action HandOver,
+    DamageTable Table,
+    IScheduler Scheduler
+);
+
+/// <summary>Repairs one damaged replica, in attempts that each go through all of its damaged segments. Used by one loop.</summary>
+internal sealed class PartitionRepair(HostedPartition partition, RepairServices services)
+{
+    // Most repairs take less time than an election would, and then no client notices them.
+    private const long HandOverMs = 1_000;
+
+    // A replica that is damaged in the same place may be about to mend its own copy.
+    private const long LostAfterMs = 3_000;
+    private const long FirstRetryMs = 250,
+        LongestRetryMs = 10_000;
+
+    private readonly DamageAccount account = new(partition.Log, services.Table, services.Scheduler.Time);
+    private long foundMs,
+        retryMs = FirstRetryMs;
+
+    public HostedPartition Partition => partition;
+
+    /// <summary>Gets the time of the next attempt on the monotonic clock.</summary>
+    public long DueMs { get; private set; }
+
+    /// <summary>Gets the ranges that are damaged.</summary>
+    public IReadOnlyList<DamageStatus> Open => account.Open;
+
+    private PartitionLog Log => partition.Log;
+
+    private long NowMs => services.Scheduler.Time.MonotonicMs;
+
+    /// <summary>Takes note of changes in the damage of the log. New damage makes an attempt due.</summary>
+    public void Notice() => Update(DamageState.Removed, "its records have left the log");
+
+    /// <summary>Ends the repair, because the replica is intact or has left the node.</summary>
+    public void End()
+    {
+        if (partition.IsGone)
+            account.Close();
+        Publish();
+    }
+
+    /// <summary>Repairs what can be repaired now, and sets <see cref="DueMs"/>.</summary>
+    /// <param name="accepted">The gap that may be given up; null if none may.</param>
+    /// <param name="cancellation">Ends the attempt when the node stops.</param>
+    public async Task AttemptAsync(AcceptedGap? accepted, CancellationToken cancellation)
+    {
+        (DueMs, retryMs) = (long.MaxValue, Math.Min(2 * retryMs, LongestRetryMs));
+        try
+        {
+            // The loop would hang with the disk, and repair no other directory.
+            if (Log.IsBlocked || partition.IsHanging)
+                throw new LogUnavailableException(partition.Name, new IOException("the disk does not answer"));
+            foreach (long segment in Log.Damage.Select(static range => range.SegmentBase).Distinct().ToArray())
+                await RepairAsync(segment, accepted, mayMix: false, cancellation);
+            await services.Scheduler.RunBlockingOn(Log.Directory.Path, Log.FinishRepairs);
+        }
+        catch (LogUnavailableException failure)
+        {
+            account.Judge(long.MinValue, long.MaxValue, DamageState.Waiting, (failure.InnerException ?? failure).Message.TrimEnd('.'));
+        }
+
+        Notice();
+        DueMs = Math.Min(DueMs, NowMs + (retryMs / 2));
+    }
+
+    private async Task RepairAsync(long segment, AcceptedGap? accepted, bool mayMix, CancellationToken cancellation)
+    {
+        var refill = new SegmentRefill(partition, services.SourcesOf(partition), services.Scheduler)
+        {
+            Accepted = accepted,
+            Answered = Answered,
+        };
+        long? wholeEnd;
+        await refill.CheckHeadAsync(segment, cancellation);
+        if (await OnDiskAsync(() => SegmentRepair.Begin(Log, segment)) is not { } repair)
+            return;
+        try
+        {
+            bool isFilled = await refill.FillAsync(repair, cancellation);
+            wholeEnd = mayMix || !isFilled ? null : repair.WholeSegmentsEnd;
+            if (isFilled && wholeEnd is null)
+                await CommitAsync(repair, refill);
+        }
+        finally
+        {
+            await services.Scheduler.RunBlockingOn(Log.Directory.Path, repair.Dispose);
+        }
+
+        if (wholeEnd is null)
+            await JudgeAsync(refill);
+        else if (await CopyCompactedAsync(segment, wholeEnd.Value, refill.Used[0], cancellation))
+            await RepairAsync(segment, accepted, mayMix: true, cancellation);
+    }
+
+    private async Task CommitAsync(SegmentRepair repair, SegmentRefill refill)
+    {
+        Notice();
+        if (!await OnDiskAsync(repair.Commit))
+            return;
+        if (refill.HasGivenUp)
+            Update(DamageState.Accepted, "the operator has accepted the gap");
+        else
+            Repaired(refill.Used.Count == 0 ? "its own bytes" : string.Join(" and ", refill.Used.Select(static source => source.Name)));
+        // There may be more than one repair takes, and another source may have what follows.
+        DueMs = NowMs;
+    }
+
+    // Takes the compacted part of the log from one source (see SegmentRepair.WholeSegmentsEnd). The damaged segment comes last: until then
+    // the cleaner waits, and a crash begins the copy again. Returns whether the source lacks a part of that segment, so that only its
+    // damaged ranges can be replaced.
+    private async Task<bool> CopyCompactedAsync(long damaged, long end, IRepairSource source, CancellationToken cancellation)
+    {
+        foreach (long segment in Log.SegmentsBelow(end).Where(each => each != damaged))
+        {
+            if (await CopyAsync(segment, source, cancellation) == RepairOutcome.Unreachable)
+                return false;
+        }
+
+        await services.Scheduler.RunBlockingOn(Log.Directory.Path, Log.ForgetCleaning);
+        return await CopyAsync(damaged, source, cancellation) == RepairOutcome.Absent;
+    }
+
+    // Returns Unreachable if the copy is worth another attempt.
+    private async Task<RepairOutcome> CopyAsync(long segment, IRepairSource source, CancellationToken cancellation)
+    {
+        if (await OnDiskAsync(() => SegmentRepair.Begin(Log, segment, isWhole: true)) is not { } repair)
+            return RepairOutcome.Read;
+        try
+        {
+            var refill = new SegmentRefill(partition, [source], services.Scheduler) { Answered = Answered };
+            if (await refill.CopyAsync(repair, cancellation) is { } failure)
+                return failure;
+            Notice();
+            if (!await OnDiskAsync(repair.Commit))
+                return RepairOutcome.Unreachable;
+            Repaired(source.Name);
+            return RepairOutcome.Read;
+        }
+        finally
+        {
+            await services.Scheduler.RunBlockingOn(Log.Directory.Path, repair.Dispose);
+        }
+    }
+
+    private async Task JudgeAsync(SegmentRefill refill)
+    {
+        if (refill.Missing is [var first, ..] && await DropStartAsync(first, refill.OtherLogStart))
+            return;
+        bool mayChange = NowMs - foundMs < LostAfterMs && partition.HasOtherReplicas;
+        foreach (MissingRecords missing in refill.Missing.Where(each => !each.IsCertain || !mayChange))
+            account.Judge(missing.From, missing.To, missing.IsCertain ? DamageState.Lost : DamageState.Waiting, missing.Reason);
+        Publish();
+    }
+
+    // Records at the start of the log are not lost if retention has removed them from another replica: they were due here too.
+    private async Task<bool> DropStartAsync(MissingRecords first, long otherLogStart)
+    {
+        bool isDue = otherLogStart > first.From;
+        if (
+            Log.Damage is [{ Kind: DamageKind.Start } doubtful, ..]
+            && (doubtful.From, doubtful.To) == (Math.Min(first.From, doubtful.From), first.To)
+            && (first.IsCertain || otherLogStart >= first.To)
+        )
+            await services.Scheduler.RunBlockingOn(Log.Directory.Path, Log.DropDoubtfulStart);
+        else if (
+            isDue
+            && await OnDiskAsync(() =>
+                Log.DeleteRecords((Offset)otherLogStart) == ErrorCode.None && Log.PersistLogStart() == ErrorCode.None
+            )
+        )
+            DueMs = NowMs;
+        else
+            return false;
+        Update(DamageState.Removed, "retention had removed its records");
+        return true;
+    }
+
+    // A replica in the ISR that lacks uncommitted records can lead too. It is the only way on for followers that cannot fetch past them.
+    private void Answered(long offset, RepairRead read)
+    {
+        bool hasCopy = read.Outcome == RepairOutcome.Read && NowMs - foundMs >= HandOverMs;
+        bool isUncommitted = read.IsAtEnd && offset >= partition.HighWatermark && NowMs - foundMs >= HandOverMs;
+        if (!read.IsInSync || !(hasCopy || isUncommitted) || partition.CheckLeader(-1) != ErrorCode.None)
+            return;
+        partition.Damage.WantsOtherLeader = true;
+        services.HandOver();
+    }
+
+    private void Repaired(string source) => Update(DamageState.Repaired, $"from {source}");
+
+    private void Update(DamageState end, string reason)
+    {
+        if (account.Update(end, reason))
+            (foundMs, DueMs, retryMs) = (NowMs, NowMs, FirstRetryMs);
+        Publish();
+    }
+
+    private void Publish()
+    {
+        partition.Damage.Lost = [.. Open.Where(static each => each.State == DamageState.Lost).Select(static each => each.Range)];
+        if (Open.Count == 0 || partition.CheckLeader(-1) != ErrorCode.None)
+            partition.Damage.WantsOtherLeader = false;
+    }
+
+    private Task<T> OnDiskAsync<T>(Func<T> work) => services.Scheduler.OnDiskOfAsync(Log, work);
+}

@@ -1,0 +1,68 @@
+using Moldau.Broker.Partitions;
+using Moldau.Broker.Replication;
+using Moldau.Client;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Recovery.Sources;
+
+/// <summary>Reads records for a repair from the replicas on another broker, which may be one of Apache Kafka.</summary>
+internal sealed class ReplicaRepairSource(LeaderConnection connection, Func<HostedPartition, bool> isInSync, IScheduler scheduler)
+    : IRepairSource
+{
+    // The broker may have to validate a whole segment before it knows what it has.
+    private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(5);
+
+    // A broker that does not answer must not cost that time for every damaged range.
+    private const long PauseMs = 2_000;
+
+    private readonly ReplicaReader reader = new(connection);
+    private (long UntilMs, RepairRead Read) failure = (long.MinValue, default);
+
+    public string Name { get; } = $"broker {connection.Id}";
+
+    public async Task<RepairRead> ReadAsync(HostedPartition partition, long offset, int maxBytes, CancellationToken cancellation)
+    {
+        if (scheduler.Time.MonotonicMs < failure.UntilMs)
+            return failure.Read;
+        Task<ReplicaRecords> answer = reader.ReadAsync(
+            new ReplicaRange(partition.Name, partition.TopicId, offset, LastEpoch: -1, maxBytes)
+        );
+        bool isLate = !await answer.EndsWithinAsync(AnswerTime, scheduler);
+        if (isLate)
+            connection.Disconnect();
+        try
+        {
+            return ResultOf(await answer, offset) with { IsInSync = isInSync(partition) };
+        }
+        catch (Exception e) when (e is KafkaException or OperationCanceledException)
+        {
+            var read = RepairRead.Unreachable(isLate ? "it has not answered in time" : "it cannot be reached");
+            failure = (scheduler.Time.MonotonicMs + (isLate ? PauseMs : 0), read);
+            return read;
+        }
+    }
+
+    /// <summary>Closes the connection for good. A read that is in flight ends.</summary>
+    public Task CloseAsync() => reader.CloseAsync();
+
+    private static RepairRead ResultOf(in ReplicaRecords found, long offset) =>
+        found.Error switch
+        {
+            ErrorCode.None when !found.Records.IsEmpty => RepairRead.Of(found.Records) with
+            {
+                CommittedEnd = Math.Max(0, found.HighWatermark),
+            },
+            ErrorCode.OffsetOutOfRange when found.LogStart > offset => RepairRead.Absent($"its log starts at offset {found.LogStart}") with
+            {
+                LogStart = found.LogStart,
+                ResumesAt = found.LogStart,
+            },
+            ErrorCode.None => RepairRead.Absent($"its log ends at offset {offset}") with { IsAtEnd = true, ResumesAt = long.MaxValue },
+            ErrorCode.OffsetOutOfRange => RepairRead.Absent($"its log does not have offset {offset}"),
+            ErrorCode.OffsetMovedToTieredStorage => RepairRead.Absent($"it has offset {offset} only in tiered storage"),
+            ErrorCode.CorruptMessage => RepairRead.Absent("its copy is damaged too") with { ResumesAt = found.DamageEnd },
+            // Also a broker without the log: it may be starting or stopping.
+            _ => RepairRead.Unreachable($"it has answered {found.Error.KafkaName()}"),
+        };
+}

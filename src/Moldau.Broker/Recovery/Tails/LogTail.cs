@@ -1,0 +1,182 @@
+using Moldau.Broker.Partitions;
+using Moldau.Broker.Replication;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage;
+using Moldau.Storage.Repairs;
+
+namespace Moldau.Broker.Recovery.Tails;
+
+/// <summary>Specifies what follows from the answer of a replica.</summary>
+internal enum TailVerdict
+{
+    /// <summary>The replica has to be asked again.</summary>
+    Open,
+
+    /// <summary>The replica has nothing that continues the log.</summary>
+    Nothing,
+
+    /// <summary>The records continue the log.</summary>
+    Append,
+
+    /// <summary>The running leader has no committed record that the log lacks, so that no other replica has one.</summary>
+    Complete,
+
+    /// <summary>The replica has records that the log lacks, and they cannot be copied.</summary>
+    Lacking,
+}
+
+/// <summary>Represents the end of a log while it is compared with the other replicas of its partition. Not thread-safe.</summary>
+/// <remarks>
+/// The leader is asked first, then the replicas that may be elected, then the others. A replica that may be elected has the committed
+/// records, or a prefix of them after damage. If two of them differ at an offset, nothing is committed from there on, so that their order
+/// does not matter. Any other replica may end with records that the committed ones have replaced.
+/// </remarks>
+internal sealed class LogTail
+{
+    private const int PartitionBytes = 1024 * 1024;
+
+    private readonly PartitionRegistration registration;
+    private readonly List<int> open;
+    private readonly List<int> damaged = [];
+    private readonly int[] eligible;
+
+    // The broker that is asked without the last epoch, and so is the only one to be asked; -1 if there is none.
+    private int askedWithoutEpoch = -1;
+
+    /// <summary>Initializes the comparison of a log with the replicas on some brokers.</summary>
+    public LogTail(PartitionLog log, PartitionRegistration registration, IEnumerable<int> brokers)
+    {
+        Log = log;
+        this.registration = registration;
+        open = [.. brokers.OrderBy(RankOf)];
+        eligible = [.. open.Where(broker => IsElectable(registration, broker))];
+    }
+
+    /// <summary>Gets the log.</summary>
+    public PartitionLog Log { get; }
+
+    /// <summary>Gets the leader epoch when the comparison began. Leaders of later epochs have not counted on this replica.</summary>
+    public LeaderEpoch Epoch => (LeaderEpoch)registration.LeaderEpoch;
+
+    /// <summary>Gets the leader in that epoch.</summary>
+    public int Leader => registration.Leader;
+
+    /// <summary>Gets the brokers whose replicas may still continue the log.</summary>
+    public IReadOnlyList<int> Open => open;
+
+    /// <summary>Gets whether corruption may have taken acknowledged records of which this node does not even know the offsets.</summary>
+    public bool IsEndUnknown => Log.Directory.HasLostJournal || Log.Damage.Any(range => range.To >= Log.LogEndOffset);
+
+    /// <summary>Gets the range that follows the log.</summary>
+    public ReplicaRange Next => new(Log.Partition, Log.TopicId, Log.LogEndOffset, LastEpoch, PartitionBytes);
+
+    // Not the latest epoch of the log, which may have no record.
+    private LeaderEpoch LastEpoch =>
+        Log.LogEndOffset > Log.LogStartOffset && askedWithoutEpoch < 0
+            ? Log.EpochForOffset((Offset)(Log.LogEndOffset.Value - 1))
+            : LeaderEpoch.None;
+
+    /// <summary>Returns whether a broker may become the leader without an unclean election.</summary>
+    public static bool IsElectable(PartitionRegistration partition, int broker) =>
+        partition.Isr.Contains(broker) || partition.Elr.Contains(broker) || partition.LastKnownElr.Contains(broker);
+
+    /// <summary>Returns whether a log has no intact record, or the epoch of its last one, without which its lineage is unknown.</summary>
+    public static bool IsComparable(PartitionLog log) =>
+        IntactEnd(log) <= log.LocalStartOffset || log.EpochForOffset((Offset)(log.LogEndOffset.Value - 1)) != LeaderEpoch.None;
+
+    /// <summary>Returns whether it is the turn of a broker.</summary>
+    public bool IsDue(int broker) =>
+        askedWithoutEpoch >= 0 ? broker == askedWithoutEpoch : open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
+
+    /// <summary>
+    /// Returns whether this broker and those that have answered are a majority of the replicas, with another eligible one if there is any.
+    /// </summary>
+    public bool HasMajority(Func<int, bool> hasAnswered) =>
+        2 * (1 + registration.Replicas.Count(hasAnswered)) > registration.Replicas.Length
+        && (eligible.Length == 0 || eligible.Any(hasAnswered));
+
+    /// <summary>Records that a broker is not asked again.</summary>
+    public void Close(int broker)
+    {
+        open.Remove(broker);
+        if (broker == askedWithoutEpoch)
+            askedWithoutEpoch = -1;
+    }
+
+    /// <summary>Records that the replica of a broker is damaged at the end of the log. It may have the records after that.</summary>
+    public void Postpone(int broker) => damaged.Add(broker);
+
+    /// <summary>Records that the log has grown, so that the postponed brokers are asked again.</summary>
+    public void Grown()
+    {
+        int[] all = [.. open.Union(damaged).OrderBy(RankOf)];
+        askedWithoutEpoch = -1;
+        damaged.Clear();
+        open.Clear();
+        open.AddRange(all);
+    }
+
+    /// <summary>Records that no broker is asked again.</summary>
+    public void CloseAll() => open.Clear();
+
+    /// <summary>Judges the answer to <see cref="Next"/>.</summary>
+    /// <param name="broker">The broker that has answered.</param>
+    /// <param name="answer">The answer.</param>
+    /// <param name="hadRoom">Whether the response would have had records if there were any.</param>
+    public TailVerdict Judge(int broker, in ReplicaRecords answer, bool hadRoom)
+    {
+        if (answer.Error != ErrorCode.None)
+            return JudgeError(answer);
+        // The epochs that began among damaged records may be lost with them. All intact records are then those of the other replica.
+        if (
+            answer.Divergence is { } end
+            && end.Epoch == LastEpoch
+            && end.StartOffset >= IntactEnd(Log)
+            && Log.MayLackEpochAt(end.StartOffset)
+        )
+        {
+            askedWithoutEpoch = broker;
+            return TailVerdict.Open;
+        }
+
+        var batches = new RecordBatchEnumerator(answer.Records.Span);
+        bool hasRecords = batches.MoveNext();
+        // What a leader has appended in its own epoch is committed only below its high watermark.
+        bool isUncommitted = Log.LogEndOffset >= answer.HighWatermark && (hasRecords ? batches.Current.LeaderEpoch : LastEpoch) == Epoch;
+        bool hasNothing = answer.Divergence is not null || (!hasRecords && hadRoom);
+        if (answer.LeadsIn == Epoch && (isUncommitted || hasNothing))
+            return TailVerdict.Complete;
+        if (!hasRecords)
+            return hasNothing ? TailVerdict.Nothing : TailVerdict.Open;
+        if (batches.Current.LeaderEpoch > Epoch)
+            return TailVerdict.Nothing;
+        bool fits = batches.Current.BaseOffset == Log.LogEndOffset;
+        return fits && !FetchedRecords.HaveGap(answer.Records, Log.LogEndOffset, isCompacted: false)
+            ? TailVerdict.Append
+            : TailVerdict.Lacking;
+    }
+
+    // Returns the offset from which all records are damaged.
+    private static long IntactEnd(PartitionLog log) =>
+        log.Damage.Reverse().Aggregate(log.LogEndOffset.Value, static (end, range) => range.To >= end ? Math.Min(end, range.From) : end);
+
+    private TailVerdict JudgeError(in ReplicaRecords answer) =>
+        answer.Error switch
+        {
+            ErrorCode.OffsetMovedToTieredStorage => TailVerdict.Lacking,
+            ErrorCode.OffsetOutOfRange => answer.LogStart > Log.LogEndOffset ? TailVerdict.Lacking : TailVerdict.Nothing,
+            ErrorCode.CorruptMessage => answer.HighWatermark > Log.LogEndOffset ? TailVerdict.Lacking : TailVerdict.Nothing,
+            ErrorCode.NotLeaderOrFollower
+            or ErrorCode.UnknownTopicId
+            or ErrorCode.UnknownTopicOrPartition
+            or ErrorCode.InconsistentTopicId => TailVerdict.Nothing,
+            _ => TailVerdict.Open,
+        };
+
+    private int RankOf(int broker) =>
+        broker == Leader ? 0
+        : IsElectable(registration, broker) ? 1
+        : 2;
+}

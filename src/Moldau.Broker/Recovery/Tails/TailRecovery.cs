@@ -1,0 +1,117 @@
+using Moldau.Broker.Quorum;
+using Moldau.Broker.Replication;
+using Moldau.Metadata;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Storage;
+using Moldau.Storage.Repairs;
+
+namespace Moldau.Broker.Recovery.Tails;
+
+/// <summary>
+/// Completes the ends of the logs from the other replicas after an unclean stop, before the broker registers. Damage to the last
+/// acknowledged records looks like a torn tail, or like nothing. A broker that led with such a log would have the intact replicas truncated.
+/// See docs/adr/0011.
+/// </summary>
+/// <param name="node">What the node provides.</param>
+/// <param name="store">The log store.</param>
+/// <param name="quorum">Returns the state of the quorum.</param>
+/// <param name="connect">Creates a connection to another broker.</param>
+/// <param name="serveOthers">Begins to answer the same questions of other brokers, which would otherwise all wait for each other.</param>
+internal sealed class TailRecovery(
+    TailServices node,
+    LogStore store,
+    Func<QuorumStatus> quorum,
+    Func<BrokerId, LeaderConnection> connect,
+    Action serveOthers
+)
+{
+    // The quorum may learn what is committed after that was published.
+    private static readonly TimeSpan MetadataCheck = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Gets whether the node has partitions whose ends are in doubt.</summary>
+    public bool IsDue => !store.WasClosedComplete && store.Logs.Any(static log => log.Partition.Topic != TopicNames.ClusterMetadata);
+
+    /// <summary>Waits until the node knows the replicas and their addresses.</summary>
+    public async Task WaitForMetadataAsync(CancellationToken cancellation)
+    {
+        while (!await node.Metadata.HoldsWithinAsync(image => quorum().HasCaughtUp(image.Provenance), MetadataCheck, node.Scheduler))
+            cancellation.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>Compares the logs. If one lacks records afterwards, the broker will register as one that may have lost some.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        await CompareAsync(cancellation);
+        foreach (PartitionLog log in store.Logs)
+            log.ForgetBehindHole();
+    }
+
+    private async Task CompareAsync(CancellationToken cancellation)
+    {
+        MetadataImage image = node.Metadata.Image;
+        if (store.Logs.Any(log => RegistrationOf(image, log) is { Replicas.Length: > 1 }))
+            serveOthers();
+        LogTail[] tails = [.. store.Logs.Select(log => TailOf(image, log)).OfType<LogTail>()];
+        if (tails.Length == 0)
+            return;
+        TailSource[] sources =
+        [
+            .. tails
+                .SelectMany(static tail => tail.Open)
+                .Distinct()
+                .Select(broker => new TailSource(broker, () => new ReplicaReader(connect((BrokerId)broker)), node.Scheduler)),
+        ];
+        // An earlier start may have found the damage, and ended before it registered.
+        bool isDamaged =
+            store.MayHaveLostRecords
+            || (node.Options.Durability == FlushPolicy.Fsync && store.PreviousBrokerEpoch < 0 && store.UnansweredRuns.Count == 0)
+            || Array.Exists(tails, static tail => tail.Log.Damage.Count > 0);
+        var comparison = new TailComparison(node, tails, sources, isDamaged);
+        try
+        {
+            if (node.Options.Durability == FlushPolicy.Fsync)
+                await new LastReplicaWait(node, Array.FindAll(tails, static tail => tail.IsEndUnknown), sources).RunAsync(cancellation);
+            await comparison.RunAsync(cancellation);
+        }
+        finally
+        {
+            foreach (TailSource source in sources)
+                await source.CloseAsync();
+        }
+
+        node.Logger.TailsCompared(tails.Length, comparison.GrownLogs, comparison.CopiedBytes);
+        AdmitLosses(comparison);
+    }
+
+    /// <summary>Returns the metadata of the partition of a log; null if there is none.</summary>
+    public static PartitionRegistration? RegistrationOf(MetadataImage image, PartitionLog log) =>
+        log.TopicId == Uuid.Zero ? null : image.Topics.Find(log.TopicId)?.Partition(log.Partition.Partition);
+
+    // Returns null if the log need not or cannot be compared.
+    private LogTail? TailOf(MetadataImage image, PartitionLog log)
+    {
+        int self = node.Options.NodeId;
+        if (RegistrationOf(image, log) is not { } partition || !LogTail.IsElectable(partition, self))
+            return null;
+        int[] others = [.. partition.Replicas.Where(broker => broker != self && image.Cluster.Broker(broker) is not null)];
+        return others.Length > 0 && !log.Directory.IsOffline && LogTail.IsComparable(log) ? new LogTail(log, partition, others) : null;
+    }
+
+    // A replica that has left the ISR meanwhile lacks records as any other follower does.
+    private void AdmitLosses(TailComparison comparison)
+    {
+        MetadataImage image = node.Metadata.Image;
+        var lacking = comparison.Lacking.FindAll(each =>
+            RegistrationOf(image, each.Log) is { } partition && LogTail.IsElectable(partition, node.Options.NodeId)
+        );
+        if (lacking.Count == 0)
+            return;
+        node.Logger.TailsIncomplete(
+            lacking.DistinctBy(static each => each.Log).Count(),
+            lacking[0].Log.Partition.ToString(),
+            lacking[0].Reason
+        );
+        store.AdmitLoss();
+    }
+}

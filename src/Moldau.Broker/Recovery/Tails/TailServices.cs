@@ -1,0 +1,15 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Broker.Configuration;
+using Moldau.Broker.Publishing;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Recovery.Tails;
+
+/// <summary>Represents what the comparison of tails uses of its node.</summary>
+internal sealed record TailServices(
+    NodeOptions Options,
+    DynamicConfig DynamicConfig,
+    MetadataCache Metadata,
+    IScheduler Scheduler,
+    ILogger Logger
+);

@@ -1,0 +1,326 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Controllers;
+using Moldau.Broker.Recovery.Refills;
+using Moldau.Broker.Tiering;
+using Moldau.Broker.Tiering.Objects;
+using Moldau.Metadata;
+using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
+using Moldau.ObjectStores;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Storage;
+using Moldau.Tiering;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Restore;
+
+/// <summary>
+/// Makes the directories of a new cluster from a backup. It changes the backup only for a take-over, and only at the end.
+/// </summary>
+internal sealed class ClusterRestore
+{
+    // Each has up to a tail in memory.
+    private const int PartitionsAtOnce = 32;
+
+    private readonly RestoreOptions options;
+    private readonly IScheduler scheduler;
+    private readonly BackupState state;
+    private readonly RestoreSource source;
+    private readonly SavedMetadata saved;
+    private readonly BackupReader reader;
+    private readonly SegmentObjects objects;
+    private readonly NewDirectories directories;
+    private readonly StoreTakeOver? takeOver;
+    private readonly ConcurrentDictionary<RemotePartition, FilledLog> filled = new();
+    private readonly ConcurrentQueue<RestoreDamage> damage = new();
+    private readonly SortedDictionary<string, KeyValuePair<string, string>> raised = new(StringComparer.Ordinal);
+    private ILookup<int, RemoteSegment> tier = null!;
+
+    private ClusterRestore(RestoreOptions options, RestoreSource source, IScheduler scheduler)
+    {
+        (this.options, this.source, this.scheduler, state, saved) = (options, source, scheduler, source.State, source.State.Metadata!);
+        IObjectStore[] origins = [.. saved.Origins.Select(url => new RetryingStore(options.OpenOrigin(url), scheduler, options.Retrying))];
+        reader = new BackupReader(options.Store);
+        objects = new SegmentObjects(
+            origins.Length == 0 ? options.Store : new ReadThroughStore(options.Store, origins),
+            new SegmentObjectOptions(),
+            scheduler
+        );
+        directories = new NewDirectories(options.Nodes, scheduler);
+        takeOver = options.TakesOver ? new StoreTakeOver(options.Store, source, objects, scheduler) : null;
+    }
+
+    private long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Restores a backup, and resumes a restore that was interrupted in the same directories.</summary>
+    /// <exception cref="BackupException">
+    /// A directory is not empty, the backup is missing or damaged, or its cluster still writes.
+    /// </exception>
+    /// <exception cref="ObjectStoreException">The store has failed.</exception>
+    /// <exception cref="IOException">A disk has failed.</exception>
+    public static async Task<RestoreReport> RunAsync(RestoreOptions options, IScheduler scheduler, CancellationToken cancellation)
+    {
+        await scheduler.RunBlocking(() => NewDirectories.RequireUsable(options.Nodes));
+        options = options with { Store = new RetryingStore(options.Store, scheduler, options.Retrying) };
+        RestoreSource source = await RestoreSource.ChooseAsync(options, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(), cancellation);
+        try
+        {
+            return await new ClusterRestore(options, source, scheduler).RunAsync(cancellation);
+        }
+        catch (Exception failure) when (failure is TierException or MetadataReplayException)
+        {
+            throw new BackupException(failure.Message, failure);
+        }
+    }
+
+    private async Task<RestoreReport> RunAsync(CancellationToken cancellation)
+    {
+        var secrets = RestoredSecrets.Open(saved, options.Secret);
+        MetadataImage image = NewMetadataLog.Replay([.. PortableMetadata.Decode(saved.Records), .. secrets.Inherited, .. secrets.Own]);
+        if (takeOver is not null && !options.IsForced)
+            await takeOver.WatchAsync(options.Progress, cancellation);
+        var planner = new LogPlanner(state, reader, objects, Damaged)
+        {
+            NowMs = NowMs,
+            IsOfPoint = source.Point is not null,
+            Image = image,
+        };
+        List<TopicSource> topics = await new RestorePlanner(planner, options.Progress).PlanAsync(
+            [.. saved.LiveTopics],
+            options.DownloadBytes,
+            cancellation
+        );
+        if (topics.Exists(static each => each.IsTiered) && !topics.Exists(static each => each.Topic.Name == TopicNames.RemoteLogMetadata))
+            topics.Add(EmptySource(TierMetadataTopic.Describe(RandomIds.Next(scheduler))));
+        int clamped = await FillAsync(topics, cancellation);
+        var settings = new RestoredSettings(1, options.Cluster, [.. StoreSettings(topics.Exists(static each => each.IsTiered))])
+        {
+            OriginId = saved.ClusterId,
+            DrillOf = options.TakesOver ? null : options.Url,
+            Required = options.IsUnsecured ? Protections.None : SavedProtections.Of(source.Newest, image),
+        };
+        string clusterId = await FormatAsync(topics, image, settings, secrets, cancellation);
+        return Report(clusterId, topics, image, secrets) with
+        {
+            ClampedOffsets = clamped,
+            Required = settings.Required,
+            Settings = settings.Keys,
+        };
+    }
+
+    private RestoreReport Report(string clusterId, List<TopicSource> topics, MetadataImage image, RestoredSecrets secrets)
+    {
+        RestoreDamage[] found =
+        [
+            .. damage
+                .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
+                .ThenBy(static each => (each.Partition.Partition, each.From)),
+        ];
+        return new RestoreReport(
+            clusterId,
+            saved.ClusterId,
+            state.Cover()!,
+            [.. topics.Where(static each => SavedTopic.HasSavedRecords(each.Topic.Name)).Select(Summarize)]
+        )
+        {
+            Point = source.Point,
+            IsConsistent = source.IsConsistent,
+            Newer = [.. source.Newer],
+            Secrets = secrets.Own.Count + secrets.Inherited.Count,
+            Damage = found,
+            ResumedBytes = directories.ResumedBytes,
+            Warnings =
+            [
+                .. RestoreWarnings.OfPoint(source, options),
+                .. RestoreWarnings.OfSecrets(saved, secrets),
+                .. RestoreWarnings.Of(state, image, topics),
+                .. RestoreWarnings.OfRetention(raised.Select(static each => $"{each.Key} ({each.Value.Value})")),
+                .. RestoreWarnings.OfSalvage(found, options.AtMs is null ? source.Skipped.Values : [], options.TakesOver),
+            ],
+        };
+    }
+
+    // Returns the id of the new cluster.
+    private async Task<string> FormatAsync(
+        List<TopicSource> topics,
+        MetadataImage image,
+        RestoredSettings settings,
+        RestoredSecrets secrets,
+        CancellationToken cancellation
+    )
+    {
+        string clusterId = RandomIds.Next(scheduler).ToString();
+        long offset = saved.Offset + NewMetadataLog.OffsetJump;
+        List<MetadataRecord> records = NewMetadataLog.Records(
+            image,
+            directories.Brokers,
+            topics.SelectMany(each => RecordsOf(each, image)),
+            NowMs
+        );
+        await directories.WriteMetadataAsync(records, offset, settings, NowMs);
+        if (takeOver is not null)
+        {
+            if (!options.IsForced)
+                await takeOver.RequireSilenceAsync(cancellation);
+            if (options.Salvages && (!damage.IsEmpty || source.Skipped.Count > 0))
+                await takeOver.PreserveAsync(damage, cancellation);
+            await takeOver.BranchAsync([.. tier.SelectMany(static segments => segments)], cancellation);
+            await takeOver.CompleteAsync(
+                saved with
+                {
+                    ClusterId = clusterId,
+                    Offset = offset - 1,
+                    InheritedSecrets = secrets.Unopened,
+                },
+                cancellation
+            );
+        }
+
+        await directories.FormatAsync(clusterId);
+        return clusterId;
+    }
+
+    private static TopicSource EmptySource(SavedTopic topic) =>
+        new(
+            topic,
+            [.. Enumerable.Range(0, topic.Partitions).Select(number => LogSource.Empty(new RemotePartition(topic.Id, topic.Name, number)))]
+        );
+
+    private void Damaged(RestoreDamage found)
+    {
+        if (!options.Salvages)
+            throw new BackupException(
+                $"{found.Partition} cannot be restored: {found.Reason}. With --salvage the restore keeps what it can read"
+            );
+        damage.Enqueue(found);
+    }
+
+    // The owner of the store may restore a deleted topic, and has to delete its segments in the end.
+    private async Task<List<TopicSource>> DeletedAsync(CancellationToken cancellation) =>
+        options.TakesOver
+            ? await new RestorePlanner(new LogPlanner(state, reader, objects, static _ => { }) { NowMs = NowMs }, null).PlanAsync(
+                [.. saved.Topics.Except(saved.LiveTopics)],
+                long.MaxValue,
+                cancellation
+            )
+            : [];
+
+    // Returns the number of clamped offsets.
+    private async Task<int> FillAsync(List<TopicSource> topics, CancellationToken cancellation)
+    {
+        PlacedLog[] all =
+        [
+            .. from topic in topics
+            from log in topic.Logs
+            select new PlacedLog(topic, log, directories.Place(topic.Topic.Replicas))
+            {
+                Supplement = options.SupplementOf(topic.Topic.Name, source.LaterHistories),
+            },
+        ];
+        tier = TierMetadataTopic.Distribute(
+            [.. topics, .. await DeletedAsync(cancellation)],
+            topics.Find(static each => each.Topic.Name == TopicNames.RemoteLogMetadata)?.Topic.Partitions ?? 1
+        );
+        bool isComplete = false;
+        try
+        {
+            await directories.OpenAsync(all, isResumable: !options.Salvages);
+            var bytes = new StepCounter(
+                RestoreStep.Downloading,
+                all.SelectMany(static log => log.Source.Parts).Sum(static part => (long)part.SizeBytes),
+                options.Progress
+            );
+            bytes.Add(directories.ResumedBytes);
+            Task FillSomeAsync(GroupStateRewriter? rewriter) =>
+                BackupReader.ForEachAsync(
+                    all.Where(log => LogSource.IsRewritten(log.Name.Topic) == (rewriter is not null)),
+                    PartitionsAtOnce,
+                    async log => filled[log.Source.Log.Partition] = await FillAsync(log, rewriter, bytes, cancellation),
+                    cancellation
+                );
+            await FillSomeAsync(null);
+            // The groups come last, when the ends of their partitions are known.
+            var groups = new GroupStateRewriter(filled.ToDictionary(static each => each.Key, static each => each.Value.EndOffset), NowMs);
+            await FillSomeAsync(groups);
+            isComplete = true;
+            return groups.Clamped;
+        }
+        finally
+        {
+            await directories.CloseAsync(isComplete);
+        }
+    }
+
+    private async Task<FilledLog> FillAsync(PlacedLog log, GroupStateRewriter? rewriter, StepCounter bytes, CancellationToken cancellation)
+    {
+        TopicPartition name = log.Name;
+        bool isOfTier = name.Topic == TopicNames.RemoteLogMetadata;
+        PartitionLog[] logs = await directories.CreateAsync(log);
+        var writer = new SavedLogWriter(log.Source, logs, scheduler)
+        {
+            Rewrite = rewriter is null ? null : batch => rewriter.Rewrite(name.Topic, batch, log.Source.LeaderEpoch),
+            Damaged = Damaged,
+            ResumeOffset = directories.ResumeOffsetOf(name),
+            Progress = isOfTier ? null : bytes,
+            Supplement = log.Supplement,
+        };
+        await writer.DownloadAsync(reader, objects, cancellation);
+        foreach (byte[] batch in isOfTier ? TierMetadataTopic.Batches(tier[name.Partition], log.Source.LeaderEpoch, NowMs) : [])
+            await writer.AppendAsync(batch);
+        await writer.FinishAsync(NowMs);
+        long? oldestMs = null;
+        await scheduler.RunBlockingOn(logs[0].Directory.Path, () => oldestMs = RetentionGrace.OldestMs(log.Source, logs[0]));
+        return new FilledLog(log.Replicas, logs[0].LogStartOffset, writer.EndOffset, logs[0].SizeInBytes, writer.Aborted, oldestMs);
+    }
+
+    private IEnumerable<MetadataRecord> RecordsOf(TopicSource restored, MetadataImage image)
+    {
+        SavedTopic topic = restored.Topic;
+        IEnumerable<PartitionRegistration> partitions =
+            from log in restored.Logs
+            let replicas = filled[log.Log.Partition].Replicas
+            select NewMetadataLog.Partition([.. replicas.Select(node => (node, directories.IdOf(node)))], [.. replicas], log.LeaderEpoch);
+        IEnumerable<KeyValuePair<string, string>> configs =
+            restored.IsTiered == restored.WasTiered ? topic.Configs : topic.Configs.Add(new(TopicKeys.RemoteStorageEnable.Name, "true"));
+        long? oldestMs = restored.Logs.Min(log => filled[log.Log.Partition].OldestMs);
+        if (!options.KeepsRetention && RetentionGrace.Raise(restored.RetentionMs, oldestMs, NowMs) is { } retention)
+            configs = configs.Where(config => config.Key != retention.Key).Append(raised[topic.Name] = retention);
+        return NewMetadataLog
+            .Topic(topic.Name, topic.Id, partitions, image.Features.MetadataVersion!.Value)
+            .Concat(configs.Select(config => PortableMetadata.Config(ConfigResource.Topic(topic.Name), config.Key, config.Value)));
+    }
+
+    private IEnumerable<KeyValuePair<string, string>> StoreSettings(bool hasTieredTopics)
+    {
+        if (options.TakesOver)
+        {
+            yield return new(MoldauKeys.Store.Name, options.Url);
+            yield return new(BackupConfigKeys.Enable.Name, "true");
+        }
+
+        ImmutableArray<string> origins = options.TakesOver ? saved.Origins : [options.Url, .. saved.Origins];
+        if (hasTieredTopics && !origins.IsEmpty)
+            yield return new(BackupConfigKeys.Origins.Name, string.Join(',', origins));
+    }
+
+    private RestoredTopic Summarize(TopicSource restored)
+    {
+        FilledLog[] logs = [.. restored.Logs.Select(log => filled[log.Log.Partition])];
+        return new RestoredTopic(
+            restored.Topic.Name,
+            logs.Length,
+            logs[0].Replicas.Length,
+            logs.Sum(static log => log.EndOffset - log.StartOffset),
+            logs.Sum(static log => log.Bytes),
+            restored.Logs.SelectMany(static log => log.Remote).Sum(static each => (long)each.Segment.SizeBytes),
+            logs.Sum(static log => log.Aborted),
+            restored.Logs.Min(static log => log.Log.SavedAtMs)
+        );
+    }
+
+    private sealed record FilledLog(int[] Replicas, long StartOffset, long EndOffset, long Bytes, int Aborted, long? OldestMs);
+}

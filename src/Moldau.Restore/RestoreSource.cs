@@ -1,0 +1,197 @@
+using Moldau.Broker.Backups;
+using Moldau.Metadata;
+using Moldau.Metadata.Configuration;
+using Moldau.ObjectStores;
+using Moldau.Protocol;
+using Moldau.Tiering;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Restore;
+
+/// <summary>Represents the state that is restored: the newest one of a backup, or a restore point.</summary>
+/// <param name="Newest">The newest state, which may be empty if a point is restored.</param>
+/// <param name="Points">The restore points of the backup.</param>
+/// <param name="Skipped">A warning for the key of each round and of metadata that could not be read.</param>
+internal sealed record RestoreSource(BackupState Newest, List<PointName> Points, SortedDictionary<string, string> Skipped)
+{
+    // Above the leader epochs that a cluster reaches while a forced take-over ends its backup.
+    private const int EpochsAhead = 100;
+
+    // How far a restore without a time may go back without asking.
+    private const long SilentLossMs = 30 * 60_000;
+
+    /// <summary>Gets the state to restore.</summary>
+    public BackupState State { get; private init; } = Newest;
+
+    /// <summary>Gets the restore point; null if the newest state is restored.</summary>
+    public PointName? Point { get; private init; }
+
+    /// <summary>Gets whether each transaction is whole or absent.</summary>
+    public bool IsConsistent { get; private init; }
+
+    /// <summary>Gets the time of the restore point as which a take-over keeps the newest state. Needs <see cref="Points"/>.</summary>
+    public long EndMs => Math.Max(Newest.Cover()?.NewestAtMs ?? 0, Points[^1].TimeMs + 1);
+
+    /// <summary>Gets the number of clusters that have taken over the store since the restore point.</summary>
+    public int LaterHistories => Points.Count(each => each.TakenOverMs > 0 && each.TimeMs >= Point?.TimeMs);
+
+    /// <summary>Gets the offsets that the newest state has beyond the restored one. None if it is that of another cluster.</summary>
+    public IEnumerable<NewerRecords> Newer =>
+        from topic in Newest.Metadata?.ClusterId == State.Metadata!.ClusterId ? Newest.Metadata.LiveTopics : []
+        from log in Newest.LogsOf(topic)
+        let first = Math.Max(log.StartOffset, State.Find(topic.Id, log.Partition.Partition)?.Log.EndOffset ?? 0)
+        where log.EndOffset > first
+        select new NewerRecords(log.Partition, first, log.EndOffset);
+
+    /// <summary>Reads the backup, and chooses what to restore.</summary>
+    /// <exception cref="BackupException">The backup is missing or damaged, or does not reach back to the time.</exception>
+    public static async Task<RestoreSource> ChooseAsync(RestoreOptions options, long nowMs, CancellationToken cancellation)
+    {
+        var reader = new BackupReader(options.Store);
+        // Before the state, which is then at least as new.
+        List<PointName> points = await reader.ListPointsAsync(cancellation);
+        SortedDictionary<string, string> skipped = new(StringComparer.Ordinal);
+        var source = new RestoreSource(await reader.ReadNewestAsync(Skip, cancellation), points, skipped);
+        if (source.Newest.Cover() is null && (options.AtMs is null || points.Count == 0))
+        {
+            throw points is [.., var last]
+                ? new BackupException($"the newest state of the backup is lost. '--at {last}' restores its last restore point")
+            : skipped.Values.FirstOrDefault() is { } warning ? new BackupException(warning)
+            : NoBackup(options.Store);
+        }
+
+        if (options.AtMs is not { } timeMs)
+            source = await source.LatestAsync(reader, options, nowMs, cancellation);
+        else if (PointRules.Find(points, timeMs, options.AllowsInconsistent) is { } name)
+            source = source.At(name, await reader.ReadPointAsync(name, cancellation), nowMs);
+        else
+            throw new BackupException(PointRules.ExplainLack(points, timeMs));
+        // The names become folders.
+        return source.State.Metadata!.Topics.Any(static topic => TopicNames.Reject(topic.Name) is not null || topic.Partitions < 1)
+            ? throw new BackupException(
+                $"the object {source.Point?.Key ?? source.State.MetadataKey} of the backup has a topic that no cluster can have"
+            )
+            : source;
+
+        void Skip(string key, BackupException failure)
+        {
+            if (!options.Salvages && options.AtMs is null)
+            {
+                string other = points is [.., var last] ? $", and '--at {last}' does not need that object" : "";
+                throw new BackupException($"{failure.Message}. With --salvage the restore keeps what it can read{other}", failure);
+            }
+
+            skipped[key] = key.StartsWith(BackupKeys.AllMetadata, StringComparison.Ordinal)
+                ? $"The latest changes of topics, users, permissions and settings are lost, because {failure.Message}."
+                : $"Some partitions may be in an earlier state, because {failure.Message}.";
+        }
+    }
+
+    /// <summary>Returns the error for a store without a backup.</summary>
+    public static BackupException NoBackup(IObjectStore store) =>
+        new(
+            $"{store.Address} has no backup. Name the object store of a cluster that has run with {BackupConfigKeys.Enable.Name}=true, with its prefix. Tiered segments alone cannot be restored"
+        );
+
+    /// <summary>
+    /// Returns whether a state lacks descriptions that a point from before it has, so that the store must have lost a round.
+    /// </summary>
+    public static bool HasLostRounds(BackupState state, RestorePoint point)
+    {
+        HashSet<Uuid> topics = [.. state.Metadata?.Topics.Select(static topic => topic.Id) ?? []];
+        return state.Metadata?.ClusterId == point.Metadata.ClusterId
+            && point.Logs.Any(log =>
+                topics.Contains(log.Partition.TopicId)
+                && (state.Find(log.Partition.TopicId, log.Partition.Partition) is not { } found || log.Version.IsAfter(found.Log.Version))
+            );
+    }
+
+    // The newest state if it has lost nothing, and cannot have parts of transactions or may; otherwise the last point that will do.
+    private async Task<RestoreSource> LatestAsync(BackupReader reader, RestoreOptions options, long nowMs, CancellationToken cancellation)
+    {
+        SavedMetadata newest = Newest.Metadata!;
+        bool takesAny = options.AllowsInconsistent || !newest.HasTransactions;
+        RestoreSource plain = this with { IsConsistent = !newest.HasTransactions };
+        if (
+            Points.FindLast(each => each.History == PointName.HistoryOf(newest.ClusterId) && (each.IsConsistent || takesAny))
+            is not { } name
+        )
+            return plain;
+        RestorePoint point;
+        try
+        {
+            point = await reader.ReadPointAsync(name, cancellation);
+        }
+        catch (BackupException failure)
+        {
+            return takesAny || options.Salvages
+                ? plain
+                : throw new BackupException(
+                    $"{failure.Message}. Name an earlier time with --at, or restore the newest state with --inconsistent",
+                    failure
+                );
+        }
+
+        RestoreSource atPoint = At(name, point, nowMs);
+        bool isSame =
+            !atPoint.Newer.Any()
+            && point.Logs.All(log =>
+                Newest.Find(log.Partition.TopicId, log.Partition.Partition)?.Log is not { } now || SavePlan.IsPrefix(log, now)
+            );
+        // Points may have ended long ago: after a rollback, with a partition that has no leader, or by the leap of a clock.
+        if (
+            !takesAny
+            && !isSame
+            && !HasLostRounds(Newest, point)
+            && Math.Max(Newest.Cover()!.NewestAtMs - name.TimeMs, name.TimeMs - nowMs) > SilentLossMs
+        )
+            throw new BackupException(
+                $"the last consistent restore point is {name}, and the backup has changed since. Choose: '--at {name}' restores that point, and "
+                    + "--inconsistent the newest state, in which transactions may be cut"
+            );
+        return HasLostRounds(Newest, point) || !(takesAny || isSame)
+            ? atPoint
+            : plain with
+            {
+                IsConsistent = plain.IsConsistent || (isSame && name.IsConsistent),
+            };
+    }
+
+    // The point becomes the successor of the newest state: with higher versions, and with the topics that it lacks as deleted ones.
+    private RestoreSource At(PointName name, RestorePoint point, long nowMs)
+    {
+        SavedMetadata newest = Newest.Metadata ?? point.Metadata;
+        SavedTopic[] others =
+        [
+            .. newest
+                .Topics.ExceptBy(point.Metadata.Topics.Select(static topic => topic.Id), static topic => topic.Id)
+                .Select(topic => topic with { DeletedAtMs = topic.DeletedAtMs ?? nowMs }),
+        ];
+        // Without an edition, no point of the old history is moved onto objects of the new one.
+        IEnumerable<SavedLog> logs =
+            from log in point.Logs
+            let epoch = Math.Max(
+                log.Version.LeaderEpoch,
+                Newest.Find(log.Partition.TopicId, log.Partition.Partition)?.Log.Version.LeaderEpoch ?? 0
+            )
+            select log with
+            {
+                Version = new LogVersion(epoch + EpochsAhead, 0),
+                Edition = 0,
+            };
+        SavedMetadata metadata = point.Metadata with
+        {
+            Offset = Math.Max(newest.Offset, point.Metadata.Offset),
+            Topics = point.Metadata.Topics.AddRange(others),
+            PurgedBeforeMs = newest.PurgedBeforeMs,
+        };
+        var successor = new RestorePoint(point.BeganMs, metadata, [.. logs, .. others.SelectMany(Newest.LogsOf)]);
+        return this with { State = successor.ToState(), Point = name, IsConsistent = name.IsConsistent };
+    }
+}
+
+/// <summary>Represents the offsets of a partition that the backup has, and a restore has left out.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="From">The first offset.</param>
+/// <param name="To">The offset after the last one.</param>
+internal sealed record NewerRecords(RemotePartition Partition, long From, long To);

@@ -1,0 +1,197 @@
+using System.Collections.Immutable;
+using System.Text;
+using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Controllers;
+using Moldau.Broker.Tiering;
+using Moldau.Broker.Tiering.Objects;
+using Moldau.ObjectStores;
+using Moldau.Protocol.Transport;
+using Moldau.Tiering;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Restore;
+
+/// <summary>Makes a restored cluster the owner of the store with its backup, unless the old cluster still writes there.</summary>
+/// <param name="store">The store.</param>
+/// <param name="source">What is restored.</param>
+/// <param name="objects">Names the objects of segments.</param>
+/// <param name="scheduler">The scheduler.</param>
+internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, SegmentObjects objects, IScheduler scheduler)
+{
+    // The rounds of earlier releases do not tell their interval. This is the default.
+    private const int UsualIntervalMs = 100_000;
+
+    private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
+
+    private readonly BackupReader reader = new(store);
+    private readonly BackupState state = source.Newest;
+
+    private long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>
+    /// Waits until each node that had not stopped has missed a round. A loss of a moment ago looks like a running cluster until then.
+    /// </summary>
+    /// <exception cref="BackupException">A node has written a round.</exception>
+    public async Task WatchAsync(Action<RestoreProgress>? progress, CancellationToken cancellation)
+    {
+        long waitMs = await SilenceOwedMsAsync(cancellation),
+            begunMs = scheduler.Time.MonotonicMs;
+        for (long waitedMs = 0; waitedMs < waitMs; waitedMs = scheduler.Time.MonotonicMs - begunMs)
+        {
+            progress?.Invoke(new RestoreProgress(RestoreStep.Watching, waitedMs / 1000, (waitMs + 999) / 1000));
+            await scheduler.Delay(Poll, cancellation);
+            await RequireSilenceAsync(cancellation);
+        }
+    }
+
+    /// <summary>Checks that the store has no round besides those that were read.</summary>
+    /// <exception cref="BackupException">It has.</exception>
+    public async Task RequireSilenceAsync(CancellationToken cancellation)
+    {
+        List<string> rounds = await reader.ListAsync(BackupKeys.Rounds, cancellation);
+        if (rounds.Exists(key => !state.Rounds.ContainsKey(key) && !source.Skipped.ContainsKey(key)))
+        {
+            throw new BackupException(
+                $"the cluster {(state.Metadata ?? source.State.Metadata)!.ClusterId} still writes to {store.Address}, so the object store was not taken over. Stop that cluster, or "
+                    + "leave out --take-over for a drill. With --force it loses its backup and its tiered storage, and its newer records are not restored"
+            );
+        }
+    }
+
+    /// <summary>
+    /// Keeps the new cluster from deleting what a salvage could not read, and lets it continue the backup: it saves the damaged partitions
+    /// again, and finds no damaged round.
+    /// </summary>
+    public async Task PreserveAsync(IEnumerable<RestoreDamage> damage, CancellationToken cancellation)
+    {
+        // The descriptions as they were restored. Without a damaged round, the later ones of its run would confirm outdated descriptions.
+        RoundHeader header = NewHeader();
+        byte[] descriptions = BackupCodec.Encode(new BackupRound(header, [.. state.Logs.Values.Select(state.Detach)]));
+        await store.PutAsync(SalvageKeyOf(header.Key), descriptions, cancellation);
+        ImmutableArray<string> partitions = [.. damage.Select(static each => each.Partition.ToString()).Distinct()];
+        await store.PutAsync($"{BackupKeys.SalvagedLogs}{NowMs}", BackupCodec.EncodeGarbage(partitions), cancellation);
+        string[] rounds = [.. source.Skipped.Keys.Where(static key => key.StartsWith(BackupKeys.Rounds, StringComparison.Ordinal))];
+        if (rounds.Length == 0)
+            return;
+        await store.PutAsync(header.Key, descriptions, cancellation);
+        foreach (string key in rounds)
+        {
+            if (await reader.GetAsync(key, cancellation) is { } content)
+                await store.PutAsync(SalvageKeyOf(key), content, cancellation);
+        }
+
+        await store.DeleteAsync(rounds, cancellation);
+    }
+
+    /// <summary>
+    /// Ends the history of the old cluster with a restore point for its newest state. If an earlier point is restored, that becomes the
+    /// newest state.
+    /// </summary>
+    /// <param name="tier">The segments that the tier of the new cluster has.</param>
+    /// <param name="cancellation">Ends the writes.</param>
+    public async Task BranchAsync(RemoteSegment[] tier, CancellationToken cancellation)
+    {
+        if (source.Points is [.., var last])
+        {
+            // Without a newest state, a copy of the last point marks the take-over.
+            RestorePoint end = state.Cover() is null ? await reader.ReadPointAsync(last, cancellation) : RestorePoint.Of(state);
+            bool isConsistent = !end.Metadata.HasTransactions || (source.Point is null && source.IsConsistent);
+            var name = new PointName(source.EndMs, isConsistent, PointName.HistoryOf(end.Metadata.ClusterId));
+            await store.PutAsync((name with { TakenOverMs = NowMs }).Key, BackupCodec.Encode(end), cancellation);
+        }
+
+        HashSet<string> marks = [.. tier.Select(MarkOf)];
+        await DeleteAsync((await reader.ListAsync(BackupKeys.Released, cancellation)).Where(marks.Contains), cancellation);
+        if (source.Point is null)
+            return;
+        await BackupReader.ForEachAsync(
+            state.Logs.Values,
+            BackupReader.RequestsAtOnce,
+            each => ReleaseAsync(each.Log, marks, cancellation),
+            cancellation
+        );
+        RoundHeader header = NewHeader();
+        List<string> earlier = await reader.ListAsync(BackupKeys.Rounds, cancellation);
+        await store.PutAsync(
+            header.Key,
+            BackupCodec.Encode(new BackupRound(header, [.. source.State.Logs.Values.Select(static each => each.Log)])),
+            cancellation
+        );
+        // They may describe partitions that the restored topics do not have yet, and whose leader epochs will begin again.
+        await DeleteAsync(earlier, cancellation);
+    }
+
+    /// <summary>
+    /// Writes the metadata that stop the backup of the old cluster, and the marker that stops its tier. The new one continues both.
+    /// </summary>
+    /// <param name="next">The metadata with the id of the new cluster, at the offset before its metadata log.</param>
+    /// <param name="cancellation">Ends the writes.</param>
+    public async Task CompleteAsync(SavedMetadata next, CancellationToken cancellation)
+    {
+        await store.PutAsync(BackupKeys.Metadata(next.Offset, NowMs, nodeId: 0), BackupCodec.Encode(next), cancellation);
+        await store.PutAsync(StoreClaim.Key, Encoding.UTF8.GetBytes(next.ClusterId + "\n"), cancellation);
+    }
+
+    private static string SalvageKeyOf(string key) => BackupKeys.Salvage + key[BackupKeys.State.Length..];
+
+    private string MarkOf(RemoteSegment segment) => BackupKeys.Released + objects.PathOf(segment);
+
+    private RoundHeader NewHeader() =>
+        new(RoundHeader.NoNode, RandomIds.Next(scheduler), state.LastRounds.Values.Select(static round => round.TimeMs).Append(0).Max() + 1)
+        {
+            // Another restore must still learn them when the rounds of the brokers are gone.
+            Traits = SavedProtections.Told(state) is { } required ? new WriterTraits(UsualIntervalMs, required, IsStopping: true) : null,
+        };
+
+    // No tier knows the segments of the old history any more. The backup deletes them when its points have expired.
+    private async Task ReleaseAsync(SavedLog log, HashSet<string> revived, CancellationToken cancellation)
+    {
+        ImmutableArray<SavedSegment> catalog;
+        try
+        {
+            catalog = await reader.ReadCatalogAsync(log, cancellation);
+        }
+        catch (BackupException)
+        {
+            // Its segments stay in the store.
+            return;
+        }
+
+        foreach (
+            string mark in catalog
+                .Where(static each => each.IsTiered)
+                .Select(each => MarkOf(each.Segment))
+                .Where(mark => !revived.Contains(mark))
+        )
+            await store.PutAsync(mark, BackupKeys.Mark, cancellation);
+    }
+
+    private async Task DeleteAsync(IEnumerable<string> keys, CancellationToken cancellation)
+    {
+        foreach (string[] some in keys.Chunk(BackupServices.DeletionsPerRequest))
+            await store.DeleteAsync(some, cancellation);
+    }
+
+    // The next round begins within one interval, and is published within another. Both times are the store's: a running cluster would
+    // look silent to a machine whose clock is ahead of its own.
+    private async Task<long> SilenceOwedMsAsync(CancellationToken cancellation)
+    {
+        RoundHeader[] open =
+        [
+            .. state.LastRounds.Values.Where(static last => last.NodeId != RoundHeader.NoNode && last.Traits?.IsStopping != true),
+        ];
+        if (open.Length == 0)
+            return 0;
+        await store.PutAsync(BackupKeys.Clock, "clock\n"u8.ToArray(), cancellation);
+        Dictionary<string, DateTimeOffset> times = (await reader.ListObjectsAsync(BackupKeys.Clock, cancellation))
+            .Concat(await reader.ListObjectsAsync(BackupKeys.Rounds, cancellation))
+            .ToDictionary(static each => each.Key, static each => each.Modified);
+        await store.DeleteAsync([BackupKeys.Clock], cancellation);
+        long AgeMs(RoundHeader last) =>
+            times.TryGetValue(BackupKeys.Clock, out DateTimeOffset now) && times.TryGetValue(last.Key, out DateTimeOffset written)
+                ? Math.Max(0, (long)(now - written).TotalMilliseconds)
+                : 0;
+        return open.Max(last => 2L * (last.Traits?.IntervalMs ?? UsualIntervalMs) - AgeMs(last));
+    }
+}
