@@ -9,38 +9,33 @@ namespace Moldau.Insight;
 /// </summary>
 public static class InsightTag
 {
-    /// <summary>The tag: "MO" in ASCII. Kafka numbers its own from 0, and other vendors from 10,000.</summary>
-    public const int Number = 0x4D4F;
-
-    /// <summary>The tag of an <see cref="IntegrityOrder"/>, which a request may have beside its question.</summary>
-    public const int OrderNumber = Number + 1;
+    private static readonly OwnTag Question = OwnTags.DescribeCluster.Insight,
+        Order = OwnTags.DescribeCluster.IntegrityOrder;
 
     /// <summary>Maximum size of an order. One with the longest name of a topic takes 400 bytes.</summary>
     private const int OrderBytes = 4096;
 
     /// <summary>Creates a request for parts of a report.</summary>
     public static DescribeClusterRequest Ask(InsightParts parts) =>
-        new() { UnknownTags = [new UnknownTag(Number, [(byte)parts, (byte)((int)parts >> 8)])] };
+        new() { UnknownTags = [Question.With([(byte)parts, (byte)((int)parts >> 8)])] };
 
     /// <summary>Creates a request that has a node carry out an order, and then report.</summary>
     public static DescribeClusterRequest Ask(InsightParts parts, IntegrityOrder order)
     {
         DescribeClusterRequest request = Ask(parts);
-        request.UnknownTags!.Add(
-            new UnknownTag(OrderNumber, JsonSerializer.SerializeToUtf8Bytes(order, ReportJson.Default.IntegrityOrder))
-        );
+        request.UnknownTags!.Add(Order.With(JsonSerializer.SerializeToUtf8Bytes(order, ReportJson.Default.IntegrityOrder)));
         return request;
     }
 
     /// <summary>Returns whether a request has an order, without reading it.</summary>
-    public static bool HasOrder(DescribeClusterRequest request) => Find(request.UnknownTags, OrderNumber) is not null;
+    public static bool HasOrder(DescribeClusterRequest request) => Order.In(request.UnknownTags) is not null;
 
     /// <summary>Returns the order in a request; null if there is none, or it is malformed.</summary>
     public static IntegrityOrder? OrderOf(DescribeClusterRequest request)
     {
         try
         {
-            return Find(request.UnknownTags, OrderNumber) is { Length: <= OrderBytes } json
+            return Order.In(request.UnknownTags) is { Length: <= OrderBytes } json
                 ? JsonSerializer.Deserialize(json, ReportJson.Default.IntegrityOrder)
                 : null;
         }
@@ -52,20 +47,18 @@ public static class InsightTag
 
     /// <summary>Returns what a request asks for; null if it is a plain DescribeCluster. Bytes after the second are for later releases.</summary>
     public static InsightParts? QuestionOf(DescribeClusterRequest request) =>
-        Find(request.UnknownTags) is [var low, ..] bytes
+        Question.In(request.UnknownTags) is [var low, ..] bytes
             ? (InsightParts)(low | (bytes.ElementAtOrDefault(1) << 8)) & InsightParts.All
             : null;
 
     /// <summary>Adds a report to a response.</summary>
     public static void Answer(DescribeClusterResponse response, NodeReport report) =>
-        response.UnknownTags = [new UnknownTag(Number, JsonSerializer.SerializeToUtf8Bytes(report, ReportJson.Default.NodeReport))];
+        response.UnknownTags = [Question.With(JsonSerializer.SerializeToUtf8Bytes(report, ReportJson.Default.NodeReport))];
 
     /// <summary>Returns the report in a response; null if the broker does not know the question.</summary>
     /// <exception cref="JsonException">The report is malformed.</exception>
     public static NodeReport? ReportOf(DescribeClusterResponse response) =>
-        Find(response.UnknownTags) is { } json ? JsonSerializer.Deserialize(json, ReportJson.Default.NodeReport) : null;
-
-    private static byte[]? Find(List<UnknownTag>? tags, int number = Number) => tags?.Find(tag => tag.Tag == number).Data;
+        Question.In(response.UnknownTags) is { } json ? JsonSerializer.Deserialize(json, ReportJson.Default.NodeReport) : null;
 }
 
 [JsonSourceGenerationOptions(

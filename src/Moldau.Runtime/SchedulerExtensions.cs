@@ -1,6 +1,7 @@
 namespace Moldau.Protocol.Transport;
 
-internal static class SchedulerExtensions
+/// <summary>Provides further ways to wait on a scheduler.</summary>
+public static class SchedulerExtensions
 {
     /// <summary>Waits for a time. Returns false, instead of throwing, if <paramref name="cancellation"/> is cancelled meanwhile.</summary>
     public static async Task<bool> PauseAsync(this IScheduler scheduler, TimeSpan time, CancellationToken cancellation)

@@ -462,7 +462,8 @@ public sealed class LogStore
         await Scrubber.StopAsync();
         await cleaner.StopAsync();
         await Task.WhenAll(directories.Select(static directory => directory.Housekeeping.StopAsync()));
-        directories.ForEach(static directory => directory.Watch.Stop());
+        // The watch changes nothing, so nobody waits for its end.
+        directories.ForEach(static directory => directory.Watch.StopAsync());
         foreach (LogDirectory directory in directories)
         {
             await directory.JournalRounds.CloseAsync();

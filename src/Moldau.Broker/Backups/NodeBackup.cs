@@ -16,7 +16,8 @@ namespace Moldau.Broker.Backups;
 /// Between two rounds the node reads what the others have written, and the first node collects garbage.
 /// </summary>
 internal sealed class NodeBackup(BackupServices services, RoundWriter writer, MetadataSaver topics, BrokerSession session, int nodeId)
-    : IMetadataObserver
+    : BackgroundLoop(services.Scheduler, "backup"),
+        IMetadataObserver
 {
     // Bounds each list of a report.
     private const int ReportedMax = 10_000;
@@ -28,13 +29,8 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     private static readonly TimeSpan LastPointTime = TimeSpan.FromSeconds(2);
 
     private readonly BackupCollector collector = new(services);
-    private readonly Signal wake = new(services.Scheduler.Time);
-    private readonly CancellationTokenSource stopping = new();
     private readonly long startedMs = services.NowMs;
-    private Task loop = Task.CompletedTask,
-        collecting = Task.CompletedTask,
-        taking = Task.CompletedTask,
-        verifying = Task.CompletedTask;
+    private Task collecting = Task.CompletedTask;
     private PointCuts? ordered;
     private volatile Coverage? coverage;
     private volatile bool isWanted = true,
@@ -75,14 +71,14 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     public void Start(IMarkerHolds markers)
     {
         isStarted = true;
-        loop = services.Scheduler.Start("backup", RunAsync);
+        Wake();
         Member.Start(markers, cuts =>
         {
             Interlocked.Exchange(ref ordered, cuts)?.End();
             Request();
         });
-        taking = services.Scheduler.Start("restore points", () => Points.RunAsync(() => observed, stopping.Token));
-        verifying = services.Scheduler.Start("backup verification", () => Verifier.RunAsync(Describe, stopping.Token));
+        Points.Start(() => observed);
+        Verifier.Start(Describe);
     }
 
     /// <inheritdoc/>
@@ -165,7 +161,7 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     /// <summary>Called before the log of a deleted topic is closed. Blocking.</summary>
     public void Deleting(HostedPartition partition)
     {
-        if (services.Options.DeletedTopicMs > 0 && isStarted && !stopping.IsCancellationRequested)
+        if (services.Options.DeletedTopicMs > 0 && isStarted && !IsStopped)
             writer.HoldRest(partition);
     }
 
@@ -174,21 +170,17 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     {
         if (clean)
         {
-            Points.Finish();
-            await taking.EndsWithinAsync(LastPointTime, services.Scheduler);
+            await Points.FinishAsync().EndsWithinAsync(LastPointTime, services.Scheduler);
             isLast = true;
             writer.Hurry();
             Request();
-            await loop.EndsWithinAsync(StopTime, services.Scheduler);
+            await Idle.EndsWithinAsync(StopTime, services.Scheduler);
         }
 
         isLast = true;
-        stopping.Cancel();
-        wake.Set();
-        Points.Finish();
-        await Task.WhenAll(loop, collecting, taking, verifying);
+        await Task.WhenAll(StopAsync(), Points.StopAsync(), Verifier.StopAsync());
+        await collecting;
         await writer.StopAsync();
-        wake.Dispose();
     }
 
     /// <summary>Warns if a node that stops has records that the backup lacks.</summary>
@@ -201,30 +193,35 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     private void Request()
     {
         isWanted = true;
-        wake.Set();
+        if (isStarted)
+            Wake();
     }
 
-    private async Task RunAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
         int intervalMs = services.Options.IntervalMs;
-        for (bool isDone = false; !isDone && !stopping.IsCancellationRequested; )
+        bool isDone = isLast;
+        isWanted = false;
+        bool takesPoints = services.TakesPoints = services.Options.WindowMs > 0 && !PointTaker.Absent(observed).Any();
+        long nextMs = takesPoints ? services.NowMs + intervalMs : (services.NowMs / intervalMs + 1) * intervalMs;
+        PointCuts? cuts = Interlocked.Exchange(ref ordered, null);
+        // Without a session the node has probably been replaced, and would save what its successors save.
+        bool isWritten = !session.HasEnded && await TryRoundAsync(isDone, cuts);
+        cuts?.End();
+        Review();
+        if (isDone)
         {
-            (isDone, isWanted) = (isLast, false);
-            bool takesPoints = services.TakesPoints = services.Options.WindowMs > 0 && !PointTaker.Absent(observed).Any();
-            long nextMs = takesPoints ? services.NowMs + intervalMs : (services.NowMs / intervalMs + 1) * intervalMs;
-            PointCuts? cuts = Interlocked.Exchange(ref ordered, null);
-            // Without a session the node has probably been replaced, and would save what its successors save.
-            bool isWritten = !session.HasEnded && await TryRoundAsync(isDone, cuts);
-            cuts?.End();
-            Review();
-            if (isWritten && !isDone && await WaitAsync(nextMs - intervalMs / 6))
-                await LookAsync();
-            // The next point asks for a round in time, unless the broker that takes it has failed.
-            if (!isDone)
-                await WaitAsync(
-                    isWritten ? nextMs + (takesPoints ? intervalMs / 4 : 0) : Math.Min(nextMs, services.NowMs + intervalMs / 4)
-                );
+            // A point that is ordered later gets no round.
+            _ = StopAsync();
+            return NextTurn.WhenWoken;
         }
+
+        if (isWritten && await PauseAsync(Until(nextMs - intervalMs / 6)) && !isWanted)
+            await LookAsync();
+        // The next point asks for a round in time, unless the broker that takes it has failed.
+        return isWanted
+            ? NextTurn.Now
+            : Until(isWritten ? nextMs + (takesPoints ? intervalMs / 4 : 0) : Math.Min(nextMs, services.NowMs + intervalMs / 4));
     }
 
     private async Task WriteRoundAsync(bool isFinal, PointCuts? cuts)
@@ -232,12 +229,12 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         TimeSpan patience = isFinal ? StopTime / 2 : TimeSpan.FromMilliseconds(services.Options.IntervalMs * 2.0 / 3);
         try
         {
-            await writer.WriteAsync(() => observed, patience, isFinal, cuts, stopping.Token);
+            await writer.WriteAsync(() => observed, patience, isFinal, cuts, Stopping);
         }
         catch (BackupException)
         {
             // A damaged round would fail all further ones.
-            await StateRepair.RunAsync(services, State, stopping.Token);
+            await StateRepair.RunAsync(services, State, Stopping);
             throw;
         }
     }
@@ -254,20 +251,12 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         return isWritten;
     }
 
-    // Returns false if a round is wanted before that time.
-    private async Task<bool> WaitAsync(long untilMs)
-    {
-        // The clock may be set back.
-        long leftMs = Math.Min(untilMs - services.NowMs, services.Options.IntervalMs),
-            deadlineMs = services.Scheduler.Time.MonotonicMs + leftMs + 1;
-        while (!isWanted && !isLast && services.Scheduler.Time.MonotonicMs is var nowMs && nowMs < deadlineMs)
-            await wake.WaitUntilAsync(deadlineMs, nowMs);
-        return !isWanted && !isLast;
-    }
+    // The clock may be set back.
+    private NextTurn Until(long timeMs) => NextTurn.WithinMs(Math.Min(timeMs - services.NowMs, services.Options.IntervalMs) + 1);
 
     private async Task LookAsync()
     {
-        if (!await TryAsync("Reading the backup", () => writer.RefreshAsync(stopping.Token)))
+        if (!await TryAsync("Reading the backup", () => writer.RefreshAsync(Stopping)))
             return;
         Review();
         BackupState state = State;
@@ -275,11 +264,11 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         bool isFirst = !state.LastRounds.Values.Any(round => round.NodeId < nodeId && round.TimeMs > aliveMs);
         if (isFirst && collecting.IsCompleted && state.Metadata is not null)
             collecting = services.Scheduler.Start("backup garbage", () =>
-                TryAsync("Deleting from the backup", () => collector.RunAsync(state, stopping.Token))
+                TryAsync("Deleting from the backup", () => collector.RunAsync(state, Stopping))
             );
     }
 
-    private Task<bool> TryAsync(string what, Func<Task> work) => services.TryAsync(what, work, stopping.Token);
+    private Task<bool> TryAsync(string what, Func<Task> work) => services.TryAsync(what, work, Stopping);
 
     private string Describe() =>
         $"its newest complete state is {AgeMs / 1000} s old"

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Moldau.Broker.Partitions;
 using Moldau.Broker.Tiering;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
@@ -8,19 +9,31 @@ using Moldau.Tiering.Objects;
 
 namespace Moldau.Broker.Backups;
 
-/// <summary>Tells <see cref="ForgottenSegments"/> which segments of the tier the store has. Thread-safe.</summary>
-/// <param name="services">The services of the backup.</param>
-/// <param name="known">Returns the state of the backup that this node has read last.</param>
-internal sealed class SavedTier(BackupServices services, Func<BackupState> known)
+/// <summary>Answers the questions of tiered storage from the backup of this node. Thread-safe.</summary>
+internal sealed class SavedTier(BackupServices services, NodeBackup backup) : ITierBackup
 {
     private readonly BackupReader reader = services.Reader;
 
-    /// <summary>
-    /// Returns the segments of a partition that are neither finished according to its metadata nor deleted, in the order of their offsets.
-    /// The catalog names those of a restore, and a listing those that were copied after the last round.
-    /// </summary>
-    /// <exception cref="TierException">The store has failed.</exception>
-    public async Task<IEnumerable<RemoteSegment>> FindAsync(RemotePartition partition, RemoteLog recorded, CancellationToken cancellation)
+    /// <inheritdoc/>
+    public bool HasRestorePoints => services.Options.WindowMs > 0;
+
+    /// <inheritdoc/>
+    public bool KeepsDeleted(Uuid topicId) => backup.Keeps(topicId);
+
+    /// <inheritdoc/>
+    public bool KeepsSegments(HostedPartition partition) => backup.Holds(partition);
+
+    /// <inheritdoc/>
+    public Task ReleaseAsync(string path, CancellationToken cancellation) =>
+        services.PutAsync(BackupKeys.Released + path, BackupKeys.Mark, cancellation);
+
+    /// <inheritdoc/>
+    /// <remarks>The catalog names the segments of a restore, and a listing those that were copied after the last round.</remarks>
+    public async Task<IEnumerable<RemoteSegment>> FindUnrecordedAsync(
+        RemotePartition partition,
+        RemoteLog recorded,
+        CancellationToken cancellation
+    )
     {
         try
         {
@@ -51,7 +64,7 @@ internal sealed class SavedTier(BackupServices services, Func<BackupState> known
     {
         try
         {
-            BackupState state = await reader.RefreshAsync(known(), static (_, _) => { }, cancellation);
+            BackupState state = await reader.RefreshAsync(backup.State, static (_, _) => { }, cancellation);
             return state.Find(partition.TopicId, partition.Partition) is { } saved
                 ? await reader.ReadCatalogAsync(saved.Log, cancellation)
                 : [];

@@ -44,10 +44,10 @@ internal sealed class DynamicConfig : IMetadataObserver
     public NodeOptions Current => current;
 
     /// <summary>
-    /// Gets or sets what tells whether an image has everything that was committed before the node started. Later changes of keys that
-    /// decide who can log in are ignored until the next start. Only set while the node starts.
+    /// Called after the image that has everything that was committed before the node started. Later changes of keys that decide who can
+    /// log in are ignored until the next start.
     /// </summary>
-    public Func<MetadataImage, bool> HasCaughtUp { get; set; } = static _ => false;
+    public void FixLogins() => areLoginsFixed = true;
 
     /// <summary>Registers an action that is called after every change. Not thread-safe: only called while the node starts.</summary>
     public void WhenChanged(Action<NodeOptions> apply) => listeners.Add(apply);
@@ -118,15 +118,13 @@ internal sealed class DynamicConfig : IMetadataObserver
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
         ConfigResource self = ConfigResource.Broker(atStart.NodeId);
-        bool keepsLogins = areLoginsFixed;
-        areLoginsFixed = areLoginsFixed || HasCaughtUp(image);
         if (!delta.ChangedConfigs().Any(resource => resource == ConfigResource.ClusterDefault || resource == self))
             return;
         IReadOnlyList<string> ignoredBefore = LayersOf(delta.Image.Configs).Ignored;
         ConfigLayers layers = LayersOf(image.Configs);
         foreach (string reason in layers.Ignored.Except(ignoredBefore))
             logger.ConfigIgnored(reason);
-        inForce = keepsLogins ? KeepLogins(layers) : layers;
+        inForce = areLoginsFixed ? KeepLogins(layers) : layers;
         NodeOptions next = atStart with { Values = inForce.Node() };
         // The program may have stored it, with the same data or as another node.
         if (next.IsEmbedded && ProgramKeys.Objection(current.Values) is null && ProgramKeys.Objection(next.Values) is { } objection)

@@ -27,11 +27,8 @@ internal sealed class PeerSecurity
             NodeClaim.AddTo(security with { Tls = security.Tls with { ReadFile = ReadStore } }, () => claim);
     }
 
-    /// <summary>
-    /// Gets or sets the function that returns a keystore or truststore as a listener for nodes has accepted it, or null. A certificate that
-    /// the listener refuses, for example for its name, would lock this node out if it were presented to the others.
-    /// </summary>
-    public Func<string, byte[]?>? AcceptedStore { get; set; }
+    /// <summary>Gets or sets what the listeners for nodes have accepted; null without TLS.</summary>
+    public IAcceptedStores? Accepted { get; set; }
 
     /// <summary>Gets the security of connections to brokers.</summary>
     public ClientSecurity ToBrokers => brokers.Get(config.Current.Values);
@@ -39,7 +36,7 @@ internal sealed class PeerSecurity
     /// <summary>Gets the security of connections to controllers.</summary>
     public ClientSecurity ToControllers => controllers.Get(config.Current.Values);
 
-    private byte[] ReadStore(string path) => AcceptedStore?.Invoke(path) ?? File.ReadAllBytes(path);
+    private byte[] ReadStore(string path) => Accepted?.FileAt(path) ?? File.ReadAllBytes(path);
 
     // The same object is returned until the configuration changes, because clients keep parsed certificates for it.
     private sealed class Cached(Func<ConfigValues, ClientSecurity> read, DynamicConfig config)

@@ -30,7 +30,7 @@ internal sealed class CrashProbe(ITransport transport, IScheduler scheduler, str
             return false;
         for (int attempt = 0; attempt < Attempts; attempt++)
         {
-            if (attempt > 0 && !await scheduler.PauseAsync(FirstPause * (1 << attempt), stopping.Token))
+            if (attempt > 0 && !await scheduler.PauseAsync(Backoff.WithoutJitter(FirstPause, ConnectTimeout, attempt), stopping.Token))
                 break;
             using var timeout = new CancellationTokenSource(ConnectTimeout, scheduler.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping.Token);

@@ -1,5 +1,4 @@
 using System.Net;
-using Moldau.Broker.Peers;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -30,7 +29,7 @@ internal static class EnvelopeCodec
                 ? address.GetAddressBytes()
                 : IPAddress.Loopback.GetAddressBytes(),
             // Beside the principal, by which Apache Kafka and earlier releases decide.
-            UnknownTags = access.IsNode ? [new UnknownTag(NodeClaim.Tag, [])] : null,
+            UnknownTags = access.IsNode ? [OwnTags.Envelope.FromNode.With([])] : null,
         };
     }
 
@@ -73,7 +72,7 @@ internal static class EnvelopeCodec
             )
             {
                 IsByToken = principal.TokenAuthenticated,
-                IsNode = envelope.UnknownTags?.Exists(static tag => tag.Tag == NodeClaim.Tag) == true,
+                IsNode = OwnTags.Envelope.FromNode.In(envelope.UnknownTags) is not null,
             };
         }
         catch (WireFormatException)

@@ -21,7 +21,7 @@ internal sealed class LeadershipCheck(
     BrokerSession session,
     int nodeId,
     IScheduler scheduler
-)
+) : BackgroundLoop(scheduler, "leadership check")
 {
     /// <summary>How long a check waits by default. Enough for the election of a controller.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -32,7 +32,6 @@ internal sealed class LeadershipCheck(
     private readonly Lock gate = new();
     private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning);
     private TaskCompletionSource<bool>? nextRound;
-    private bool isRunning;
     private volatile bool isAwaitingMetadata;
 
     /// <summary>Gets what tells whether this node is the whole cluster, so that nobody can replace it.</summary>
@@ -53,12 +52,12 @@ internal sealed class LeadershipCheck(
         for (double steps = (patience ?? Patience) / Step; steps > 0 && !session.MayHaveEnded; steps--)
         {
             round ??= JoinNextRound();
-            if (await round.EndsWithinAsync(Step, scheduler))
+            if (await round.EndsWithinAsync(Step, Scheduler))
             {
                 if (await round)
                     return !session.MayHaveEnded || Unconfirmed();
                 round = null;
-                await scheduler.PauseAsync(Step, cancellation);
+                await Scheduler.PauseAsync(Step, cancellation);
             }
 
             if (cancellation.IsCancellationRequested)
@@ -106,37 +105,24 @@ internal sealed class LeadershipCheck(
     {
         Task<bool> joined;
         lock (gate)
-        {
             joined = (nextRound ??= new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-            if (isRunning)
-                return joined;
-            isRunning = true;
-        }
-
-        _ = scheduler.Start("leadership check", RunAsync);
+        Wake();
         return joined;
     }
 
-    private async Task RunAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        while (TakeNextRound() is { } round)
-        {
-            long? index = await readIndex();
-            isAwaitingMetadata = true;
-            if (index is { } end)
-                await metadata.WaitForAsync(end - 1);
-            isAwaitingMetadata = false;
-            round.SetResult(index is not null);
-        }
-    }
-
-    private TaskCompletionSource<bool>? TakeNextRound()
-    {
+        TaskCompletionSource<bool>? round;
         lock (gate)
-        {
-            TaskCompletionSource<bool>? taken = nextRound;
-            (nextRound, isRunning) = (null, taken is not null);
-            return taken;
-        }
+            (round, nextRound) = (nextRound, null);
+        if (round is null)
+            return NextTurn.WhenWoken;
+        long? index = await readIndex();
+        isAwaitingMetadata = true;
+        if (index is { } end)
+            await metadata.WaitForAsync(end - 1);
+        isAwaitingMetadata = false;
+        round.SetResult(index is not null);
+        return NextTurn.WhenWoken;
     }
 }

@@ -7,7 +7,7 @@ using Moldau.Security.Tls;
 namespace Moldau.Broker.Node;
 
 /// <summary>Reads the certificates of the listeners that use TLS, and replaces them when the configuration or their files change.</summary>
-internal sealed class TlsListeners
+internal sealed class TlsListeners : IAcceptedStores
 {
     /// <summary>Interval at which the files of certificates are read again.</summary>
     private static readonly TimeSpan CertificateCheck = TimeSpan.FromSeconds(10);
@@ -15,7 +15,8 @@ internal sealed class TlsListeners
     private readonly NodeContext node;
     private readonly Lock renewal = new();
     private readonly List<(ListenerTls Tls, string Protocol)> listeners = [];
-    private readonly CancellationTokenSource stopping = new();
+    private volatile ListenerTls[] ofNodes = [];
+    private BackgroundLoop? watch;
 
     public TlsListeners(NodeContext node)
     {
@@ -46,13 +47,17 @@ internal sealed class TlsListeners
             if (listeners.Count == 0)
             {
                 node.DynamicConfig.CheckChanges(CheckAsync);
-                _ = node.Scheduler.Start("certificates", WatchFilesAsync);
+                node.PeerSecurity.Accepted = this;
+                watch = BackgroundLoop.Every(
+                    node.Scheduler,
+                    "certificates",
+                    static () => CertificateCheck,
+                    _ => node.Scheduler.RunBlocking(Renew)
+                );
             }
 
             listeners.Add((created, listener.SecurityProtocol));
-            ListenerTls[] ofNodes = [.. All.Where(static each => each.Options.ServesNodes)];
-            node.PeerSecurity.AcceptedStore = path =>
-                ofNodes.Select(each => each.Contents.FileAt(path)).FirstOrDefault(static found => found is not null);
+            ofNodes = [.. All.Where(static each => each.Options.ServesNodes)];
             return created;
         }
         catch (Exception e) when (e is TlsStoreException or ConfigException)
@@ -61,8 +66,12 @@ internal sealed class TlsListeners
         }
     }
 
+    /// <inheritdoc/>
+    public byte[]? FileAt(string path) =>
+        ofNodes.Select(each => each.Contents.FileAt(path)).FirstOrDefault(static found => found is not null);
+
     /// <summary>Stops looking for new files.</summary>
-    public void Stop() => stopping.Cancel();
+    public void Stop() => _ = watch?.StopAsync();
 
     private async Task<string?> CheckAsync(ConfigValues values)
     {
@@ -88,12 +97,6 @@ internal sealed class TlsListeners
         {
             return $"listener {listener}: {e.Message}";
         }
-    }
-
-    private async Task WatchFilesAsync()
-    {
-        while (await node.Scheduler.PauseAsync(CertificateCheck, stopping.Token))
-            await node.Scheduler.RunBlocking(Renew);
     }
 
     // Several changes can be worked on at once, in any order. Each applies the newest configuration, so that none brings back an older one.

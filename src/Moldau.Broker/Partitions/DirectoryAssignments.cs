@@ -10,8 +10,7 @@ namespace Moldau.Broker.Partitions;
 /// <summary>
 /// Reports to the controller which log directory each replica of this node is in (AssignReplicasToDirs, KIP-858), so that it knows which
 /// partitions are affected when a directory fails.
-/// New assignments wait for the request in progress and are then sent together; failed requests are repeated. One loop sends them and ends
-/// when none are left. Thread-safe.
+/// New assignments wait for the request in progress and are then sent together; failed requests are repeated. Thread-safe.
 /// </summary>
 /// <param name="controller">The channel to the controller.</param>
 /// <param name="nodeId">The id of this node.</param>
@@ -26,22 +25,16 @@ internal sealed class DirectoryAssignments(
     Func<bool> isSupported,
     IScheduler scheduler,
     ILogger logger
-)
+) : BackgroundLoop(scheduler, "directory-assignments")
 {
     /// <summary>Maximum number of replicas in an AssignReplicasToDirs request, as in Kafka.</summary>
     private const int AssignmentsPerRequest = 2250;
-
-    /// <summary>Pause before a failed AssignReplicasToDirs request is repeated.</summary>
-    private static readonly TimeSpan AssignmentRetry = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Interval at which a node whose metadata version has no log directories checks whether it was upgraded.</summary>
     private static readonly TimeSpan AssignmentUpgradeCheck = TimeSpan.FromSeconds(2);
 
     private readonly Lock gate = new();
     private readonly SortedDictionary<(Uuid TopicId, int Partition), Assignment> pending = [];
-    private readonly CancellationTokenSource stopped = new();
-    private Task loop = Task.CompletedTask;
-    private bool isRunning;
 
     /// <summary>Gets the number of assignments that the controller has not confirmed.</summary>
     public int Count
@@ -81,48 +74,21 @@ internal sealed class DirectoryAssignments(
             }
 
             pending[partition] = new Assignment(directory, isRescued, accepted);
-            if (isRunning || stopped.IsCancellationRequested)
-                return;
-            isRunning = true;
-            loop = scheduler.Start("directory-assignments", RunAsync);
         }
+
+        Wake();
     }
 
-    /// <summary>Sends no further requests. Completes when the loop has ended.</summary>
-    public Task StopAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
+        KeyValuePair<(Uuid TopicId, int Partition), Assignment>[] batch;
         lock (gate)
-        {
-            stopped.Cancel();
-            return loop;
-        }
-    }
-
-    private async Task RunAsync()
-    {
-        while (true)
-        {
-            KeyValuePair<(Uuid TopicId, int Partition), Assignment>[] batch;
-            lock (gate)
-            {
-                batch = [.. pending.Take(AssignmentsPerRequest)];
-                isRunning = batch.Length > 0 && !stopped.IsCancellationRequested;
-                if (!isRunning)
-                    return;
-            }
-
-            bool canSend = isSupported();
-            if (canSend && await SendAsync(batch))
-                continue;
-            try
-            {
-                await scheduler.Delay(canSend ? AssignmentRetry : AssignmentUpgradeCheck, stopped.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                // The next iteration ends the loop.
-            }
-        }
+            batch = [.. pending.Take(AssignmentsPerRequest)];
+        if (batch.Length == 0)
+            return NextTurn.WhenWoken;
+        if (!isSupported())
+            return NextTurn.After(AssignmentUpgradeCheck);
+        return await SendAsync(batch) ? NextTurn.Now : NextTurn.Retry;
     }
 
     // Returns false if the request must be repeated after a pause.

@@ -12,7 +12,7 @@ namespace Moldau.Broker.Partitions;
 
 /// <summary>
 /// Requests changes of ISRs from the controller (AlterPartition, KIP-497). New changes wait for the request in progress and are then sent
-/// together; failed requests are repeated. One loop sends them and ends when none are left. Thread-safe.
+/// together; failed requests are repeated. Thread-safe.
 /// </summary>
 internal sealed class IsrChangeSender(
     IControllerChannel controller,
@@ -20,13 +20,10 @@ internal sealed class IsrChangeSender(
     Func<long> brokerEpoch,
     IScheduler scheduler,
     ILogger logger
-)
+) : BackgroundLoop(scheduler, "isr-changes")
 {
     /// <summary>Maximum number of partitions in an AlterPartition request.</summary>
     private const int IsrChangesPerRequest = 10_000;
-
-    /// <summary>Pause before a failed AlterPartition request is repeated, as in Kafka.</summary>
-    private static readonly TimeSpan IsrChangeRetry = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The time within which a follower's departures from ISRs are one event. One check takes several requests.</summary>
     private static readonly TimeSpan SameDeparture = TimeSpan.FromSeconds(1);
@@ -36,8 +33,6 @@ internal sealed class IsrChangeSender(
     // Used by the loop only.
     private readonly Dictionary<BrokerId, long> departures = [];
     private readonly SortedDictionary<(Uuid TopicId, int Partition), (HostedPartition Partition, IsrChange Change)> pending = [];
-    private readonly CancellationTokenSource stopped = new();
-    private bool isRunning;
     private long shrinks,
         expands,
         failures;
@@ -67,50 +62,26 @@ internal sealed class IsrChangeSender(
             )
                 return;
             pending[key] = (partition, change);
-            if (isRunning || stopped.IsCancellationRequested)
-                return;
-            isRunning = true;
-            scheduler.Start("isr-changes", RunAsync);
         }
+
+        Wake();
     }
 
-    /// <summary>
-    /// Sends no further requests and ignores the answer to the current one. Does not wait for it: when a cluster stops, the last nodes have
-    /// no controller that answers.
-    /// </summary>
-    public void Stop() => stopped.Cancel();
-
-    private async Task RunAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        while (true)
-        {
-            (HostedPartition Partition, IsrChange Change)[] batch;
-            lock (gate)
-            {
-                batch = [.. pending.Values.Take(IsrChangesPerRequest)];
-                isRunning = batch.Length > 0 && !stopped.IsCancellationRequested;
-                if (!isRunning)
-                    return;
-            }
-
-            if (await SendAsync(batch))
-                continue;
-            try
-            {
-                await scheduler.Delay(IsrChangeRetry, stopped.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                // The next iteration ends the loop.
-            }
-        }
+        (HostedPartition Partition, IsrChange Change)[] batch;
+        lock (gate)
+            batch = [.. pending.Values.Take(IsrChangesPerRequest)];
+        if (batch.Length == 0)
+            return NextTurn.WhenWoken;
+        return await SendAsync(batch) ? NextTurn.Now : NextTurn.Retry;
     }
 
     // Returns false if changes must be requested again after a pause.
     private async Task<bool> SendAsync((HostedPartition Partition, IsrChange Change)[] batch)
     {
         AlterPartitionResponse? response = await controller.SendOwnAsync(NewRequest(batch));
-        if (stopped.IsCancellationRequested)
+        if (IsStopped)
             return true;
         if (response is not { ErrorCode: (short)ErrorCode.None })
         {
@@ -171,9 +142,9 @@ internal sealed class IsrChangeSender(
 
     private void ReportDeparture(BrokerId follower, TopicPartition partition)
     {
-        if (!departures.TryGetValue(follower, out long last) || scheduler.Time.GetElapsedTime(last) >= SameDeparture)
+        if (!departures.TryGetValue(follower, out long last) || Scheduler.Time.GetElapsedTime(last) >= SameDeparture)
             Events?.Add(EventCatalog.IsrShrunk.Of($"{follower}").With(EventField.Partitions, $"{partition}"));
-        departures[follower] = scheduler.Time.GetTimestamp();
+        departures[follower] = Scheduler.Time.GetTimestamp();
     }
 
     private void Complete(HostedPartition partition, IsrChange change)

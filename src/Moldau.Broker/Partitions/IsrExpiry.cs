@@ -1,4 +1,3 @@
-using Moldau.Broker.Quorum;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Partitions;
@@ -8,37 +7,19 @@ namespace Moldau.Broker.Partitions;
 /// in Kafka, and when other brokers have changed. A high watermark that has waited for a follower advances when that follower is fenced,
 /// even if nothing else happens in the partition.
 /// </summary>
-internal sealed class IsrExpiry(PartitionTable partitions, long lagMs, IScheduler scheduler)
+internal static class IsrExpiry
 {
-    // A timer is limited to 49 days.
-    private readonly TimeSpan interval = TimeSpan.FromMilliseconds(Math.Clamp(lagMs / 2, 1, int.MaxValue));
-    private readonly Signal due = new(scheduler.Time);
-    private Task loop = Task.CompletedTask;
-    private volatile bool isStopped;
-
-    /// <summary>Starts the checks.</summary>
-    public void Start() => loop = scheduler.Start("isr-expiry", RunAsync);
-
-    /// <summary>Checks now, because the status of other brokers has changed.</summary>
-    public void BrokersChanged() => due.Set();
-
-    /// <summary>Ends the checks.</summary>
-    public Task StopAsync()
-    {
-        isStopped = true;
-        due.Set();
-        return loop;
-    }
-
-    private async Task RunAsync()
-    {
-        while (true)
-        {
-            await due.WaitAsync(interval);
-            if (isStopped)
-                return;
-            foreach (HostedPartition partition in partitions.All)
-                partition.ReviewFollowers();
-        }
-    }
+    /// <summary>Starts the checks. The caller wakes the loop when the status of other brokers has changed.</summary>
+    public static BackgroundLoop Start(PartitionTable partitions, long lagMs, IScheduler scheduler) =>
+        BackgroundLoop.Every(
+            scheduler,
+            "isr-expiry",
+            () => TimeSpan.FromMilliseconds(Math.Clamp(lagMs / 2, 1, int.MaxValue)),
+            _ =>
+            {
+                foreach (HostedPartition partition in partitions.All)
+                    partition.ReviewFollowers();
+                return Task.CompletedTask;
+            }
+        );
 }

@@ -12,17 +12,39 @@ namespace Moldau.Broker.Partitions;
 internal sealed class LogEvents(
     PartitionTable partitions,
     TopicPartition metadataLog,
-    Action metadataLogFlushed,
-    Action directoryFailed,
     Action<Exception> allDirectoriesFailed,
     ILogger logger
 ) : ILogListener
 {
+    /// <summary>
+    /// Raised when the metadata log was flushed, and when a log directory has failed, because the quorum may be waiting for a flush that
+    /// will not complete.
+    /// </summary>
+    public event Action? MetadataLogFlushed;
+
+    /// <summary>Raised when the metadata log has new damage.</summary>
+    public event Action? MetadataLogDamaged;
+
+    /// <summary>Raised after the flush of a partition. Called by many threads.</summary>
+    public event Action<PartitionLog>? PartitionFlushed;
+
+    /// <summary>Raised when the log of a partition has new damage, with the lock of the log held.</summary>
+    public event Action? LogDamaged;
+
+    /// <summary>Raised when a file other than a segment is damaged.</summary>
+    public event Action<DamagedFile>? OtherFileDamaged;
+
+    /// <summary>Raised when a log directory has failed, and others are left.</summary>
+    public event Action? DirectoryFailed;
+
+    /// <summary>Raised when a log directory has become unable or able to store records.</summary>
+    public event Action? DirectoryRoomChanged;
+
+    /// <summary>Raised repeatedly while writes to a log directory hang, and once after that.</summary>
+    public event Action<LogDirectory>? DirectoryBlocked;
+
     /// <summary>Gets or sets the log store. Null while it is being opened.</summary>
     public LogStore? Store { get; set; }
-
-    /// <summary>Gets or sets an action that is called after the flush of a partition.</summary>
-    public Action<PartitionLog>? PartitionFlushed { get; set; }
 
     public void Appended(PartitionLog log) => partitions.Of(log.Partition)?.Appended();
 
@@ -30,28 +52,13 @@ internal sealed class LogEvents(
     {
         if (log.Partition == metadataLog)
         {
-            metadataLogFlushed();
+            MetadataLogFlushed?.Invoke();
             return;
         }
 
         partitions.Of(log.Partition)?.Flushed();
         PartitionFlushed?.Invoke(log);
     }
-
-    /// <summary>Gets or sets an action that is called when a log directory has become unable or able to store records.</summary>
-    public Action? DirectoryRoomChanged { get; set; }
-
-    /// <summary>Gets or sets an action that is called while writes to a log directory hang, and once after that.</summary>
-    public Action<LogDirectory>? DirectoryBlocked { get; set; }
-
-    /// <summary>Gets or sets an action that is called when a log has new damage.</summary>
-    public Action? LogDamaged { get; set; }
-
-    /// <summary>Gets or sets an action that is called when a file other than a segment is damaged.</summary>
-    public Action<DamagedFile>? OtherFileDamaged { get; set; }
-
-    /// <summary>Gets or sets an action that is called when the metadata log has new damage.</summary>
-    public Action? MetadataLogDamaged { get; set; }
 
     public void Damaged(PartitionLog log) => (log.Partition == metadataLog ? MetadataLogDamaged : LogDamaged)?.Invoke();
 
@@ -68,7 +75,7 @@ internal sealed class LogEvents(
         if (!isLast && Store?.Find(metadataLog)?.Directory != directory)
             logger.DirectoryOffline(directory.Path, cause.Message, DirectoryAdvice.For(cause));
         // The metadata log may be in this directory. The quorum then notices the failure instead of waiting for the flush.
-        metadataLogFlushed();
+        MetadataLogFlushed?.Invoke();
         // Requests that wait for the high watermark of a failed log get an error.
         foreach (HostedPartition partition in partitions.All)
         {
@@ -84,6 +91,6 @@ internal sealed class LogEvents(
                 )
             );
         else
-            directoryFailed();
+            DirectoryFailed?.Invoke();
     }
 }

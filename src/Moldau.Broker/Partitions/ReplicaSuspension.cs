@@ -16,7 +16,7 @@ namespace Moldau.Broker.Partitions;
 /// <remarks>
 /// A replica is suspended only if enough others in the ISR can store records; otherwise it would only lose its readers. Two nodes cannot
 /// suspend the last two replicas at once: each asks the other after its own directory has become full, and from then on answers that it is.
-/// One loop does the work, and ends when there is none. Thread-safe.
+/// Thread-safe.
 /// </remarks>
 /// <param name="store">The log store.</param>
 /// <param name="partitions">The partitions on this node.</param>
@@ -35,39 +35,19 @@ internal sealed class ReplicaSuspension(
     int nodeId,
     IScheduler scheduler,
     ILogger logger
-)
+) : BackgroundLoop(scheduler, "replica-suspension")
 {
     /// <summary>The interval of the checks while a directory cannot store records.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    private readonly Lock gate = new();
-    private readonly CancellationTokenSource stopped = new();
-
     // The partition epochs for which something was reported. The controller answers each report with another epoch, unless it refuses it.
     private readonly Dictionary<(Uuid TopicId, int Partition), int> reported = [];
-    private Task loop = Task.CompletedTask;
-    private bool isRunning;
 
     /// <summary>Called when a directory may have become unable to store records, or a damaged leader wants to hand over.</summary>
     public void Check()
     {
-        lock (gate)
-        {
-            if (isRunning || stopped.IsCancellationRequested || !HasWork)
-                return;
-            isRunning = true;
-            loop = scheduler.Start("replica-suspension", RunAsync);
-        }
-    }
-
-    /// <summary>Changes nothing more. Completes when the loop has ended.</summary>
-    public Task StopAsync()
-    {
-        lock (gate)
-        {
-            stopped.Cancel();
-            return loop;
-        }
+        if (HasWork)
+            Wake();
     }
 
     private bool HasWork =>
@@ -78,27 +58,22 @@ internal sealed class ReplicaSuspension(
     private bool HandsOver(HostedPartition partition, PartitionRegistration registration) =>
         partition.Damage.WantsOtherLeader && registration.Leader == nodeId;
 
-    private async Task RunAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        while (true)
+        if (!HasWork)
         {
-            MetadataImage image = metadata.Image;
-            if (image.Features.MetadataVersion is { SupportsDirectories: true })
-            {
-                Return(image);
-                await SuspendAsync(image);
-            }
-
-            await scheduler.PauseAsync(CheckInterval, stopped.Token);
-            lock (gate)
-            {
-                isRunning = !stopped.IsCancellationRequested && HasWork;
-                if (isRunning)
-                    continue;
-                reported.Clear();
-                return;
-            }
+            reported.Clear();
+            return NextTurn.WhenWoken;
         }
+
+        MetadataImage image = metadata.Image;
+        if (image.Features.MetadataVersion is { SupportsDirectories: true })
+        {
+            Return(image);
+            await SuspendAsync(image);
+        }
+
+        return NextTurn.After(CheckInterval);
     }
 
     private IEnumerable<(HostedPartition Partition, PartitionRegistration Registration)> Hosted(MetadataImage image) =>

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Moldau.Client.Security;
-using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -15,9 +14,6 @@ namespace Moldau.Broker.Peers;
 /// <param name="Incarnation">The random id with which the node's process has registered. No API for clients returns it.</param>
 internal readonly record struct NodeClaim(int NodeId, Uuid Incarnation)
 {
-    /// <summary>The number of the tagged field, in ApiVersions and in Envelope.</summary>
-    public const int Tag = InsightTag.Number;
-
     private const int Bytes = sizeof(int) + Uuid.Size;
 
     /// <summary>Returns options with which each new connection presents the current claim.</summary>
@@ -29,7 +25,7 @@ internal readonly record struct NodeClaim(int NodeId, Uuid Incarnation)
 
     /// <summary>Returns the claim of a request; null if it has none, or a malformed one. Further bytes are for later releases.</summary>
     public static NodeClaim? Of(ApiVersionsRequest request) =>
-        request.UnknownTags?.Find(static tag => tag.Tag == Tag).Data is { Length: >= Bytes } data
+        OwnTags.ApiVersions.NodeClaim.In(request.UnknownTags) is { Length: >= Bytes } data
             ? new NodeClaim(BinaryPrimitives.ReadInt32BigEndian(data), Uuid.Read(data.AsSpan(sizeof(int), Uuid.Size)))
             : null;
 
@@ -39,7 +35,7 @@ internal readonly record struct NodeClaim(int NodeId, Uuid Incarnation)
         byte[] data = new byte[Bytes];
         BinaryPrimitives.WriteInt32BigEndian(data, NodeId);
         Incarnation.Write(data.AsSpan(sizeof(int)));
-        return new UnknownTag(Tag, data);
+        return OwnTags.ApiVersions.NodeClaim.With(data);
     }
 
     /// <summary>Returns whether the claim has the incarnation id of a registration. Compares in constant time.</summary>

@@ -25,8 +25,8 @@ internal sealed class MetadataCache
     /// <summary>Gets the demotions in effect: none under a controller that would never end them, such as one of Apache Kafka.</summary>
     public DemotionSet Demotions => ControllerId is >= 0 and var id && !image.Cluster.HasDemotion(id) ? DemotionSet.Empty : demotions;
 
-    /// <summary>Gets or sets an action that is called when an image with other brokers or demotions has been published.</summary>
-    public Action? BrokersChanged { get; set; }
+    /// <summary>Raised when an image with other brokers or demotions has been published.</summary>
+    public event Action? BrokersChanged;
 
     /// <summary>Replaces the image, and completes the waits that it satisfies.</summary>
     public void Publish(MetadataImage next)

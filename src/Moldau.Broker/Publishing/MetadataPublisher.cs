@@ -17,7 +17,7 @@ internal sealed class MetadataPublisher(
     SnapshotTaker snapshots,
     IReadOnlyList<IMetadataObserver> observers,
     IScheduler scheduler
-) : IRaftListener
+) : BackgroundLoop(scheduler, "postponed partitions"), IRaftListener
 {
     /// <summary>Maximum number of committed metadata batches that are published together while the publisher catches up.</summary>
     private const int BatchesPerPublication = 10_000;
@@ -30,17 +30,14 @@ internal sealed class MetadataPublisher(
 
     // Held during a publication, and while postponed partitions are opened.
     private readonly SemaphoreSlim turn = new(1);
-    private readonly CancellationTokenSource stopping = new();
     private MetadataDelta delta = new(MetadataImage.Empty);
     private MetadataProvenance last = MetadataProvenance.Empty;
     private int batchesTaken;
-    private bool isRetrying;
 
-    /// <summary>Stops opening postponed partitions.</summary>
-    public async Task StopAsync()
+    /// <summary>Stops opening postponed partitions, and waits for a publication in progress.</summary>
+    public override async Task StopAsync()
     {
-        // Not CancelAsync, which continues on the thread pool instead of the scheduler.
-        stopping.Cancel();
+        await base.StopAsync();
         await turn.WaitAsync();
         turn.Release();
     }
@@ -84,17 +81,15 @@ internal sealed class MetadataPublisher(
             MetadataImage next = delta.Apply(last);
             // Opening, creating and deleting logs blocks on the disk.
             if (partitions?.HasWork(delta, next) == true)
-                await scheduler.RunBlockingOn(OwnThreads, () => partitions.Apply(delta, next));
+                await Scheduler.RunBlockingOn(OwnThreads, () => partitions.Apply(delta, next));
             foreach (IMetadataObserver observer in observers)
                 observer.MetadataChanged(delta, next);
             cache.Publish(next);
             partitions?.Published();
             delta = new MetadataDelta(next);
             snapshots.Published(next);
-            if (isRetrying || partitions?.HasPostponed != true)
-                return;
-            isRetrying = true;
-            _ = scheduler.Start("postponed partitions", () => OpenPostponedAsync(partitions));
+            if (partitions?.HasPostponed == true)
+                Schedule(NextTurn.After(PostponedPartitionRetry));
         }
         finally
         {
@@ -102,35 +97,22 @@ internal sealed class MetadataPublisher(
         }
     }
 
-    private async Task OpenPostponedAsync(IPartitionUpdater updater)
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        while (isRetrying)
+        await turn.WaitAsync(CancellationToken.None);
+        try
         {
-            try
-            {
-                await scheduler.Delay(PostponedPartitionRetry, stopping.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
-
-            await turn.WaitAsync();
-            try
-            {
-                if (stopping.IsCancellationRequested)
-                    return;
-                IReadOnlyList<PartitionChange> opened = [];
-                await scheduler.RunBlockingOn(OwnThreads, () => opened = updater.OpenPostponed(cache.Image));
-                foreach (IMetadataObserver observer in observers)
-                    observer.PartitionsOpened(opened);
-                updater.Published();
-                isRetrying = updater.HasPostponed;
-            }
-            finally
-            {
-                turn.Release();
-            }
+            stopped.ThrowIfCancellationRequested();
+            IReadOnlyList<PartitionChange> opened = [];
+            await Scheduler.RunBlockingOn(OwnThreads, () => opened = partitions!.OpenPostponed(cache.Image));
+            foreach (IMetadataObserver observer in observers)
+                observer.PartitionsOpened(opened);
+            partitions!.Published();
+            return partitions.HasPostponed ? NextTurn.After(PostponedPartitionRetry) : NextTurn.WhenWoken;
+        }
+        finally
+        {
+            turn.Release();
         }
     }
 }

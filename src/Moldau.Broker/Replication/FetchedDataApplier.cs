@@ -236,10 +236,10 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
                 await scheduler.RunBlockingOn(log.Directory.Path, () => error = log.PersistLogStart());
             } while (error == ErrorCode.KafkaStorageError && !log.Directory.IsOffline && !followed.IsRemoved);
             followed.IsSavingStart = false;
-            // StartSaved reads whether the fetcher waits. Without the barrier the processor may read that before others see the change
+            // The call reads whether the fetcher waits. Without the barrier the processor may read that before others see the change
             // above.
             Interlocked.MemoryBarrier();
-            followed.StartSaved?.Invoke(followed);
+            followed.Fetcher?.Flushed(followed);
         });
     }
 

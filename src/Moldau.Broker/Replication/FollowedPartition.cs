@@ -90,8 +90,8 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
         set => isRemoved = value;
     }
 
-    /// <summary>Gets or sets an action that is called when the new start is durable.</summary>
-    public Action<FollowedPartition>? StartSaved { get; set; }
+    /// <summary>Gets or sets the fetcher that copies the partition, and is told when a new start is durable.</summary>
+    public ReplicaFetcher? Fetcher { get; set; }
 
     /// <summary>Gets whether all records are durable.</summary>
     public bool IsFlushed => partition.Log.FlushedOffset >= partition.Log.LogEndOffset;

@@ -69,7 +69,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     /// <summary>Adds a partition.</summary>
     public void Add(FollowedPartition partition)
     {
-        partition.StartSaved = Flushed;
+        partition.Fetcher = this;
         partitions.Add(partition);
         changed.Set();
     }

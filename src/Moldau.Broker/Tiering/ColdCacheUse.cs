@@ -1,3 +1,5 @@
+using Moldau.Broker.Tiering.Cache;
+
 namespace Moldau.Broker.Tiering;
 
 /// <summary>
@@ -5,9 +7,15 @@ namespace Moldau.Broker.Tiering;
 /// </summary>
 internal sealed class ColdCacheUse
 {
-    /// <summary>Gets or sets the function that returns how many partitions a fetch may read, of a maximum. Set by the tier.</summary>
-    public Func<int, int> ReadsAllowed { get; set; } = static most => most;
+    /// <summary>Raised about once a second while reads wait for room.</summary>
+    public event Action? Full;
 
-    /// <summary>Gets or sets what is called about once a second while reads wait for room. Set by the listeners.</summary>
-    public Action IsFull { get; set; } = static () => { };
+    /// <summary>Gets or sets the cold reads; null without tiered storage.</summary>
+    public ColdReads? Reads { get; set; }
+
+    /// <summary>Returns how many partitions a fetch may read, of a maximum.</summary>
+    public int ReadsAllowed(int most) => Reads?.ReadsAllowed(most) ?? most;
+
+    /// <summary>Raises <see cref="Full"/>.</summary>
+    public void ReportFull() => Full?.Invoke();
 }

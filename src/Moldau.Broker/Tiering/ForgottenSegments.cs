@@ -46,7 +46,7 @@ internal sealed class ForgottenSegments(TieredPartition partition)
     private Gap? GapIn(TierView view)
     {
         PartitionLog log = partition.Log;
-        if (services.UnrecordedSegments is null || !log.Config.IsTiered)
+        if (services.Backup is null || !log.Config.IsTiered)
             return null;
         (BrokerId leader, LeaderEpoch epoch) = partition.Hosted.Leadership;
         return leader == services.NodeId && view.Chain.LastGap(log.LogStartOffset, log.LocalStartOffset) is { } offset
@@ -60,7 +60,10 @@ internal sealed class ForgottenSegments(TieredPartition partition)
             (Math.Max(each.StartOffset, partition.Log.LogStartOffset), view.Lineage.MatchingEnd(each)) is var (from, to)
             && from < to
             && !(view.Chain.Has(from) && view.Chain.Has(to - 1));
-        RemoteSegment[] found = [.. (await services.UnrecordedSegments!(partition.Name, view.Remote, cancellation)).Where(IsNeeded)];
+        RemoteSegment[] found =
+        [
+            .. (await services.Backup!.FindUnrecordedAsync(partition.Name, view.Remote, cancellation)).Where(IsNeeded),
+        ];
         List<RemoteSegment> present = [];
         foreach ((int index, RemoteSegment each) in found.Index())
         {

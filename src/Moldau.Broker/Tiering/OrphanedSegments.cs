@@ -106,7 +106,7 @@ internal sealed class OrphanedSegments(TierServices services, MetadataCache meta
                 : null;
         }
 
-        if (services.KeepsDeleted(topicId))
+        if (services.Backup?.KeepsDeleted(topicId) == true)
             return null;
         lock (seenMs)
         {

@@ -44,7 +44,7 @@ internal sealed class SegmentExpiry(TieredPartition partition)
         bool hasMoved = log.Config.IsTiered && MoveStart(view, epoch);
         TierView latest = partition.View ?? view;
         RemoteSegment[] garbage = [.. Deletable(latest, epoch).Take(DeletionsPerTurn)];
-        if ((!hasMoved && garbage.Length == 0) || services.KeepsSegments(partition.Hosted))
+        if ((!hasMoved && garbage.Length == 0) || services.Backup?.KeepsSegments(partition.Hosted) == true)
             return;
         await services.Deletions.RunAsync(() => DeleteAsync(garbage, epoch, cancellation), cancellation);
         partition.Wake();

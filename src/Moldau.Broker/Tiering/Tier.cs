@@ -17,9 +17,9 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
 {
     private readonly ConcurrentDictionary<(Uuid TopicId, int Partition), TieredPartition> partitions = new();
     private readonly OrphanedSegments orphans = new(services, metadata);
-    private readonly Signal sweep = new(services.Scheduler.Time);
-    private readonly CancellationTokenSource stopping = new();
     private readonly List<Task> tasks = [];
+    private BackgroundLoop? turns,
+        sweeps;
     private bool isStarted;
 
     /// <summary>Gets the partitions, ordered by topic and number.</summary>
@@ -40,7 +40,7 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
         foreach (TopicImage topic in topics.Deleted)
         {
             orphans.AddDeleted(topic.Id);
-            sweep.Set();
+            sweeps?.Wake();
         }
 
         if (!isStarted)
@@ -70,23 +70,22 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
     }
 
     /// <summary>Ends all work. Called after the last change of the metadata.</summary>
-    public async Task StopAsync()
-    {
-        stopping.Cancel();
-        sweep.Set();
-        // The loops end as cancelled.
-        await Task.WhenAll([.. tasks, .. Partitions.Select(static each => each.StopAsync())])
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        sweep.Dispose();
-    }
+    public Task StopAsync() =>
+        Task.WhenAll([
+            turns?.StopAsync() ?? Task.CompletedTask,
+            sweeps?.StopAsync() ?? Task.CompletedTask,
+            .. tasks,
+            .. Partitions.Select(static each => each.StopAsync()),
+        ]);
 
     private void Start()
     {
         isStarted = true;
         foreach (HostedPartition partition in hosted.All)
             Update(partition.TopicId, partition.Name.Partition);
-        tasks.Add(services.Memory.StartLoop(services.Scheduler, "tier", WakeAllAsync));
-        tasks.Add(services.Memory.StartLoop(services.Scheduler, "orphaned segments", SweepAsync));
+        turns = BackgroundLoop.Every(services.Scheduler, "tier", () => Interval, WakeAllAsync, services.Memory);
+        sweeps = BackgroundLoop.Every(services.Scheduler, "orphaned segments", () => Interval, orphans.RunAsync, services.Memory);
+        sweeps.Wake();
     }
 
     private void Update(Uuid topicId, int number)
@@ -115,22 +114,10 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
         known.Changed();
     }
 
-    private async Task WakeAllAsync()
+    private Task WakeAllAsync(CancellationToken stopped)
     {
-        while (!stopping.IsCancellationRequested)
-        {
-            await services.Scheduler.PauseAsync(Interval, stopping.Token);
-            foreach (TieredPartition partition in Partitions)
-                partition.Wake();
-        }
-    }
-
-    private async Task SweepAsync()
-    {
-        while (!stopping.IsCancellationRequested)
-        {
-            await orphans.RunAsync(stopping.Token);
-            await sweep.WaitAsync(Interval);
-        }
+        foreach (TieredPartition partition in Partitions)
+            partition.Wake();
+        return Task.CompletedTask;
     }
 }

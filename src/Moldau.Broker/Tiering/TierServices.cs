@@ -4,7 +4,6 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
-using Moldau.Client.Waiting;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
@@ -34,25 +33,8 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
 
     public required MemoryBudget Memory { get; init; }
 
-    /// <summary>Gets or sets a function that returns whether a deleted topic keeps its segments, because it can be restored.</summary>
-    public Func<Protocol.Uuid, bool> KeepsDeleted { get; set; } = static _ => false;
-
-    /// <summary>
-    /// Gets or sets a function that returns whether a leader deletes no segments, because the backup has their last copy.
-    /// </summary>
-    public Func<Partitions.HostedPartition, bool> KeepsSegments { get; set; } = static _ => false;
-
-    /// <summary>
-    /// Gets or sets a function that leaves the objects with a path to the backup, whose restore points may need them; null if the tier
-    /// deletes them itself.
-    /// </summary>
-    public Func<string, CancellationToken, Task>? Release { get; set; }
-
-    /// <summary>
-    /// Gets or sets a function that returns the segments of a partition in the store which its metadata lack, in order; null without a
-    /// backup.
-    /// </summary>
-    public Func<RemotePartition, RemoteLog, CancellationToken, Task<IEnumerable<RemoteSegment>>>? UnrecordedSegments { get; set; }
+    /// <summary>Gets or sets the backup; null without one.</summary>
+    public ITierBackup? Backup { get; set; }
 
     /// <summary>Gets the store if it reads from origins and writes to one of its own; otherwise null.</summary>
     public IObjectStore? StoreWithOrigins { get; init; }
@@ -119,7 +101,9 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
     /// <summary>Deletes the objects of a segment that the tier no longer has, or leaves that to the backup.</summary>
     /// <exception cref="TierException">The store has failed.</exception>
     public Task DiscardAsync(RemoteSegment segment, CancellationToken cancellation) =>
-        Release is { } release ? Objects.ReleaseAsync(segment, release, cancellation) : Objects.DeleteAsync(segment, cancellation);
+        Backup is { HasRestorePoints: true } backup
+            ? Objects.ReleaseAsync(segment, backup.ReleaseAsync, cancellation)
+            : Objects.DeleteAsync(segment, cancellation);
 
     /// <summary>Records the new state of a segment.</summary>
     /// <exception cref="TierException">The record may or may not have been written.</exception>

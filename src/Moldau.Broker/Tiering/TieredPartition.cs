@@ -1,6 +1,7 @@
 using Moldau.Broker.Partitions;
 using Moldau.Insight;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Tiers;
 using Moldau.Tiering;
@@ -12,7 +13,7 @@ namespace Moldau.Broker.Tiering;
 /// the tier has, after reading it back. The leader also applies retention, copies a segment and deletes some; a follower only replaces
 /// copies that it has found damaged. A turn is cancelled when its term ends: the leader epoch, or copying being on or off.
 /// </summary>
-internal sealed class TieredPartition
+internal sealed class TieredPartition : BackgroundLoop
 {
     private readonly Lock gate = new();
     private readonly IDisposable following;
@@ -22,15 +23,13 @@ internal sealed class TieredPartition
     private readonly ForgottenSegments forgotten;
     private CancellationTokenSource term = new();
     private (LeaderEpoch Epoch, bool IsCopied) role;
-    private Task running = Task.CompletedTask,
-        beside = Task.CompletedTask;
+    private Task beside = Task.CompletedTask;
     private TierView? view;
     private LeaderEpoch readInEpoch = LeaderEpoch.None;
-    private bool isRunning,
-        isWoken,
-        isStopped;
+    private int failures;
 
     public TieredPartition(HostedPartition hosted, TierServices services)
+        : base(services.Scheduler, "tiered partition", services.Memory)
     {
         (Hosted, Services) = (hosted, services);
         Name = new RemotePartition(hosted.TopicId, hosted.Name.Topic, hosted.Name.Partition);
@@ -84,26 +83,13 @@ internal sealed class TieredPartition
         return result;
     }
 
-    /// <summary>Begins a turn, or another after the current one.</summary>
-    public void Wake()
-    {
-        lock (gate)
-        {
-            isWoken = true;
-            if (isRunning || isStopped)
-                return;
-            isRunning = true;
-            running = Services.Memory.StartLoop(Services.Scheduler, "tiered partition", RunAsync);
-        }
-    }
-
     /// <summary>Starts work beside the turns, which is cancelled when the term ends.</summary>
     public void RunBeside(Func<CancellationToken, Task> work)
     {
         lock (gate)
         {
-            CancellationToken cancellation = isStopped ? new CancellationToken(canceled: true) : term.Token;
-            Task started = Services.Memory.StartLoop(Services.Scheduler, "beside a tiered partition", () => work(cancellation));
+            CancellationToken cancellation = IsStopped ? new CancellationToken(canceled: true) : term.Token;
+            Task started = Run(Scheduler, "beside a tiered partition", _ => work(cancellation), Services.Memory).Idle;
             beside = beside.IsCompleted ? started : Task.WhenAll(beside, started);
         }
     }
@@ -119,11 +105,11 @@ internal sealed class TieredPartition
     }
 
     /// <summary>Ends the work for good.</summary>
-    public async Task StopAsync()
+    public override async Task StopAsync()
     {
-        Task last;
+        Task last = base.StopAsync();
         lock (gate)
-            (isStopped, last) = (true, Task.WhenAll(running, beside));
+            last = Task.WhenAll(last, beside);
         EndTerm();
         await last;
         following.Dispose();
@@ -131,34 +117,26 @@ internal sealed class TieredPartition
 
     private void EndTerm() => Interlocked.Exchange(ref term, new CancellationTokenSource()).Cancel();
 
-    private async Task RunAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        int failures = 0;
-        while (NextTurn() is { } cancellation)
+        CancellationToken ended = Volatile.Read(ref term).Token;
+        try
         {
-            try
+            // After the token is read: stopping ends only the current term.
+            if (IsStopped || await TryTurnAsync(ended))
             {
-                if (await TryTurnAsync(cancellation))
-                    failures = 0;
-                else
-                {
-                    await Services.Scheduler.Delay(Services.Retries.After(failures++), cancellation);
-                    Wake();
-                }
+                failures = 0;
+                return NextTurn.WhenWoken;
             }
-            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-            {
-                // The next term has its own turn.
-            }
-        }
-    }
 
-    private CancellationToken? NextTurn()
-    {
-        lock (gate)
+            // Not NextTurn.Retry: the end of the term also ends the pause.
+            await Scheduler.Delay(Services.Retries.After(failures++), ended);
+            return NextTurn.Now;
+        }
+        catch (OperationCanceledException) when (ended.IsCancellationRequested)
         {
-            (isRunning, isWoken) = (isWoken && !isStopped, false);
-            return isRunning ? Volatile.Read(ref term).Token : null;
+            // The next term has its own turn.
+            return NextTurn.WhenWoken;
         }
     }
 

@@ -1,6 +1,7 @@
 using Moldau.Client.Connections;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Client.Clusters;
 

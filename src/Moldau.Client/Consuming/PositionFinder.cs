@@ -3,6 +3,7 @@ using Moldau.Client.Clusters;
 using Moldau.Client.Connections;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Client.Consuming;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Moldau.Client.Waiting;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Client.Security;
 

@@ -1,3 +1,5 @@
+using Moldau.Protocol.Transport;
+
 namespace Moldau.Hosting.Services;
 
 /// <summary>Provides a base class for services that are one loop on the scheduler of their node.</summary>
@@ -5,8 +7,7 @@ namespace Moldau.Hosting.Services;
 /// <param name="context">The context of the service.</param>
 internal abstract class ServiceLoop(string name, ServiceContext context) : INodeService
 {
-    private readonly CancellationTokenSource stopping = new();
-    private Task loop = Task.CompletedTask;
+    private BackgroundLoop? loop;
 
     /// <inheritdoc/>
     public virtual string? Address => null;
@@ -15,29 +16,11 @@ internal abstract class ServiceLoop(string name, ServiceContext context) : INode
     protected ServiceContext Context => context;
 
     /// <inheritdoc/>
-    public void Start() => loop = context.Node.Memory.StartLoop(context.Node.Scheduler, name, RunUntilStoppedAsync);
+    public void Start() => loop = BackgroundLoop.Run(context.Node.Scheduler, name, RunAsync, context.Node.Memory);
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        stopping.Cancel();
-        // The scheduler has reported a loop that failed.
-        await Task.WhenAny(loop);
-        stopping.Dispose();
-    }
+    public ValueTask DisposeAsync() => new(loop?.StopAsync() ?? Task.CompletedTask);
 
     /// <summary>Works until the token is cancelled. Called again if it runs out of memory.</summary>
     protected abstract Task RunAsync(CancellationToken stopped);
-
-    private async Task RunUntilStoppedAsync()
-    {
-        try
-        {
-            await RunAsync(stopping.Token);
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // The service has been stopped.
-        }
-    }
 }

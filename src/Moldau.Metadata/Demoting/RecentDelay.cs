@@ -11,9 +11,6 @@ namespace Moldau.Metadata.Demoting;
 /// <param name="BytesPerSecond">What was appended meanwhile: to the directory, or to all of them.</param>
 public readonly record struct RecentDelay(Uuid? Directory, int SustainedMs, int MedianMs, long BytesPerSecond)
 {
-    /// <summary>The tagged field of BrokerHeartbeat that carries the delays. Other controllers ignore it.</summary>
-    public const int Tag = 0x4D51;
-
     private const int EntryBytes = Uuid.Size + 2 * sizeof(int) + sizeof(long);
 
     /// <summary>Maximum number of delays in a heartbeat. Further log directories are not judged.</summary>
@@ -36,13 +33,13 @@ public readonly record struct RecentDelay(Uuid? Directory, int SustainedMs, int 
             writer.WriteInt64(delay.BytesPerSecond);
         }
 
-        return [new UnknownTag(Tag, writer.ToArray())];
+        return [OwnTags.BrokerHeartbeat.Delays.With(writer.ToArray())];
     }
 
     /// <summary>Returns the delays in the tagged fields of a heartbeat; none if the field is missing or malformed.</summary>
     public static ImmutableArray<RecentDelay> FromTags(List<UnknownTag>? tags)
     {
-        if (tags?.Find(static tag => tag.Tag == Tag).Data is not { } data || data.Length % EntryBytes != 0)
+        if (OwnTags.BrokerHeartbeat.Delays.In(tags) is not { } data || data.Length % EntryBytes != 0)
             return [];
         var reader = new WireReader(data);
         var delays = new RecentDelay[Math.Min(data.Length / EntryBytes, EntriesMax)];

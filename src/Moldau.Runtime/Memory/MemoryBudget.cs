@@ -14,8 +14,6 @@ public sealed class MemoryBudget
     /// <summary>The size of a budget that nobody has chosen. It does not depend on the machine, so that simulations repeat.</summary>
     public const long AmpleBytes = 64L << 30;
 
-    private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(2);
-
     private readonly List<MemoryShare> shares = [];
     private readonly Lazy<BufferPool> buffers;
     private long outOfMemory;
@@ -122,31 +120,6 @@ public sealed class MemoryBudget
     {
         Interlocked.Increment(ref outOfMemory);
         OutOfMemory?.Invoke(work);
-    }
-
-    /// <summary>
-    /// Starts a loop as <see cref="IScheduler.Start"/> does, and runs it again if it runs out of memory. Only for loops whose work can be
-    /// repeated wherever it was interrupted.
-    /// </summary>
-    public Task StartLoop(IScheduler scheduler, string name, Func<Task> loop) =>
-        scheduler.Start(name, () => RepeatAsync(scheduler, name, loop));
-
-    private async Task RepeatAsync(IScheduler scheduler, string name, Func<Task> loop)
-    {
-        while (true)
-        {
-            try
-            {
-                await loop();
-                return;
-            }
-            catch (OutOfMemoryException)
-            {
-                ReportOutOfMemory(name);
-            }
-
-            await scheduler.Delay(RestartPause);
-        }
     }
 
     private MemoryShare Add(string name, int percent)

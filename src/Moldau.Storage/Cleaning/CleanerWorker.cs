@@ -2,18 +2,14 @@ using Moldau.Protocol.Transport;
 
 namespace Moldau.Storage.Cleaning;
 
-/// <summary>Contains the resources of one cleaner loop: its key map, buffer size and delay, and the I/O budget of all loops.</summary>
-internal sealed record CleanerWorker(
-    IScheduler Scheduler,
-    KeyOffsets Keys,
-    int BufferBytes,
-    IoBudget Budget,
-    StoppableDelay Delay,
-    SegmentCapacity Room
-)
+/// <summary>Contains the resources of one cleaner loop: its key map and buffer size, and the I/O budget of all loops.</summary>
+internal sealed record CleanerWorker(IScheduler Scheduler, KeyOffsets Keys, int BufferBytes, IoBudget Budget, SegmentCapacity Room)
 {
     /// <summary>Gets whether the key map is smaller than <c>log.cleaner.dedupe.buffer.size</c> asks, because of the memory budget.</summary>
     public bool HasLessMemory { get; private init; }
+
+    /// <summary>Gets the token that abandons the cleaning in progress.</summary>
+    public CancellationToken Stopping { get; init; }
 
     /// <summary>Creates a worker with its share of the resources in the options, and of the memory for all key maps.</summary>
     public static CleanerWorker Of(IScheduler scheduler, CleanerOptions options, IoBudget budget, long memoryBytes = long.MaxValue)
@@ -27,7 +23,6 @@ internal sealed record CleanerWorker(
             keys,
             Math.Max(options.IoBufferBytes / options.Threads / 2, Limits.WalkWindowBytes),
             budget,
-            new StoppableDelay(scheduler.Time),
             options.SegmentCapacity
         )
         {

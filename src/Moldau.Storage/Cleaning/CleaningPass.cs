@@ -96,7 +96,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
 
     // As in Kafka, also if compaction is turned off: the topic keeps the history that is left.
     private bool IsOver =>
-        worker.Delay.IsStopped
+        worker.Stopping.IsCancellationRequested
         || log.Closed
         || !log.Config.Compact
         || log.Directory.IsMoving(log.Partition)
@@ -273,7 +273,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             bytesRead += bytes;
             long wait = worker.Budget.Spend(bytes, log.Directory.UptimeMs);
             if (wait > 0)
-                await worker.Delay.WaitAsync(wait);
+                await worker.Scheduler.PauseAsync(TimeSpan.FromMilliseconds(Math.Min(wait, Limits.HousekeepingSleepMs)), worker.Stopping);
         }
     }
 

@@ -20,7 +20,7 @@ internal sealed class LogCleaner(LogStore store)
     private readonly Lock gate = new();
     private readonly MemoryBudget memory = store.Options.Memory;
     private readonly DirtyLogs dirty = new(store);
-    private readonly List<(CleanerWorker Worker, Task Loop)> workers = [];
+    private readonly List<Loop> workers = [];
     private CleanerOptions options = store.Options.Cleaner;
     private (PartitionLog? Log, int Times) outOfMemory;
     private bool running;
@@ -51,7 +51,7 @@ internal sealed class LogCleaner(LogStore store)
                 return;
             options = next;
             StopWorkers();
-            workers.RemoveAll(static worker => worker.Loop.IsCompleted);
+            workers.RemoveAll(static worker => worker.Idle.IsCompleted);
             if (running)
                 StartWorkers();
         }
@@ -64,7 +64,7 @@ internal sealed class LogCleaner(LogStore store)
         {
             running = false;
             StopWorkers();
-            return Task.WhenAll(workers.Select(static worker => worker.Loop));
+            return Task.WhenAll(workers.Select(static worker => worker.Idle));
         }
     }
 
@@ -100,8 +100,8 @@ internal sealed class LogCleaner(LogStore store)
         for (int i = 0; i < options.Threads; i++)
         {
             CleanerWorker worker = CleanerWorker.Of(store.Scheduler, options, budget, memory.Cleaner.Limit);
-            long backoff = options.BackoffMs;
-            workers.Add((worker, memory.StartLoop(store.Scheduler, $"log-cleaner-{i}", () => RunAsync(worker, backoff))));
+            workers.Add(new Loop(this, worker, $"log-cleaner-{i}"));
+            workers[^1].Wake();
         }
     }
 
@@ -111,22 +111,14 @@ internal sealed class LogCleaner(LogStore store)
             return workers.Sum(static each => each.Worker.Keys.Bytes);
     }
 
-    private void StopWorkers()
-    {
-        foreach ((CleanerWorker worker, _) in workers)
-            worker.Delay.Stop();
-    }
+    private void StopWorkers() => workers.ForEach(static worker => worker.StopAsync());
 
-    private async Task RunAsync(CleanerWorker worker, long backoffMs)
+    private async Task<NextTurn> TurnAsync(CleanerWorker worker)
     {
-        while (!worker.Delay.IsStopped)
-        {
-            bool cleaned = await CleanOneAsync(worker);
-            if (store.AnyLog(MayRetain))
-                await worker.RunBlocking(Retain);
-            if (!cleaned)
-                await worker.Delay.WaitAsync(backoffMs);
-        }
+        bool cleaned = await CleanOneAsync(worker);
+        if (store.AnyLog(MayRetain))
+            await worker.RunBlocking(Retain);
+        return cleaned ? NextTurn.Now : NextTurn.WithinMs(Math.Clamp(options.BackoffMs, 1, Limits.HousekeepingSleepMs));
     }
 
     // The only place that handles a failure of cleaning.
@@ -242,4 +234,12 @@ internal sealed class LogCleaner(LogStore store)
         log.Config.Compact && (log.Config.Delete || (log.SegmentCount > 1 && log.State.Segments[1].BaseOffset <= log.LogStartOffset));
 
     private long Now() => store.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private sealed class Loop(LogCleaner cleaner, CleanerWorker worker, string name)
+        : BackgroundLoop(worker.Scheduler, name, cleaner.memory)
+    {
+        public CleanerWorker Worker => worker;
+
+        protected override Task<NextTurn> TurnAsync(CancellationToken stopped) => cleaner.TurnAsync(worker with { Stopping = stopped });
+    }
 }

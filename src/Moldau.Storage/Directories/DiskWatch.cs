@@ -1,3 +1,4 @@
+using Moldau.Protocol.Transport;
 using Moldau.Storage.Logs;
 
 namespace Moldau.Storage.Directories;
@@ -11,7 +12,7 @@ namespace Moldau.Storage.Directories;
 /// flushes and creations that do not end. A log that is being moved may wait for the disk of the other directory (<see
 /// cref="LogState.WaitsFor"/>).
 /// </remarks>
-internal sealed class DiskWatch(LogStore store, LogDirectory directory)
+internal sealed class DiskWatch(LogStore store, LogDirectory directory) : BackgroundLoop(store.Scheduler, "disk-watch")
 {
     /// <summary>
     /// The time after which a write counts as blocked. Writes go to the page cache, and take some hundred milliseconds at most if the
@@ -34,11 +35,10 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
     private readonly Lock gate = new();
     private readonly List<long> creations = [],
         awaitedFlushes = [];
-    private readonly CancellationTokenSource closed = new();
     private volatile bool isAwake,
         isBlocked,
         isHanging;
-    private bool isRunning;
+    private int idleRounds;
     private long slowAtMs;
 
     /// <summary>Gets whether a write hangs at present. Others would only hang too.</summary>
@@ -48,10 +48,12 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
     public bool IsHanging => isHanging;
 
     /// <summary>Called before each change of a log.</summary>
-    public void Wake()
+    public void Changing()
     {
-        if (!isAwake)
-            Start();
+        if (isAwake)
+            return;
+        isAwake = true;
+        Schedule(NextTurn.After(Interval));
     }
 
     /// <summary>Runs the creation of a log, which may hang too.</summary>
@@ -71,15 +73,12 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
             awaitedFlushes
         );
 
-    /// <summary>Ends the loop. It changes nothing, so that nobody waits for its end.</summary>
-    public void Stop() => closed.Cancel();
-
     private T Watch<T>(Func<T> operation, List<long> running)
     {
         long begun = directory.UptimeMs;
         lock (gate)
             running.Add(begun);
-        Wake();
+        Changing();
         try
         {
             return operation();
@@ -91,43 +90,13 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory)
         }
     }
 
-    private void Start()
+    protected override Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        isAwake = true;
-        lock (gate)
-        {
-            if (isRunning || closed.IsCancellationRequested)
-                return;
-            isRunning = true;
-            store.Scheduler.Start("disk-watch", RunAsync);
-        }
-    }
-
-    private async Task RunAsync()
-    {
-        int idleRounds = 0;
-        while (true)
-        {
-            try
-            {
-                await store.Scheduler.Delay(Interval, closed.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
-
-            (TimeSpan write, TimeSpan flush) = Look();
-            Judge(write, flush);
-            idleRounds = isAwake || isHanging || write + flush > TimeSpan.Zero ? 0 : idleRounds + 1;
-            isAwake = false;
-            lock (gate)
-            {
-                isRunning = idleRounds < IdleRoundsMax || isAwake;
-                if (!isRunning)
-                    return;
-            }
-        }
+        (TimeSpan write, TimeSpan flush) = Look();
+        Judge(write, flush);
+        idleRounds = isAwake || isHanging || write + flush > TimeSpan.Zero ? 0 : idleRounds + 1;
+        isAwake = false;
+        return Task.FromResult(idleRounds < IdleRoundsMax ? NextTurn.After(Interval) : NextTurn.WhenWoken);
     }
 
     // Returns for how long the oldest write and the oldest flush have been in progress.

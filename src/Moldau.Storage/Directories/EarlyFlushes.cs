@@ -12,7 +12,7 @@ namespace Moldau.Storage.Directories;
 /// The other logs of the topic are prepared, and the rest of the directory too if they are few. An append does not depend on this: it
 /// prepares its own log if it comes first.
 /// </remarks>
-internal sealed class EarlyFlushes(LogStore store, LogDirectory directory)
+internal sealed class EarlyFlushes(LogStore store, LogDirectory directory) : BackgroundLoop(store.Scheduler, "early-flushes")
 {
     private const long SaturatedMs = 500;
 
@@ -20,13 +20,11 @@ internal sealed class EarlyFlushes(LogStore store, LogDirectory directory)
     private readonly string threads = $"early flushes in {directory.Path}";
     private readonly Lock gate = new();
     private HashSet<string> requested = [];
-    private Task running = Task.CompletedTask;
     private volatile bool isOpen;
-    private bool isRunning;
 
     private long NowMs => directory.Scheduler.Time.MonotonicMs;
 
-    private bool GoesOn => isOpen && directory is { IsOffline: false, IsBlocked: false, IsHanging: false };
+    private bool GoesOn => isOpen && !IsStopped && directory is { IsOffline: false, IsBlocked: false, IsHanging: false };
 
     /// <summary>Begins to accept requests.</summary>
     public void Start() => isOpen = true;
@@ -36,20 +34,8 @@ internal sealed class EarlyFlushes(LogStore store, LogDirectory directory)
     {
         lock (gate)
         {
-            if (!GoesOn || !IsDue(waiting) || !requested.Add(waiting.Partition.Topic) || isRunning)
-                return;
-            isRunning = true;
-            running = directory.Scheduler.Start("early-flushes", RunAsync);
-        }
-    }
-
-    /// <summary>Stops after the logs in progress.</summary>
-    public Task StopAsync()
-    {
-        lock (gate)
-        {
-            isOpen = false;
-            return running;
+            if (GoesOn && IsDue(waiting) && requested.Add(waiting.Partition.Topic))
+                Wake();
         }
     }
 
@@ -60,28 +46,29 @@ internal sealed class EarlyFlushes(LogStore store, LogDirectory directory)
         && log.TopicId != Uuid.Zero
         && WellKnown.SpaceUseOf(log.Partition) == SpaceUse.Records;
 
-    private async Task RunAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        while (TakeRequested() is { } topics)
-        {
-            LogState[] logs = Choose(topics);
-            int next = -1,
-                workers = Math.Min(logs.Length, Limits.ConcurrentEarlyFlushes);
-            await Task.WhenAll(Enumerable.Range(0, workers).Select(_ => WorkerAsync()));
+        HashSet<string> topics;
+        lock (gate)
+            (topics, requested) = (requested, []);
+        LogState[] logs = topics.Count > 0 && GoesOn ? Choose(topics) : [];
+        int next = -1,
+            workers = Math.Min(logs.Length, Limits.ConcurrentEarlyFlushes);
+        await Task.WhenAll(Enumerable.Range(0, workers).Select(_ => WorkerAsync()));
+        return NextTurn.WhenWoken;
 
-            async Task WorkerAsync()
+        async Task WorkerAsync()
+        {
+            for (int i = Interlocked.Increment(ref next); i < logs.Length && GoesOn; i = Interlocked.Increment(ref next))
             {
-                for (int i = Interlocked.Increment(ref next); i < logs.Length && GoesOn; i = Interlocked.Increment(ref next))
-                {
-                    if (!topics.Contains(logs[i].Partition.Topic) && IsOtherRequested(topics))
-                        return;
-                    long beganMs = NowMs;
-                    if (!await TryPrepareAsync(logs[i]))
-                        return;
-                    // The device is saturated, and flushes that somebody waits for queue behind these. One worker stays.
-                    if (NowMs - beganMs > SaturatedMs && Interlocked.Decrement(ref workers) > 0)
-                        return;
-                }
+                if (!topics.Contains(logs[i].Partition.Topic) && IsOtherRequested(topics))
+                    return;
+                long beganMs = NowMs;
+                if (!await TryPrepareAsync(logs[i]))
+                    return;
+                // The device is saturated, and flushes that somebody waits for queue behind these. One worker stays.
+                if (NowMs - beganMs > SaturatedMs && Interlocked.Decrement(ref workers) > 0)
+                    return;
             }
         }
     }
@@ -90,16 +77,6 @@ internal sealed class EarlyFlushes(LogStore store, LogDirectory directory)
     {
         lock (gate)
             return !requested.IsSubsetOf(topics);
-    }
-
-    private HashSet<string>? TakeRequested()
-    {
-        lock (gate)
-        {
-            (HashSet<string> topics, requested) = (requested, []);
-            isRunning = topics.Count > 0 && GoesOn;
-            return isRunning ? topics : null;
-        }
     }
 
     private LogState[] Choose(HashSet<string> topics)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Protocol.Transport;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
 
@@ -9,19 +10,17 @@ namespace Moldau.Storage.Directories;
 /// <c>flush.ms</c>, expiry of producers, delayed deletions, and reclaiming space. The loop sleeps until the next job is due. There are no
 /// timers per partition.
 /// </summary>
-internal sealed class Housekeeping
+internal sealed class Housekeeping : BackgroundLoop
 {
     private readonly LogStore store;
     private readonly LogDirectory directory;
     private readonly Job[] jobs;
-    private readonly Lock gate = new();
-    private TaskCompletionSource wake = New();
-    private Task loop = Task.CompletedTask;
     private long fullUntilMs;
-    private bool stopping;
-    private volatile bool isFull;
+    private volatile bool isStarted,
+        isFull;
 
     public Housekeeping(LogStore store, LogDirectory directory)
+        : base(store.Scheduler, "log-housekeeping", store.Options.Memory)
     {
         this.store = store;
         this.directory = directory;
@@ -45,66 +44,29 @@ internal sealed class Housekeeping
     /// <summary>Gets whether the volume counts as full since a write or the records of a client were refused.</summary>
     public bool IsFull => isFull;
 
-    /// <summary>Starts the loop.</summary>
+    /// <summary>Starts the loop. Until then, waking it does nothing.</summary>
     public void Start()
     {
         long now = directory.UptimeMs;
         foreach (Job job in jobs)
             job.DueMs = AddDelay(now, job.FirstMs ?? job.IntervalMs);
-        loop = directory.Memory.StartLoop(store.Scheduler, "log-housekeeping", RunAsync);
+        isStarted = true;
+        Wake();
     }
 
-    /// <summary>Runs the jobs that are due now.</summary>
-    public void Wake()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        lock (gate)
-            wake.TrySetResult();
-    }
-
-    /// <summary>Stops the loop after its current job.</summary>
-    public Task StopAsync()
-    {
-        lock (gate)
+        if (!isStarted)
+            return NextTurn.WhenWoken;
+        await WorkAsync();
+        long now = directory.UptimeMs;
+        foreach (Job job in jobs)
         {
-            stopping = true;
-            wake.TrySetResult();
-            return loop;
+            if (job.DueMs <= now)
+                job.DueMs = Next(now, job.IntervalMs);
         }
-    }
 
-    private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private async Task RunAsync()
-    {
-        while (true)
-        {
-            TaskCompletionSource woken;
-            lock (gate)
-            {
-                if (stopping)
-                    return;
-                if (wake.Task.IsCompleted)
-                    wake = New();
-                woken = wake;
-            }
-
-            await WorkAsync();
-            long now = directory.UptimeMs;
-            foreach (Job job in jobs)
-            {
-                if (job.DueMs <= now)
-                    job.DueMs = Next(now, job.IntervalMs);
-            }
-
-            // A single task, not Task.WhenAny, which would continue on a thread of the pool.
-            await using ITimer alarm = store.Scheduler.Time.CreateTimer(
-                static state => ((TaskCompletionSource)state!).TrySetResult(),
-                woken,
-                TimeSpan.FromMilliseconds(SleepMs(now)),
-                Timeout.InfiniteTimeSpan
-            );
-            await woken.Task;
-        }
+        return NextTurn.WithinMs(SleepMs(now));
     }
 
     private async Task WorkAsync()
@@ -118,7 +80,7 @@ internal sealed class Housekeeping
             await directory.RunBlocking(() => directory.Deletions.Run(now));
         foreach (Job job in jobs)
         {
-            if (directory.IsOffline || stopping)
+            if (directory.IsOffline || IsStopped)
                 return;
             bool due = job.DueMs <= now && (job.OnlyWhen is null || job.OnlyWhen());
             if (!due && job.AlsoWhen?.Invoke() != true)
@@ -226,7 +188,7 @@ internal sealed class Housekeeping
     private void Retain()
     {
         long pausedMs = directory.UptimeMs;
-        foreach (PartitionLog log in LogsHere().TakeWhile(_ => !directory.IsOffline && !Volatile.Read(ref stopping)))
+        foreach (PartitionLog log in LogsHere().TakeWhile(_ => !directory.IsOffline && !IsStopped))
         {
             // Separate failure handling for each log: one that lacks space for a new segment must not keep the others from freeing some.
             Guarded(() => Retain(log, store.Logger, Now()));

@@ -283,17 +283,8 @@ public sealed class LogDirectory
     }
 
     /// <summary>Waits before a flush is repeated that lacked space or descriptors, unless the store closes.</summary>
-    internal async Task PauseAfterShortageAsync(CancellationToken closing)
-    {
-        try
-        {
-            await Scheduler.Delay(TimeSpan.FromMilliseconds(Limits.ShortagePauseMs), closing);
-        }
-        catch (OperationCanceledException)
-        {
-            // The rest is flushed when the logs are closed.
-        }
-    }
+    internal Task PauseAfterShortageAsync(CancellationToken closing) =>
+        Scheduler.PauseAsync(TimeSpan.FromMilliseconds(Limits.ShortagePauseMs), closing);
 
     /// <summary>Returns a random number.</summary>
     internal UInt128 Unique() => store.Unique();

@@ -87,7 +87,7 @@ internal static class GuardedAppends
     // A thread that writes to a disk that hangs cannot be freed. The node cannot do without its metadata log.
     private static bool MayAppend(LogState log, int bytes, SpaceUse use)
     {
-        log.Directory.Watch.Wake();
+        log.Directory.Watch.Changing();
         return use == SpaceUse.MetadataLog || (!log.IsBlocked && log.Directory.HasRoomFor(bytes, use));
     }
 

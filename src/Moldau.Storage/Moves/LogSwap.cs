@@ -28,7 +28,7 @@ internal static class LogSwap
         LogState source = log.State,
             target = copy.State;
         copy.Flush();
-        target.Directory.Watch.Wake();
+        target.Directory.Watch.Changing();
         lock (source.SwapGate)
             lock (source.Flush.Gate)
             {

@@ -1,3 +1,4 @@
+using Moldau.Protocol.Transport;
 using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Scrubbing;
@@ -7,20 +8,19 @@ namespace Moldau.Storage.Scrubbing;
 /// flush waits behind them. Between passes the loop wakes once an hour.
 /// </summary>
 internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
+    : BackgroundLoop(store.Scheduler, "log-scrubber", store.Options.Memory)
 {
     private readonly Lock gate = new();
     private readonly string threads = $"scrub of {directory.Path}";
-    private TaskCompletionSource wake = New();
-    private Task loop = Task.CompletedTask;
     private ScrubProgress progress = new(directory.Path);
     private ScrubRequest? pending;
-    private bool stopping;
+    private volatile bool isStarted;
 
     // Used by the loop only. A pass is incomplete while there is a position.
     private ScrubPosition? position;
     private ScrubRequest? requested;
-    private long startedMs,
-        savedMs;
+    private long? startedMs;
+    private long savedMs;
 
     /// <summary>Gets the current or last pass.</summary>
     public ScrubProgress Progress
@@ -39,8 +39,12 @@ internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
 
     private ScrubOptions Options => store.Scrubber.Options;
 
-    /// <summary>Starts the loop.</summary>
-    public void Start() => loop = directory.Memory.StartLoop(store.Scheduler, "log-scrubber", RunAsync);
+    /// <summary>Starts the loop. Until then, waking it does nothing.</summary>
+    public void Start()
+    {
+        isStarted = true;
+        Wake();
+    }
 
     /// <summary>Starts a new pass, with a rate of its own unless that is null.</summary>
     public void Request(long? bytesPerSecond)
@@ -50,37 +54,26 @@ internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
         Wake();
     }
 
-    /// <summary>Ends the current pause.</summary>
-    public void Wake()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        lock (gate)
-            wake.TrySetResult();
-    }
-
-    /// <summary>Stops the loop after its current step.</summary>
-    public Task StopAsync()
-    {
-        lock (gate)
-            stopping = true;
-        Wake();
-        return loop;
-    }
-
-    private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private async Task RunAsync()
-    {
-        startedMs = directory.UptimeMs;
-        await directory.RunBlocking(() => Guarded(Load));
-        while (!Volatile.Read(ref stopping) && !directory.IsOffline)
+        if (!isStarted || directory.IsOffline)
+            return NextTurn.WhenWoken;
+        if (startedMs is null)
         {
-            long waitMs = WaitMs();
-            if (TryBegin(isDue: waitMs <= 0))
-                await ScrubAsync();
-            else
-                await PauseAsync(waitMs);
+            long nowMs = directory.UptimeMs;
+            await directory.RunBlocking(() => Guarded(Load));
+            startedMs = nowMs;
+            return NextTurn.Now;
         }
+
+        long waitMs = WaitMs();
+        if (!TryBegin(isDue: waitMs <= 0))
+            return Within(waitMs);
+        await ScrubAsync();
+        return NextTurn.Now;
     }
+
+    private static NextTurn Within(long pauseMs) => NextTurn.WithinMs(Math.Clamp(pauseMs, 1, Limits.HousekeepingSleepMs));
 
     private void Load()
     {
@@ -101,7 +94,7 @@ internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
         if (interval <= 0)
             return long.MaxValue;
         long delay = progress.Started is null ? Limits.FirstScrubMs : store.Options.InitialTaskDelayMs;
-        long first = Math.Min(delay, interval) - (directory.UptimeMs - startedMs);
+        long first = Math.Min(delay, interval) - (directory.UptimeMs - startedMs!.Value);
         return progress.Started is { } last && position is null
             ? Math.Max(first, interval - Math.Abs(directory.NowMs - last.ToUnixTimeMilliseconds()))
             : first;
@@ -134,7 +127,7 @@ internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
     private bool IsInterrupted()
     {
         lock (gate)
-            return stopping || pending is not null || directory.IsOffline || (requested is null && Options.IntervalMs <= 0);
+            return IsStopped || pending is not null || directory.IsOffline || (requested is null && Options.IntervalMs <= 0);
     }
 
     private async Task ScrubAsync()
@@ -149,7 +142,7 @@ internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
             await store.Scheduler.RunBlockingOn(threads, () => spent = Step(pass, Math.Clamp(rate / 4, 1, Limits.ScrubStepBytesMax)));
             // A new rate ends the pause.
             if (position is not null && spent * 1000 / rate - (directory.UptimeMs - beganMs) is > 0 and var pauseMs)
-                await PauseAsync(pauseMs);
+                await PauseAsync(Within(pauseMs));
         }
 
         await store.Scheduler.RunBlockingOn(threads, Save);
@@ -199,21 +192,6 @@ internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
             else
                 directory.Fail(broken);
         }
-    }
-
-    // A single task, not Task.WhenAny, which would continue on a thread of the pool.
-    private async Task PauseAsync(long milliseconds)
-    {
-        TaskCompletionSource woken = wake;
-        await using ITimer alarm = store.Scheduler.Time.CreateTimer(
-            static state => ((TaskCompletionSource)state!).TrySetResult(),
-            woken,
-            TimeSpan.FromMilliseconds(Math.Clamp(milliseconds, 1, Limits.HousekeepingSleepMs)),
-            Timeout.InfiniteTimeSpan
-        );
-        await woken.Task;
-        lock (gate)
-            wake = New();
     }
 
     private sealed record ScrubRequest(long? BytesPerSecond);

@@ -29,10 +29,7 @@ public sealed class DirectoryMessageTests
                 process.Scheduler,
                 lines
             );
-            store.Listener = new LogEvents(new PartitionTable(), RaftNode.Partition, static () => { }, static () => { }, fatal.Add, lines)
-            {
-                Store = store,
-            };
+            store.Listener = new LogEvents(new PartitionTable(), RaftNode.Partition, fatal.Add, lines) { Store = store };
             PartitionLog log = store.Create(new TopicPartition("orders", 0), new Uuid(1, 1), LogConfig.Default);
             host.Disk.Faults.FailWrite(failure: DiskFailure.Io, pathContains: "orders-0");
             Assert.Equal(ErrorCode.KafkaStorageError, log.AppendAsFollower(Batch()).Error);

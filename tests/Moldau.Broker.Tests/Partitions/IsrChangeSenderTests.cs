@@ -90,7 +90,7 @@ public sealed class IsrChangesTests
         Assert.All(requests, static request =>
             Assert.Equal([1, 3], request.Topics[0].Partitions[0].NewIsrWithEpochs.Select(static member => member.BrokerId))
         );
-        changes.Stop();
+        _ = changes.StopAsync();
     }
 
     private static List<AlterPartitionRequest> Request(LedPartition led, Queue<Func<AlterPartitionRequest, IResponse?>> answers)

@@ -127,7 +127,7 @@ public sealed class LeaderTests
         led.Partition.IsrRefused(Assert.Single(led.Changes), ErrorCode.IneligibleReplica);
         ValueTask<ErrorCode> wait = led.Partition.WaitForCommitAsync(1, led.Append("a").LeaderEpoch, purgatory, long.MaxValue, default);
         Assert.Equal(0, led.Partition.HighWatermark);
-        led.Metadata.BrokersChanged = led.Partition.ReviewFollowers;
+        led.Metadata.BrokersChanged += led.Partition.ReviewFollowers;
         led.Fence(2);
         Assert.Equal(1, led.Partition.HighWatermark);
         Assert.Equal(ErrorCode.None, await wait);

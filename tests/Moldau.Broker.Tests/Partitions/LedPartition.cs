@@ -56,17 +56,7 @@ internal sealed class LedPartition : IAsyncDisposable
             replication
         );
         Partitions.Add(Partition);
-        store.Listener = new LogEvents(
-            Partitions,
-            new TopicPartition("none", 0),
-            static () => { },
-            static () => { },
-            static _ => { },
-            NullLogger.Instance
-        )
-        {
-            Store = store,
-        };
+        store.Listener = new LogEvents(Partitions, new TopicPartition("none", 0), static _ => { }, NullLogger.Instance) { Store = store };
     }
 
     public SimulatedDisk Disk { get; }

@@ -99,21 +99,13 @@ public sealed class ReplicaFetcherTests
                     world.Scheduler
                 );
                 var fetcher = new ReplicaFetcher(leader, services);
-                store.Listener = new LogEvents(
-                    new PartitionTable(),
-                    new TopicPartition("none", 0),
-                    static () => { },
-                    static () => { },
-                    static _ => { },
-                    NullLogger.Instance
-                )
+                var events = new LogEvents(new PartitionTable(), new TopicPartition("none", 0), static _ => { }, NullLogger.Instance);
+                events.PartitionFlushed += _ =>
                 {
-                    PartitionFlushed = _ =>
-                    {
-                        fetcher.Flushed(partitions[1]);
-                        EndFlush(fetcher, partitions[0]);
-                    },
+                    fetcher.Flushed(partitions[1]);
+                    EndFlush(fetcher, partitions[0]);
                 };
+                store.Listener = events;
                 await scenario(world, fetcher, partitions, asked.Task, begun.Task);
                 await fetcher.StopAsync();
                 await store.CloseAsync(clean: false);

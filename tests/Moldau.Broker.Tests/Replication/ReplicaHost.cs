@@ -100,19 +100,10 @@ internal sealed class ReplicaHost(int id, SimulatedProcess process, IReadOnlyDic
                         services
                     )
             );
-            store.Listener = new LogEvents(
-                Partitions,
-                RaftNode.Partition,
-                static () => { },
-                static () => { },
-                static failure => throw failure,
-                logger
-            )
-            {
-                Store = store,
-                PartitionFlushed = fetchers.LogFlushed,
-                DirectoryBlocked = fetchers.DirectoryBlocked,
-            };
+            var events = new LogEvents(Partitions, RaftNode.Partition, static failure => throw failure, logger) { Store = store };
+            events.PartitionFlushed += fetchers.LogFlushed;
+            events.DirectoryBlocked += fetchers.DirectoryBlocked;
+            store.Listener = events;
             Serve();
             IsRunning = true;
         });

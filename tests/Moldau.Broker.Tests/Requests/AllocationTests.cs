@@ -49,10 +49,7 @@ public sealed class AllocationTests : IAsyncLifetime
             scheduler,
             NullLogger.Instance
         );
-        store.Listener = new LogEvents(partitions, new TopicPartition("none", 0), () => { }, () => { }, _ => { }, NullLogger.Instance)
-        {
-            Store = store,
-        };
+        store.Listener = new LogEvents(partitions, new TopicPartition("none", 0), _ => { }, NullLogger.Instance) { Store = store };
         for (int i = 0; i < Partitions; i++)
             Host(i);
         var finder = new PartitionFinder(partitions, metadata, nodeId: 1);

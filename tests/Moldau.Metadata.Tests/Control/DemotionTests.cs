@@ -398,7 +398,7 @@ public sealed class DemotionTests
 
         cluster.Run(new ControllerResult<int>([Stored("1:x::0,,2:5:no:0,-3:5::0")], 0, true));
 
-        Assert.Empty(RecentDelay.FromTags([new UnknownTag(RecentDelay.Tag, new byte[33])]));
+        Assert.Empty(RecentDelay.FromTags([new UnknownTag(OwnTags.BrokerHeartbeat.Delays.Number, new byte[33])]));
         Assert.Empty(Demotions);
 
         static MetadataRecord Stored(string value)

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Tiering.Backups;
@@ -62,8 +61,9 @@ internal sealed record PointAnswer(PointOutcome Outcome)
 /// <summary>Carries orders and answers between brokers, in a tagged field of DescribeCluster (docs/adr/0037).</summary>
 internal static class PointTag
 {
-    private const int Number = InsightTag.Number + 2,
-        OrderBytes = 1 + sizeof(long);
+    private static readonly OwnTag Field = OwnTags.DescribeCluster.RestorePoint;
+
+    private const int OrderBytes = 1 + sizeof(long);
 
     /// <summary>Creates a request.</summary>
     public static DescribeClusterRequest Ask(PointOrder order)
@@ -71,12 +71,12 @@ internal static class PointTag
         byte[] data = new byte[OrderBytes];
         data[0] = (byte)order.Step;
         BinaryPrimitives.WriteInt64BigEndian(data.AsSpan(1), order.Id);
-        return new DescribeClusterRequest { UnknownTags = [new UnknownTag(Number, data)] };
+        return new DescribeClusterRequest { UnknownTags = [Field.With(data)] };
     }
 
     /// <summary>Returns the order in a request; null if it has none. Further bytes are for later releases.</summary>
     public static PointOrder? OrderOf(DescribeClusterRequest request) =>
-        Find(request.UnknownTags) is { Length: >= OrderBytes } data
+        Field.In(request.UnknownTags) is { Length: >= OrderBytes } data
             ? new PointOrder(BinaryPrimitives.ReadInt64BigEndian(data.AsSpan(1)), (PointStep)data[0])
             : null;
 
@@ -93,7 +93,7 @@ internal static class PointTag
         }
 
         writer.WriteBytes(BackupCodec.Encode(answer.Logs), compact: true);
-        response.UnknownTags = [new UnknownTag(Number, writer.ToArray())];
+        response.UnknownTags = [Field.With(writer.ToArray())];
     }
 
     /// <summary>Returns the answer in a response; a failure if it has none, or a malformed one.</summary>
@@ -101,7 +101,7 @@ internal static class PointTag
     {
         try
         {
-            var reader = new WireReader(Find(response.UnknownTags) ?? []);
+            var reader = new WireReader(Field.In(response.UnknownTags) ?? []);
             var answer = new PointAnswer((PointOutcome)reader.ReadInt8());
             List<(int, int)> shards = [];
             for (int count = reader.ReadCount(compact: true); count > 0; count--)
@@ -113,6 +113,4 @@ internal static class PointTag
             return PointAnswer.Failed;
         }
     }
-
-    private static byte[]? Find(List<UnknownTag>? tags) => tags?.Find(static tag => tag.Tag == Number).Data;
 }

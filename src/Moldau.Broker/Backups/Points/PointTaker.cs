@@ -18,9 +18,9 @@ internal sealed class PointTaker(
     MetadataSaver metadata,
     PointMember local,
     BrokerChannel channel
-)
+) : BackgroundLoop(services.Scheduler, "restore points")
 {
-    private readonly Signal wake = new(services.Scheduler.Time);
+    private Func<MetadataImage> published = null!;
     private volatile Progress? progress;
     private volatile bool isLast;
     private (PointName Name, byte[] Hash)? written;
@@ -47,38 +47,41 @@ internal sealed class PointTaker(
             }
             : null;
 
-    /// <summary>Takes points until <see cref="Finish"/> or the cancellation.</summary>
-    /// <param name="published">Returns the current metadata.</param>
-    /// <param name="cancellation">Ends the work.</param>
-    public async Task RunAsync(Func<MetadataImage> published, CancellationToken cancellation)
-    {
-        for (bool isDone = false; !isDone; )
-        {
-            int intervalMs = services.Options.IntervalMs;
-            await wake.WaitAsync(TimeSpan.FromMilliseconds(intervalMs - services.NowMs % intervalMs + 1));
-            isDone = isLast;
-            MetadataImage image = published();
-            int? first = image.Cluster.Brokers.Values.Where(static broker => broker.IsActive).Min(static broker => (int?)broker.Id);
-            if (first != services.NodeId || Absent(image).Any() || cancellation.IsCancellationRequested)
-            {
-                progress = null;
-                continue;
-            }
+    private NextTurn AtNextInterval => NextTurn.WithinMs(services.Options.IntervalMs - services.NowMs % services.Options.IntervalMs + 1);
 
+    /// <summary>Begins to take points.</summary>
+    /// <param name="published">Returns the current metadata.</param>
+    public void Start(Func<MetadataImage> published)
+    {
+        this.published = published;
+        Schedule(AtNextInterval);
+    }
+
+    /// <summary>Takes a last point. Completes when that is done. Thread-safe.</summary>
+    public Task FinishAsync()
+    {
+        isLast = true;
+        if (published is not null)
+            Wake();
+        return Idle;
+    }
+
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
+    {
+        bool isDone = isLast;
+        MetadataImage image = published();
+        int? first = image.Cluster.Brokers.Values.Where(static broker => broker.IsActive).Min(static broker => (int?)broker.Id);
+        if (first != services.NodeId || Absent(image).Any())
+            progress = null;
+        else
+        {
             progress ??= new Progress(services.NowMs);
-            if (!await services.TryAsync("Taking a restore point", () => TakeAsync(published, cancellation), cancellation))
+            if (!await services.TryAsync("Taking a restore point", () => TakeAsync(stopped), stopped))
                 progress = progress with { Obstacle = services.LastFailure?.Message };
             Review();
         }
 
-        wake.Dispose();
-    }
-
-    /// <summary>Ends <see cref="RunAsync"/>, after a last point unless it is cancelled. Thread-safe.</summary>
-    public void Finish()
-    {
-        isLast = true;
-        wake.Set();
+        return isDone ? NextTurn.WhenWoken : AtNextInterval;
     }
 
     // Equal for points between which nothing has changed.
@@ -96,7 +99,7 @@ internal sealed class PointTaker(
             )
         );
 
-    private async Task TakeAsync(Func<MetadataImage> published, CancellationToken cancellation)
+    private async Task TakeAsync(CancellationToken cancellation)
     {
         int[] brokers = [.. published().Cluster.Brokers.Values.Where(static broker => !broker.Fenced).Select(static broker => broker.Id)];
         var attempt = new PointAttempt(services, local, channel, brokers);

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Moldau.Client.Waiting;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
 

@@ -14,6 +14,7 @@ namespace Moldau.Broker.Backups.Verifying;
 /// The next round replaces what is lost, and tiered storage repairs its own segments.
 /// </summary>
 internal sealed class BackupVerifier(BackupServices services, RoundWriter writer)
+    : BackgroundLoop(services.Scheduler, "backup verification")
 {
     private const long RereadMs = 7 * 86_400_000L;
 
@@ -21,6 +22,7 @@ internal sealed class BackupVerifier(BackupServices services, RoundWriter writer
     private const int FaultsMax = 10_000;
 
     private HashSet<string> intact = [];
+    private Func<string> describe = null!;
     private bool hasUnread;
     private long forgottenMs = services.NowMs,
         verifiedMs;
@@ -31,26 +33,29 @@ internal sealed class BackupVerifier(BackupServices services, RoundWriter writer
     /// <summary>Gets the time since the last verification; null before the first. Thread-safe.</summary>
     public long? VerifiedAgoMs => Volatile.Read(ref verifiedMs) is > 0 and var timeMs ? services.NowMs - timeMs : null;
 
-    /// <summary>Verifies the backup in each interval, until the cancellation.</summary>
+    private int SoonMs => Math.Min(services.Options.VerifyIntervalMs, services.Options.AgeMs);
+
+    /// <summary>Begins to verify the backup in each interval.</summary>
     /// <param name="describe">Returns the age and the window of the backup, as a phrase.</param>
-    /// <param name="cancellation">Ends the work.</param>
-    public async Task RunAsync(Func<string> describe, CancellationToken cancellation)
+    public void Start(Func<string> describe)
     {
-        int intervalMs = services.Options.VerifyIntervalMs,
-            soonMs = Math.Min(intervalMs, services.Options.AgeMs);
-        for (long waitMs = soonMs; await services.Scheduler.PauseAsync(TimeSpan.FromMilliseconds(waitMs), cancellation); )
-        {
-            (long beganMs, bool hadFaults) = (services.Scheduler.Time.MonotonicMs, services.Lost.Faults.Count > 0);
-            bool isDone = await services.TryAsync("Verifying the backup", () => VerifyAsync(describe, cancellation), cancellation);
-            // New damage is looked at again when rounds have had the time to repair it.
-            waitMs =
-                isDone && (hadFaults || services.Lost.Faults.Count == 0)
-                    ? Math.Max(soonMs, intervalMs - (services.Scheduler.Time.MonotonicMs - beganMs))
-                    : soonMs;
-        }
+        this.describe = describe;
+        Schedule(NextTurn.WithinMs(SoonMs));
     }
 
-    private async Task VerifyAsync(Func<string> describe, CancellationToken cancellation)
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
+    {
+        (long beganMs, bool hadFaults) = (Scheduler.Time.MonotonicMs, services.Lost.Faults.Count > 0);
+        bool isDone = await services.TryAsync("Verifying the backup", () => VerifyAsync(stopped), stopped);
+        // New damage is looked at again when rounds have had the time to repair it.
+        return NextTurn.WithinMs(
+            isDone && (hadFaults || services.Lost.Faults.Count == 0)
+                ? Math.Max(SoonMs, services.Options.VerifyIntervalMs - (Scheduler.Time.MonotonicMs - beganMs))
+                : SoonMs
+        );
+    }
+
+    private async Task VerifyAsync(CancellationToken cancellation)
     {
         if (writer.State is not { Metadata: not null } state)
             return;

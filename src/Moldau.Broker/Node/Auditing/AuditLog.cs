@@ -11,7 +11,9 @@ namespace Moldau.Broker.Node.Auditing;
 /// queue full are counted in the next record instead.
 /// Thread-safe.
 /// </summary>
-internal sealed class AuditLog(IAuditTarget target, bool includesAllowed, IScheduler scheduler) : IAuditTrail
+internal sealed class AuditLog(IAuditTarget target, bool includesAllowed, IScheduler scheduler)
+    : BackgroundLoop(scheduler, "audit log"),
+        IAuditTrail
 {
     /// <summary>
     /// Maximum number of decisions in one write to the audit log. As one batch they have less than the 1 MB that a topic accepts by
@@ -21,9 +23,7 @@ internal sealed class AuditLog(IAuditTarget target, bool includesAllowed, ISched
 
     private readonly ConcurrentQueue<AuditEntry> queue = new();
     private int queued,
-        lost,
-        isWriting;
-    private Task writing = Task.CompletedTask;
+        lost;
 
     public void Record(Access caller, AclOperation operation, ResourceType type, string name, bool isAllowed)
     {
@@ -38,7 +38,7 @@ internal sealed class AuditLog(IAuditTarget target, bool includesAllowed, ISched
 
         queue.Enqueue(
             new AuditEntry(
-                scheduler.Time.GetUtcNow(),
+                Scheduler.Time.GetUtcNow(),
                 ClientNames.Cut(caller.Principal.Text),
                 caller.Host,
                 operation,
@@ -47,19 +47,18 @@ internal sealed class AuditLog(IAuditTarget target, bool includesAllowed, ISched
                 isAllowed
             )
         );
-        if (Interlocked.Exchange(ref isWriting, 1) == 0)
-            writing = scheduler.Start("audit log", WriteAsync);
+        Wake();
     }
 
     /// <summary>Completes when everything that was recorded has been written, or has been given up.</summary>
-    public Task CompleteAsync() => writing;
+    public Task CompleteAsync() => Idle;
 
     /// <summary>Gives up what cannot be written now. Called when the node stops.</summary>
     /// <returns>The number of records that are missing at the end.</returns>
     public async Task<int> CloseAsync()
     {
         target.Close();
-        await writing;
+        await Idle;
         return Volatile.Read(ref lost);
     }
 
@@ -68,21 +67,14 @@ internal sealed class AuditLog(IAuditTarget target, bool includesAllowed, ISched
     private bool IsOfInterest(AclOperation operation, ResourceType type, string name) =>
         operation != AclOperation.ClusterAction && !target.IsWithin(type, name);
 
-    private async Task WriteAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        do
-        {
-            while (Take() is { Count: > 0 } entries)
-            {
-                int missing = Interlocked.Exchange(ref lost, 0);
-                if (!await target.TryWriteAsync(entries, missing))
-                    Interlocked.Add(ref lost, missing + entries.Count);
-            }
-
-            // Not Volatile.Write, after which the processor may read the queue first: an entry that is added in between would wait for the
-            // next one.
-            Interlocked.Exchange(ref isWriting, 0);
-        } while (!queue.IsEmpty && Interlocked.Exchange(ref isWriting, 1) == 0);
+        if (Take() is not { Count: > 0 } entries)
+            return NextTurn.WhenWoken;
+        int missing = Interlocked.Exchange(ref lost, 0);
+        if (!await target.TryWriteAsync(entries, missing))
+            Interlocked.Add(ref lost, missing + entries.Count);
+        return NextTurn.Now;
     }
 
     private List<AuditEntry> Take()

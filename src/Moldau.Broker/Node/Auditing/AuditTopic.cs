@@ -4,7 +4,6 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Peers;
 using Moldau.Client;
 using Moldau.Client.Connections;
-using Moldau.Client.Waiting;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;

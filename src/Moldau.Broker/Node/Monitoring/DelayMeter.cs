@@ -23,11 +23,10 @@ internal sealed class DelayMeter(NodeContext node, StoragePart storage) : NodePa
 
     private const long SampleMs = 1000;
 
-    private readonly CancellationTokenSource stopped = new();
     private readonly DelayWindow pauses = new(null);
     private readonly Dictionary<LogDirectory, DirectorySampler> directories = [];
     private volatile IReadOnlyList<RecentDelay> latest = [];
-    private bool isStarted;
+    private BackgroundLoop? loop;
 
     /// <summary>Gets the delays of which there are enough samples, that of the process first.</summary>
     public IReadOnlyList<RecentDelay> Latest => latest;
@@ -38,19 +37,14 @@ internal sealed class DelayMeter(NodeContext node, StoragePart storage) : NodePa
 
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
-        if (isStarted || image.Cluster.Brokers.Count < DelayComparison.BrokersMin)
+        if (loop is not null || image.Cluster.Brokers.Count < DelayComparison.BrokersMin)
             return;
         if (image.Cluster.Broker(node.Options.NodeId) is not { IsActive: true } own || own.IncarnationId != node.IncarnationId)
             return;
-        isStarted = true;
-        _ = node.Memory.StartLoop(node.Scheduler, "delay meter", RunAsync);
+        loop = BackgroundLoop.Run(node.Scheduler, "delay meter", RunAsync, node.Memory);
     }
 
-    public override Task StopAsync(bool clean)
-    {
-        stopped.Cancel();
-        return Task.CompletedTask;
-    }
+    public override Task StopAsync(bool clean) => loop?.StopAsync() ?? Task.CompletedTask;
 
     /// <summary>Returns the delays of the process and of each log directory, and which of them are demoted.</summary>
     public IReadOnlyList<DelayReport> Report()
@@ -94,7 +88,7 @@ internal sealed class DelayMeter(NodeContext node, StoragePart storage) : NodePa
             }
         });
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stopped)
     {
         foreach (LogDirectory directory in storage.Store.Directories.Where(static each => each.Id != Uuid.Zero))
             directories[directory] = new DirectorySampler(directory);
@@ -102,7 +96,7 @@ internal sealed class DelayMeter(NodeContext node, StoragePart storage) : NodePa
             sampledMs = tickedMs,
             dueMs = tickedMs + SampleMs,
             longestMs = 0;
-        while (await node.Scheduler.PauseAsync(TimeSpan.FromMilliseconds(TickMs), stopped.Token))
+        while (await node.Scheduler.PauseAsync(TimeSpan.FromMilliseconds(TickMs), stopped))
         {
             long nowMs = NowMs;
             (longestMs, tickedMs) = (Math.Max(longestMs, nowMs - tickedMs - TickMs), nowMs);

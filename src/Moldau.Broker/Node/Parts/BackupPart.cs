@@ -9,7 +9,6 @@ using Moldau.Broker.Publishing;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.Broker.Recovery.Sources;
 using Moldau.Metadata.Configuration;
-using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Node.Parts;
 
@@ -62,11 +61,7 @@ internal sealed class BackupPart(
         Refills = new RefillReporter(Services, node.Metadata, storage.Partitions, refill, () => Backup.State);
         partitions.Changes.TopicDeleting = Backup.Deleting;
         node.RepairSources.Add(new BackupRepairSource(Services, tiering.Services.Reads, () => Backup.State));
-        tiering.Services.KeepsDeleted = Backup.Keeps;
-        tiering.Services.KeepsSegments = Backup.Holds;
-        tiering.Services.UnrecordedSegments = new SavedTier(Services, () => Backup.State).FindAsync;
-        if (options.WindowMs > 0)
-            tiering.Services.Release = (path, ended) => Services.PutAsync(BackupKeys.Released + path, BackupKeys.Mark, ended);
+        tiering.Services.Backup = new SavedTier(Services, Backup);
         return Task.CompletedTask;
     }
 

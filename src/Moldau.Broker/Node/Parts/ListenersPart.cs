@@ -84,10 +84,9 @@ internal sealed class ListenersPart(
             Housekeeping = reporter.Tick,
         };
         network = new NetworkServer(shared, node.Transport);
-        node.ColdCache.IsFull = network.Stalled.CacheIsFull;
+        node.ColdCache.Full += network.Stalled.CacheIsFull;
         node.DynamicConfig.WhenChanged(next => _ = network.ApplyAsync(NetworkOptions.From(next.Values)));
         await network.ApplyAsync(options);
-        node.DynamicConfig.HasCaughtUp = image => quorum.Raft.Status.HasCaughtUp(image.Provenance);
         sasl = new SaslListeners(node, quorum.Raft);
         tls = new TlsListeners(node);
         Bound = [.. node.Options.Listeners.Select(Bind)];

@@ -2,8 +2,11 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Requests;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Control;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
+using Moldau.Security;
 using Moldau.Security.Sasl;
 
 namespace Moldau.Broker.Node.Parts;
@@ -11,7 +14,7 @@ namespace Moldau.Broker.Node.Parts;
 /// <summary>Serves the APIs of SCRAM users and delegation tokens, and removes expired tokens on the controller.</summary>
 internal sealed class LoginsPart(NodeContext node, ControllerPart? controller) : NodePart
 {
-    private readonly CancellationTokenSource stopping = new();
+    private BackgroundLoop? expiry;
 
     public override IEnumerable<ApiHandler> Handlers =>
         [
@@ -44,16 +47,27 @@ internal sealed class LoginsPart(NodeContext node, ControllerPart? controller) :
         TimeSpan interval = TimeSpan.FromMilliseconds(
             Math.Min(node.Options.Values.Get(SaslKeys.DelegationTokenExpiryCheckIntervalMs), int.MaxValue)
         );
-        _ = node.Scheduler.Start("delegation token expiry", () =>
-            new TokenExpiry(controller.Loop, interval, node.Scheduler).RunAsync(stopping.Token)
-        );
+        expiry = BackgroundLoop.Every(node.Scheduler, "delegation token expiry", () => interval, RemoveExpiredTokensAsync);
         return Task.CompletedTask;
     }
 
+    // Not awaited: a removal may wait for the quorum.
     public override Task StopAsync(bool clean)
     {
-        stopping.Cancel();
+        _ = expiry?.StopAsync();
         return Task.CompletedTask;
+    }
+
+    // Only the active controller removes any, and a limited number in each pass.
+    private async Task RemoveExpiredTokensAsync(CancellationToken stopped)
+    {
+        CommittedResult<string> removed;
+        do removed = await controller!.Loop.SubmitAsync(
+            static (core, context) => core.RemoveExpiredDelegationTokens(context),
+            0,
+            Access.Unrestricted
+        );
+        while (removed.Response is not (null or "0"));
     }
 
     private static void Refuse(RequestContext<CreateDelegationTokenRequest, CreateDelegationTokenResponse> context, ErrorCode error)

@@ -145,7 +145,7 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
 
     private void Add(StoragePart storage)
     {
-        storage.PartitionFlushed += log => node.Requests.Traces.Flushed(log.Partition, log.TopicId, log.FlushedOffset);
+        storage.Events.PartitionFlushed += log => node.Requests.Traces.Flushed(log.Partition, log.TopicId, log.FlushedOffset);
         volumes = new VolumeSizeMonitor(storage.Store, node.Scheduler);
         Metrics.Add(new DirectoryMetrics(storage.Store, volumes).Create());
         if (server is not null)

@@ -7,6 +7,7 @@ using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Node.Parts;
 
@@ -22,7 +23,7 @@ internal sealed class PartitionsPart(
     private DirectoryAssignments? assignments;
     private ReplicaMover? mover;
     private IsrChangeSender? isrChanges;
-    private IsrExpiry? isrExpiry;
+    private BackgroundLoop? isrExpiry;
     private FetchSessionCache? fetchSessions;
 
     /// <summary>Gets the updater that applies metadata changes to the partitions. Set by the start.</summary>
@@ -111,9 +112,8 @@ internal sealed class PartitionsPart(
             Events = node.Events,
         };
         long lagMs = options.Values.Get(ReplicationKeys.ReplicaLagTimeMaxMs);
-        isrExpiry = new IsrExpiry(storage.Partitions, lagMs, node.Scheduler);
-        isrExpiry.Start();
-        node.Metadata.BrokersChanged = isrExpiry.BrokersChanged;
+        isrExpiry = IsrExpiry.Start(storage.Partitions, lagMs, node.Scheduler);
+        node.Metadata.BrokersChanged += isrExpiry.Wake;
         Changes = new PartitionApplier(
             storage.Store,
             storage.Partitions,
@@ -140,7 +140,8 @@ internal sealed class PartitionsPart(
     {
         if (isrExpiry is not null)
             await isrExpiry.StopAsync();
-        isrChanges?.Stop();
+        // Not awaited: when a cluster stops, the last nodes have no controller that answers.
+        _ = isrChanges?.StopAsync();
         if (mover is not null)
             await mover.StopAsync();
         if (assignments is not null)

@@ -2,6 +2,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
 
 namespace Moldau.Broker.Node.Parts;
 
@@ -10,7 +11,8 @@ namespace Moldau.Broker.Node.Parts;
 /// that observe the metadata, because it replays the metadata log from the start.
 /// </summary>
 internal sealed class PublisherPart(NodeContext node, QuorumPart quorum, PartitionsPart? partitions, IReadOnlyList<NodePart> parts)
-    : NodePart
+    : NodePart,
+        IMetadataObserver
 {
     private MetadataPublisher? publisher;
 
@@ -27,6 +29,7 @@ internal sealed class PublisherPart(NodeContext node, QuorumPart quorum, Partiti
         IMetadataObserver[] observers =
         [
             node.DynamicConfig,
+            this,
             .. parts.SelectMany(static part => part.MetadataObservers),
             new StoredConfigReport(
                 node.Options.NodeId,
@@ -38,6 +41,12 @@ internal sealed class PublisherPart(NodeContext node, QuorumPart quorum, Partiti
         publisher = new MetadataPublisher(quorum.Raft, node.Metadata, partitions?.Changes, snapshots, observers, node.Scheduler);
         quorum.Raft.Register(publisher);
         return Task.CompletedTask;
+    }
+
+    public void MetadataChanged(MetadataDelta delta, MetadataImage image)
+    {
+        if (quorum.Raft.Status.HasCaughtUp(image.Provenance))
+            node.DynamicConfig.FixLogins();
     }
 
     public override Task StopAsync(bool clean) => publisher is null ? Task.CompletedTask : publisher.StopAsync();

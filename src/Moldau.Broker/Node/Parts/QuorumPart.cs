@@ -73,8 +73,8 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
             IsAlone = IsAlone,
             Logger = node.Logger,
         };
-        storage.MetadataLogFlushed += Raft.LogFlushed;
-        storage.MetadataLogDamaged += Raft.SuspectDamage;
+        storage.Events.MetadataLogFlushed += Raft.LogFlushed;
+        storage.Events.MetadataLogDamaged += Raft.SuspectDamage;
         await Raft.StartAsync(storage.Store, cancellation);
         _ = node.Scheduler.Start("quorum watch", WatchAsync);
         bool isNew = storage.Identity.Membership != ClusterMembership.Settled || Raft.LogEndOffset == 0;

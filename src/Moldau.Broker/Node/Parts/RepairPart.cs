@@ -29,23 +29,25 @@ internal sealed class RepairPart(
             storage.Partitions,
             new RepairServices(sources.Of, suspension.Check, node.Damage, node.Scheduler)
         );
-        storage.LogDamaged += repair.Wake;
         return Task.CompletedTask;
     }
 
     // The other replicas are known once the metadata has been published.
-    public override void AllStarted() => Repair.Start();
+    public override void AllStarted()
+    {
+        storage.Events.LogDamaged += Repair.Wake;
+        Repair.Wake();
+    }
 
     public override async Task StopAsync(bool clean)
     {
         if (repair is null)
             return;
-        storage.LogDamaged -= repair.Wake;
+        storage.Events.LogDamaged -= repair.Wake;
         Task ended = repair.StopAsync(),
             tierEnded = TierRepair?.StopAsync() ?? Task.CompletedTask;
         await sources.CloseAsync();
         await ended;
         await tierEnded;
-        repair.Dispose();
     }
 }

@@ -53,7 +53,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
             () => node.DynamicConfig.Current.Values.Get(ReplicationKeys.NumReplicaFetchers),
             (leader, number) => new ReplicaFetcher(ConnectionTo(leader, number, options), services)
         );
-        storage.PartitionFlushed += fetchers.LogFlushed;
+        storage.Events.PartitionFlushed += fetchers.LogFlushed;
         storage.DirectoryBlocked += fetchers.DirectoryBlocked;
         return Task.CompletedTask;
     }

@@ -11,29 +11,14 @@ namespace Moldau.Broker.Node.Parts;
 /// <summary>Opens the log directories and the logs in them. The properties are set by the start.</summary>
 internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>? progress) : NodePart
 {
-    /// <summary>
-    /// Raised when the metadata log was flushed, and when a log directory has failed, because the quorum may be waiting for a flush that
-    /// will not complete.
-    /// </summary>
-    public event Action? MetadataLogFlushed;
-
-    /// <summary>Raised when the metadata log has found damage.</summary>
-    public event Action? MetadataLogDamaged;
-
-    /// <summary>Raised after the flush of a partition. Called by many threads.</summary>
-    public event Action<PartitionLog>? PartitionFlushed;
-
     /// <summary>Raised when a log directory has failed or its cordoned state may have changed.</summary>
     public event Action? DirectoriesChanged;
-
-    /// <summary>Raised when a log directory has become unable or able to store records.</summary>
-    public event Action? DirectoryRoomChanged;
 
     /// <summary>Raised when writes to a log directory hang, and when they no longer do.</summary>
     public event Action<LogDirectory>? DirectoryBlocked;
 
-    /// <summary>Raised when a log has new damage, with the lock of the log held.</summary>
-    public event Action? LogDamaged;
+    /// <summary>Gets the events of the logs.</summary>
+    public LogEvents Events => field ??= new LogEvents(Partitions, RaftNode.Partition, node.Fatal, node.Logger);
 
     /// <summary>Gets the identity of the node.</summary>
     public NodeIdentity Identity { get; private set; } = null!;
@@ -56,23 +41,11 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
         );
         Store = await OpenAsync();
         HadReplicas = Store.UntouchedPartitions.Any() || Store.Logs.Any(static log => log.Partition != RaftNode.Partition);
-        Store.Listener = new LogEvents(
-            Partitions,
-            RaftNode.Partition,
-            () => MetadataLogFlushed?.Invoke(),
-            () => DirectoriesChanged?.Invoke(),
-            node.Fatal,
-            node.Logger
-        )
-        {
-            Store = Store,
-            MetadataLogDamaged = () => MetadataLogDamaged?.Invoke(),
-            PartitionFlushed = log => PartitionFlushed?.Invoke(log),
-            DirectoryRoomChanged = () => DirectoryRoomChanged?.Invoke(),
-            DirectoryBlocked = Blocked,
-            LogDamaged = () => LogDamaged?.Invoke(),
-            OtherFileDamaged = node.Damage.Report,
-        };
+        Events.Store = Store;
+        Events.DirectoryFailed += () => DirectoriesChanged?.Invoke();
+        Events.DirectoryBlocked += Blocked;
+        Events.OtherFileDamaged += node.Damage.Report;
+        Store.Listener = Events;
         Cordon(node.Options);
         node.DynamicConfig.WhenChanged(Apply);
         // The others may have committed metadata with this id while the node was down. An empty log must not lead a cluster with the same

@@ -22,7 +22,7 @@ internal sealed class SuspensionPart(NodeContext node, StoragePart storage, Part
             node.Scheduler,
             node.Logger
         );
-        storage.DirectoryRoomChanged += suspension.Check;
+        storage.Events.DirectoryRoomChanged += suspension.Check;
         return Task.CompletedTask;
     }
 

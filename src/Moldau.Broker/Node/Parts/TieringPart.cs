@@ -22,7 +22,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
 
     public TierServices Services { get; private set; } = null!;
 
-    public TierRepair Repair { get; } = new(node.Damage, replication.NewRepairSources(), node.Scheduler);
+    public TierRepair Repair { get; } = new(node.Damage, replication.NewRepairSources(), node.Scheduler, node.Memory);
 
     public TierMonitor Monitor { get; private set; } = null!;
 
@@ -62,7 +62,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
                 RemoteStorageKeys.RemoteLogManagerCopyQuotaWindowSizeSeconds
             ),
         };
-        node.ColdCache.ReadsAllowed = Services.Reads.ReadsAllowed;
+        node.ColdCache.Reads = Services.Reads;
         Tier = new Tier(Services, storage.Partitions, node.Metadata, node.IncarnationId);
         node.RepairSources.Add(new TierRepairSource(Tier, Services));
         node.RemoteMetadata!.Changed += partition => Tier.Find(partition.TopicId, partition.Partition)?.Wake();
@@ -103,7 +103,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             MaxFiles = node.Options.CachedLogFilesMax is { } logFiles ? Math.Clamp(logFiles / 4, 16, 512) : 1024,
             Throttle = FetchQuota.TakeAsync,
             Memory = node.Memory,
-            IsFull = () => node.ColdCache.IsFull(),
+            IsFull = node.ColdCache.ReportFull,
             HasSpace = () => (Other() ?? directory).HasAmpleRoom,
         }.With(() => node.DynamicConfig.Current.Values);
     }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -17,7 +16,7 @@ internal static class SnapshotOffsetTag
     {
         byte[] data = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(data, endOffset);
-        return endOffset == 0 ? null : [new UnknownTag(InsightTag.Number, data)];
+        return endOffset == 0 ? null : [OwnTags.SnapshotHeader.EndOffset.With(data)];
     }
 
     /// <summary>Returns whether an intact batch has the header of a snapshot that names no other end offset.</summary>
@@ -30,7 +29,7 @@ internal static class SnapshotOffsetTag
             if (record.ControlType != ControlRecordType.SnapshotHeader)
                 continue;
             List<UnknownTag>? tags = ControlRecordCodec.Read<SnapshotHeaderRecord>(record).UnknownTags;
-            return tags?.Find(static tag => tag.Tag == InsightTag.Number).Data is not { Length: sizeof(long) } data
+            return OwnTags.SnapshotHeader.EndOffset.In(tags) is not { Length: sizeof(long) } data
                 || BinaryPrimitives.ReadInt64BigEndian(data) == endOffset;
         }
 

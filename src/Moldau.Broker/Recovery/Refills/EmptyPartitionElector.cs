@@ -34,18 +34,17 @@ internal sealed class EmptyPartitionElector(
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    private readonly CancellationTokenSource stopping = new();
-    private Task loop = Task.CompletedTask;
+    private BackgroundLoop? loop;
 
     /// <summary>Begins the checks.</summary>
-    public void Start() => loop = services.Scheduler.Start("empty partitions", RunAsync);
+    public void Start() => loop = BackgroundLoop.Run(services.Scheduler, "empty partitions", RunAsync);
 
     /// <summary>Ends them.</summary>
     public async Task StopAsync()
     {
-        stopping.Cancel();
+        Task ended = loop!.StopAsync();
         await brokers.CloseAsync();
-        await loop;
+        await ended;
     }
 
     // A backup that has never caught up may lack any number of records. Only an operator gives those up.
@@ -59,9 +58,9 @@ internal sealed class EmptyPartitionElector(
             now.Cluster.IsActive(id) && now.Cluster.Broker(id)!.Epoch == before.Cluster.Broker(id)!.Epoch
         );
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stopped)
     {
-        for (TopicsImage? settled = null; await services.Scheduler.PauseAsync(Interval, stopping.Token); )
+        for (TopicsImage? settled = null; await services.Scheduler.PauseAsync(Interval, stopped); )
         {
             MetadataImage image = metadata.Image;
             if (ReferenceEquals(image.Topics, settled))

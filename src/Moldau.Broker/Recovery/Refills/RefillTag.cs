@@ -1,4 +1,3 @@
-using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -43,20 +42,21 @@ internal sealed record RefillReport(IReadOnlyList<RefillProgress> Refills, IRead
 /// <summary>Carries a <see cref="RefillReport"/> to brokers and commands, in a tagged field of DescribeCluster (docs/adr/0025).</summary>
 internal static class RefillTag
 {
-    private const int Number = InsightTag.Number + 3,
-        IdBytes = 2 * sizeof(long);
+    private static readonly OwnTag Field = OwnTags.DescribeCluster.Refill;
+
+    private const int IdBytes = 2 * sizeof(long);
 
     /// <summary>Creates a request. <see cref="Uuid.Zero"/> asks for no refills.</summary>
     public static DescribeClusterRequest Ask(Uuid topicId)
     {
         using var writer = new WireWriter();
         writer.WriteUuid(topicId);
-        return new DescribeClusterRequest { UnknownTags = [new UnknownTag(Number, writer.ToArray())] };
+        return new DescribeClusterRequest { UnknownTags = [Field.With(writer.ToArray())] };
     }
 
     /// <summary>Returns the topic in a request; null if it has no such field. Further bytes are for later releases.</summary>
     public static Uuid? TopicOf(DescribeClusterRequest request) =>
-        Find(request.UnknownTags) is { Length: >= IdBytes } data ? new WireReader(data).ReadUuid() : null;
+        Field.In(request.UnknownTags) is { Length: >= IdBytes } data ? new WireReader(data).ReadUuid() : null;
 
     /// <summary>Adds a report to a response.</summary>
     public static void Answer(DescribeClusterResponse response, RefillReport report)
@@ -80,7 +80,7 @@ internal static class RefillTag
         }
 
         writer.WriteBool(report.HasTopic);
-        response.UnknownTags = [new UnknownTag(Number, writer.ToArray())];
+        response.UnknownTags = [Field.With(writer.ToArray())];
     }
 
     /// <summary>Returns the report in a response; null if the broker has refused it, keeps no backup, or is of an earlier release.</summary>
@@ -88,7 +88,7 @@ internal static class RefillTag
     {
         try
         {
-            var reader = new WireReader(Find(response.UnknownTags) ?? []);
+            var reader = new WireReader(Field.In(response.UnknownTags) ?? []);
             List<RefillProgress> refills = [];
             List<LeaderlessReplica> leaderless = [];
             for (int count = reader.ReadCount(compact: true); count > 0; count--)
@@ -106,6 +106,4 @@ internal static class RefillTag
             return null;
         }
     }
-
-    private static byte[]? Find(List<UnknownTag>? tags) => tags?.Find(static tag => tag.Tag == Number).Data;
 }

@@ -27,17 +27,18 @@ internal sealed class RemoteSegmentRepair(
 )
 {
     // Each attempt downloads the whole segment.
-    private const long FirstRetryMs = 2_000,
-        LongestRetryMs = 5 * 60_000,
-        LostRetryMs = 60 * 60_000,
+    private const long LostRetryMs = 60 * 60_000,
         IntactPauseMs = 60_000;
 
     private const string Gone = "its object has been replaced or deleted";
 
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(2),
+        LongestRetry = TimeSpan.FromMinutes(5);
+
     private readonly TierServices services = partition.Services;
     private readonly List<AcceptedGap> consents = [];
-    private long retryMs = FirstRetryMs,
-        endsAtMs = long.MaxValue;
+    private int failures;
+    private long endsAtMs = long.MaxValue;
 
     public TieredPartition Partition => partition;
 
@@ -109,8 +110,11 @@ internal sealed class RemoteSegmentRepair(
         }
 
         bool isLost = damage.Open.Count > 0 && damage.Open.All(static each => each.State == DamageState.Lost);
-        DueMs = endsAtMs < long.MaxValue ? long.MaxValue : NowMs + (isLost ? LostRetryMs : retryMs);
-        retryMs = isLost ? FirstRetryMs : Math.Min(2 * retryMs, LongestRetryMs);
+        DueMs =
+            endsAtMs < long.MaxValue
+                ? long.MaxValue
+                : NowMs + (isLost ? LostRetryMs : (long)Backoff.WithoutJitter(FirstRetry, LongestRetry, failures).TotalMilliseconds);
+        failures = isLost ? 0 : failures + 1;
     }
 
     private static bool Covers(IReadOnlyList<AcceptedGap> gaps, long from, long to, bool needsForce) =>

@@ -8,10 +8,12 @@ using Moldau.Tiering;
 namespace Moldau.Broker.Recovery.Remote;
 
 /// <summary>
-/// Repairs the remote segments in which reads of this node have met damage, one at a time (docs/adr/0027). Its loop starts with the first
-/// of them, and is not that of the replicas, which must not wait for the store. Thread-safe.
+/// Repairs the remote segments in which reads of this node have met damage, one at a time (docs/adr/0027). Its loop is not that
+/// of the replicas, which must not wait for the store. Thread-safe.
 /// </summary>
-internal sealed class TierRepair(DamageTable table, RepairSources sources, IScheduler scheduler) : IRemoteRepair
+internal sealed class TierRepair(DamageTable table, RepairSources sources, IScheduler scheduler, MemoryBudget memory)
+    : BackgroundLoop(scheduler, "tier-repair", memory),
+        IRemoteRepair
 {
     // Further segments are examined when a read meets them after one of these has ended.
     private const int SegmentsMax = 1000;
@@ -20,15 +22,11 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
     private const long ReviewMs = 1_000;
 
     private readonly Lock gate = new();
-    private readonly Signal signal = new(scheduler.Time);
-    private readonly CancellationTokenSource stopped = new();
     private readonly List<RemoteSegmentRepair> repairs = [];
     private readonly HashSet<RemoteSegmentRepair> rechecked = [];
     private readonly Queue<Acceptance> acceptances = new();
-    private Task? loop;
-    private bool isStopping;
 
-    private long NowMs => scheduler.Time.MonotonicMs;
+    private long NowMs => Scheduler.Time.MonotonicMs;
 
     /// <inheritdoc/>
     public bool Suspect(TieredPartition partition, RemoteSegment segment, TierException cause, long from, long to)
@@ -37,14 +35,13 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
         {
             if (repairs.Find(each => each.Segment.Id == segment.Id) is { } known)
                 return known.Damage.IsLost(from, to);
-            if (isStopping || repairs.Count == SegmentsMax)
+            if (IsStopped || repairs.Count == SegmentsMax)
                 return false;
             var damage = new RemoteDamage(partition, segment, changes => Publish(partition.Hosted.Name, changes));
             repairs.Add(new RemoteSegmentRepair(partition, segment, cause, damage, table));
-            loop ??= partition.Services.Memory.StartLoop(scheduler, "tier-repair", RunAsync);
         }
 
-        signal.Set();
+        Wake();
         return false;
     }
 
@@ -56,7 +53,7 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
             rechecked.UnionWith(damaged);
         foreach (TopicPartition partition in damaged.Select(static each => each.Partition.Hosted.Name).Distinct())
             Publish(partition, []);
-        signal.Set();
+        Wake();
     }
 
     /// <summary>
@@ -68,48 +65,36 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
         var acceptance = new Acceptance(partition, gap, new(TaskCreationOptions.RunContinuationsAsynchronously));
         lock (gate)
         {
-            if (isStopping || !repairs.Exists(each => each.Partition.Hosted.Name == partition))
+            if (IsStopped || !repairs.Exists(each => each.Partition.Hosted.Name == partition))
                 return Task.CompletedTask;
             acceptances.Enqueue(acceptance);
         }
 
-        signal.Set();
+        Wake();
         return acceptance.Done.Task;
     }
 
     /// <summary>Begins nothing more. Completes when the loop has ended.</summary>
-    public async Task StopAsync()
+    public override async Task StopAsync()
     {
-        lock (gate)
-            isStopping = true;
-        stopped.Cancel();
-        signal.Set();
+        Task ended = base.StopAsync();
         await sources.CloseAsync();
-        await (loop ?? Task.CompletedTask);
-        while (acceptances.TryDequeue(out Acceptance? left))
-            left.Done.TrySetCanceled(stopped.Token);
-        signal.Dispose();
+        await ended;
+        lock (gate)
+        {
+            while (acceptances.TryDequeue(out Acceptance? left))
+                left.Done.TrySetCanceled(Stopping);
+        }
     }
 
-    private async Task RunAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        try
-        {
-            while (!stopped.IsCancellationRequested)
-            {
-                await signal.WaitUntilAsync(Review() ? NowMs + ReviewMs : long.MaxValue, NowMs);
-                Review();
-                await AcceptAllAsync();
-                if (NextDue() is not { } repair)
-                    continue;
-                await AttemptAsync(repair, []);
-                signal.Set();
-            }
-        }
-        catch (OperationCanceledException) when (stopped.IsCancellationRequested)
-        {
-            // After the next start, a read finds the damage again.
-        }
+        Review();
+        await AcceptAllAsync();
+        if (NextDue() is not { } repair)
+            return Review() ? NextTurn.WithinMs(ReviewMs) : NextTurn.WhenWoken;
+        await AttemptAsync(repair, []);
+        return NextTurn.Now;
     }
 
     // Returns whether any repair is left.
@@ -132,7 +117,7 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
 
     private async Task AttemptAsync(RemoteSegmentRepair repair, IReadOnlyList<AcceptedGap> accepted)
     {
-        await repair.AttemptAsync(partition => [new OwnDiskSource(partition), .. sources.Of(partition.Hosted)], accepted, stopped.Token);
+        await repair.AttemptAsync(partition => [new OwnDiskSource(partition), .. sources.Of(partition.Hosted)], accepted, Stopping);
         lock (gate)
             rechecked.Remove(repair);
         Publish(repair.Partition.Hosted.Name, []);

@@ -28,12 +28,13 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
 
     // A replica that is damaged in the same place may be about to mend its own copy.
     private const long LostAfterMs = 3_000;
-    private const long FirstRetryMs = 250,
-        LongestRetryMs = 10_000;
+
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250),
+        LongestRetry = TimeSpan.FromSeconds(5);
 
     private readonly DamageAccount account = new(partition.Log, services.Table, services.Scheduler.Time);
-    private long foundMs,
-        retryMs = FirstRetryMs;
+    private long foundMs;
+    private int attempts;
 
     public HostedPartition Partition => partition;
 
@@ -63,7 +64,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     /// <param name="cancellation">Ends the attempt when the node stops.</param>
     public async Task AttemptAsync(AcceptedGap? accepted, CancellationToken cancellation)
     {
-        (DueMs, retryMs) = (long.MaxValue, Math.Min(2 * retryMs, LongestRetryMs));
+        (DueMs, attempts) = (long.MaxValue, attempts + 1);
         try
         {
             // The loop would hang with the disk, and repair no other directory.
@@ -79,7 +80,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         }
 
         Notice();
-        DueMs = Math.Min(DueMs, NowMs + (retryMs / 2));
+        DueMs = Math.Min(DueMs, NowMs + (long)Backoff.WithoutJitter(FirstRetry, LongestRetry, attempts - 1).TotalMilliseconds);
     }
 
     private async Task RepairAsync(long segment, AcceptedGap? accepted, bool mayMix, CancellationToken cancellation)
@@ -210,7 +211,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     private void Update(DamageState end, string reason)
     {
         if (account.Update(end, reason))
-            (foundMs, DueMs, retryMs) = (NowMs, NowMs, FirstRetryMs);
+            (foundMs, DueMs, attempts) = (NowMs, NowMs, 0);
         Publish();
     }
 

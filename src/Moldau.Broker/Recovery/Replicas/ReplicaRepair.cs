@@ -8,28 +8,20 @@ using Moldau.Storage.Repairs;
 namespace Moldau.Broker.Recovery.Replicas;
 
 /// <summary>
-/// Repairs the damaged replicas of this node, one at a time (docs/adr/0027). One loop does the work, and has no timer while nothing is
-/// damaged. Thread-safe.
+/// Repairs the damaged replicas of this node, one at a time (docs/adr/0027). The first turn begins with the damage that was found when
+/// the logs were opened. Thread-safe.
 /// </summary>
-internal sealed class ReplicaRepair(LogStore store, PartitionTable partitions, RepairServices services) : IDisposable
+internal sealed class ReplicaRepair(LogStore store, PartitionTable partitions, RepairServices services)
+    : BackgroundLoop(services.Scheduler, "replica-repair", store.Memory)
 {
     // For a damaged log whose partition the metadata has not brought yet.
     private const long UnhostedRetryMs = 1_000;
 
     private readonly Lock gate = new();
-    private readonly Signal signal = new(services.Scheduler.Time);
-    private readonly CancellationTokenSource stopped = new();
     private readonly Queue<Acceptance> acceptances = new();
     private readonly List<PartitionRepair> repairs = [];
-    private Task loop = Task.CompletedTask;
 
     private long NowMs => services.Scheduler.Time.MonotonicMs;
-
-    /// <summary>Starts the loop, which begins with the damage that was found when the logs were opened.</summary>
-    public void Start() => loop = store.Memory.StartLoop(services.Scheduler, "replica-repair", RunAsync);
-
-    /// <summary>Called when a log has new damage. Does not block.</summary>
-    public void Wake() => signal.Set();
 
     /// <summary>
     /// Asks all sources once more for the damaged records of a replica, and gives up those within a gap that none has. Returns the ranges
@@ -40,50 +32,33 @@ internal sealed class ReplicaRepair(LogStore store, PartitionTable partitions, R
         var acceptance = new Acceptance(partition, gap, new(TaskCreationOptions.RunContinuationsAsynchronously));
         lock (gate)
         {
-            if (stopped.IsCancellationRequested)
-                return Task.FromCanceled<IReadOnlyList<DamageStatus>>(stopped.Token);
+            if (IsStopped)
+                return Task.FromCanceled<IReadOnlyList<DamageStatus>>(new CancellationToken(canceled: true));
             acceptances.Enqueue(acceptance);
         }
 
-        signal.Set();
+        Wake();
         return acceptance.Done.Task;
     }
 
     /// <summary>Begins nothing more. Completes when the loop has ended, which waits for a read from another broker.</summary>
-    public async Task StopAsync()
+    public override async Task StopAsync()
     {
+        await base.StopAsync();
         lock (gate)
-            stopped.Cancel();
-        signal.Set();
-        await loop;
-        while (acceptances.TryDequeue(out Acceptance? left))
-            left.Done.TrySetCanceled(stopped.Token);
+        {
+            while (acceptances.TryDequeue(out Acceptance? left))
+                left.Done.TrySetCanceled(Stopping);
+        }
     }
 
-    public void Dispose()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        signal.Dispose();
-        stopped.Dispose();
-    }
-
-    private async Task RunAsync()
-    {
-        try
-        {
-            while (!stopped.IsCancellationRequested)
-            {
-                long dueMs = Review();
-                await signal.WaitUntilAsync(dueMs, NowMs);
-                Review();
-                await AcceptAllAsync();
-                foreach (PartitionRepair repair in repairs.Where(each => each.DueMs <= NowMs))
-                    await repair.AttemptAsync(null, stopped.Token);
-            }
-        }
-        catch (OperationCanceledException) when (stopped.IsCancellationRequested)
-        {
-            // The logs remember their damage, and the next start continues.
-        }
+        Review();
+        await AcceptAllAsync();
+        foreach (PartitionRepair repair in repairs.Where(each => each.DueMs <= NowMs))
+            await repair.AttemptAsync(null, stopped);
+        return Review() is var dueMs and < long.MaxValue ? NextTurn.WithinMs(dueMs - NowMs) : NextTurn.WhenWoken;
     }
 
     // Begins and ends repairs. Returns when the next attempt is due.
@@ -119,7 +94,7 @@ internal sealed class ReplicaRepair(LogStore store, PartitionTable partitions, R
         {
             PartitionRepair? repair = repairs.Find(each => each.Partition.Name == next.Partition);
             if (repair is not null)
-                await repair.AttemptAsync(next.Gap, stopped.Token);
+                await repair.AttemptAsync(next.Gap, Stopping);
             next.Done.SetResult(repair?.Open ?? []);
             lock (gate)
                 acceptances.Dequeue();

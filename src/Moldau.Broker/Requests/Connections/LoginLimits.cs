@@ -1,6 +1,5 @@
 using System.Net;
 using Moldau.Broker.Requests.Authentication;
-using Moldau.Client.Waiting;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Requests.Connections;

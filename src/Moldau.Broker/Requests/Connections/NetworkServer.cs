@@ -27,8 +27,7 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
 
     private readonly ConnectionTable connections = new(parts.Options, parts.Scheduler.Time);
     private readonly List<(IListener Listener, ListenerEndpoint Endpoint)> listeners = [];
-    private readonly List<Task> loops = [];
-    private readonly CancellationTokenSource stopping = new();
+    private readonly List<BackgroundLoop> loops = [];
     private readonly TlsHandshakes handshakes = new(parts);
     private readonly LoginLimits logins = new(parts);
     private volatile NetworkOptions? newest;
@@ -38,7 +37,7 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
     public IReadOnlyList<ClientConnection> Connections => connections.All();
 
     /// <summary>Gets what closes the connections of clients that hold what others lack.</summary>
-    public StalledClients Stalled => field ??= new StalledClients(parts, connections, stopping.Token);
+    public StalledClients Stalled => field ??= new StalledClients(parts, connections);
 
     /// <summary>Gets what counts the connections that were closed for the sake of memory.</summary>
     public Evictions Evictions => parts.Evictions;
@@ -48,6 +47,9 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
 
     /// <summary>Gets the number of connections that were accepted.</summary>
     public long Accepted => Volatile.Read(ref accepted);
+
+    // Below zero: no limit.
+    private TimeSpan MaxIdle => parts.Options.ConnectionsMaxIdle < TimeSpan.Zero ? TimeSpan.MaxValue : parts.Options.ConnectionsMaxIdle;
 
     /// <summary>Returns the number of clients of a listener that were refused before they had logged in; 0 without login.</summary>
     public long RefusedLogins(string listener) =>
@@ -92,15 +94,17 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
     {
         if (loops.Count == 0)
         {
-            loops.Add(parts.Budget.StartLoop(parts.Scheduler, "connections housekeeping", CloseIdleAsync));
+            TimeSpan interval = new(Math.Clamp(MaxIdle.Ticks / 2, ShortestHousekeeping.Ticks, HousekeepingInterval.Ticks));
+            loops.Add(BackgroundLoop.Every(parts.Scheduler, "connections housekeeping", () => interval, CloseIdleAsync, parts.Budget));
+            loops.Add(Stalled);
             parts.Budget.Exhausted += Stalled.MemoryIsShort;
         }
 
         parts = parts with { Handlers = handlers };
         foreach ((IListener listener, ListenerEndpoint endpoint) in listeners.Where(each => which(each.Endpoint)))
             loops.Add(
-                parts.Scheduler.Start($"accept {endpoint.Name}", () =>
-                    new Acceptor(listener, endpoint, parts, connections, Admit).RunAsync(stopping.Token)
+                BackgroundLoop.Run(parts.Scheduler, $"accept {endpoint.Name}", stopped =>
+                    new Acceptor(listener, endpoint, parts, connections, Admit).RunAsync(stopped)
                 )
             );
     }
@@ -112,20 +116,11 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
     public async Task StopAsync()
     {
         StopAccepting();
-        var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using (var timeout = new CancellationTokenSource())
-        {
-            // Not Task.WhenAny or Task.WhenAll, whose continuations leave the injected scheduler.
-            _ = DrainAsync([.. connections.All().Select(connection => connection.DrainAsync())], drained);
-            _ = EndLaterAsync(drained, timeout.Token);
-            await drained.Task;
-            timeout.Cancel();
-        }
-
+        await DrainAsync([.. connections.All().Select(connection => connection.DrainAsync())]).EndsWithinAsync(DrainTime, parts.Scheduler);
         foreach (ClientConnection connection in connections.All())
             connection.Close();
-        foreach (Task loop in loops)
-            await loop;
+        foreach (BackgroundLoop loop in loops)
+            await loop.Idle;
         // One may have been accepted meanwhile.
         foreach (ClientConnection connection in connections.All())
             connection.Close();
@@ -141,21 +136,11 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
         parts.Metrics.Dispose();
     }
 
-    private static async Task DrainAsync(Task[] connections, TaskCompletionSource drained)
+    // Not Task.WhenAll, whose continuation may leave the injected scheduler.
+    private static async Task DrainAsync(Task[] connections)
     {
         foreach (Task connection in connections)
             await connection;
-        drained.TrySetResult();
-    }
-
-    private async Task EndLaterAsync(TaskCompletionSource drained, CancellationToken cancellation)
-    {
-        try
-        {
-            await parts.Scheduler.Delay(DrainTime, cancellation);
-            drained.TrySetResult();
-        }
-        catch (OperationCanceledException) { }
     }
 
     private NetworkOptions Resolve(NetworkOptions options)
@@ -179,7 +164,7 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
     private void StopAccepting()
     {
         parts.Budget.Exhausted -= Stalled.MemoryIsShort;
-        stopping.Cancel();
+        loops.ForEach(static loop => loop.StopAsync());
         foreach ((IListener listener, _) in listeners)
             listener.Dispose();
         connections.WakeWaiting();
@@ -221,17 +206,12 @@ internal sealed class NetworkServer(ServerParts parts, ITransport transport)
         }
     }
 
-    private async Task CloseIdleAsync()
+    private Task CloseIdleAsync(CancellationToken stopped)
     {
-        // Below zero: no limit.
-        TimeSpan maxIdle = parts.Options.ConnectionsMaxIdle < TimeSpan.Zero ? TimeSpan.MaxValue : parts.Options.ConnectionsMaxIdle;
-        TimeSpan interval = TimeSpan.FromTicks(Math.Clamp(maxIdle.Ticks / 2, ShortestHousekeeping.Ticks, HousekeepingInterval.Ticks));
-        while (await parts.Scheduler.PauseAsync(interval, stopping.Token))
-        {
-            parts.Buffers.Trim();
-            parts.Housekeeping?.Invoke();
-            foreach (ClientConnection connection in connections.All())
-                connection.CloseIfIdle(maxIdle);
-        }
+        parts.Buffers.Trim();
+        parts.Housekeeping?.Invoke();
+        foreach (ClientConnection connection in connections.All())
+            connection.CloseIfIdle(MaxIdle);
+        return Task.CompletedTask;
     }
 }

@@ -6,7 +6,8 @@ namespace Moldau.Broker.Requests.Connections;
 /// Closes the connections of clients that hold what others lack, and do not finish sending their request or reading their response. It runs
 /// only during a shortage: until then a client may pause for <c>connections.max.idle.ms</c>. Thread-safe.
 /// </summary>
-internal sealed class StalledClients(ServerParts parts, ConnectionTable connections, CancellationToken stopping)
+internal sealed class StalledClients(ServerParts parts, ConnectionTable connections)
+    : BackgroundLoop(parts.Scheduler, "stalled clients", parts.Budget)
 {
     // Together 30 seconds, after which Kafka's clients give up a request by default.
     private const int PeriodsMax = 15;
@@ -28,7 +29,7 @@ internal sealed class StalledClients(ServerParts parts, ConnectionTable connecti
 
     // When each share, or the cache, was last short.
     private readonly Dictionary<object, long> shortAtMs = [];
-    private bool isRunning;
+    private bool isWatching;
 
     private long NowMs => parts.Scheduler.Time.MonotonicMs;
 
@@ -45,42 +46,33 @@ internal sealed class StalledClients(ServerParts parts, ConnectionTable connecti
     private void Note(object resource)
     {
         lock (gate)
-        {
             shortAtMs[resource] = NowMs;
-            if (isRunning)
-                return;
-            isRunning = true;
-        }
-
-        _ = parts.Budget.StartLoop(parts.Scheduler, "stalled clients", RunAsync);
+        Wake();
     }
 
-    private async Task RunAsync()
+    protected override Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        // The rates of an earlier shortage are outdated.
-        for (object[]? scarce = []; scarce is not null; scarce = Scarce())
+        // The first look only takes the positions: the rates of an earlier shortage are outdated.
+        object[] scarce = isWatching ? Scarce() : [];
+        isWatching = !isWatching || scarce.Length > 0;
+        if (!isWatching)
+            return Task.FromResult(NextTurn.WhenWoken);
+        foreach (ClientConnection connection in connections.All())
         {
-            foreach (ClientConnection connection in connections.All())
-            {
-                Check(connection, connection.Leases.Request, connection.ReceivedBytes, scarce, "send the rest of a request");
-                Check(connection, connection.Leases.Response, connection.SentBytes, scarce, "read a response");
-            }
-
-            if (!await parts.Scheduler.PauseAsync(Period, stopping))
-                return;
+            Check(connection, connection.Leases.Request, connection.ReceivedBytes, scarce, "send the rest of a request");
+            Check(connection, connection.Leases.Response, connection.SentBytes, scarce, "read a response");
         }
+
+        return Task.FromResult(NextTurn.After(Period));
     }
 
-    // Returns null, which ends the loop, if nothing is short any more.
-    private object[]? Scarce()
+    private object[] Scarce()
     {
         lock (gate)
         {
             foreach (MemoryShare share in shares.Where(static each => each.Waiting > 0))
                 shortAtMs[share] = NowMs;
-            object[] scarce = [.. shortAtMs.Where(each => NowMs - each.Value <= ShortageMs).Select(static each => each.Key)];
-            isRunning = scarce.Length > 0;
-            return isRunning ? scarce : null;
+            return [.. shortAtMs.Where(each => NowMs - each.Value <= ShortageMs).Select(static each => each.Key)];
         }
     }
 

@@ -1,4 +1,3 @@
-using Moldau.Client.Waiting;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;

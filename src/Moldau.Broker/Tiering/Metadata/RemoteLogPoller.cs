@@ -5,11 +5,9 @@ namespace Moldau.Broker.Tiering.Metadata;
 
 /// <summary>Keeps the loaded shards that one broker leads up to date, with one waiting fetch for all of them. Thread-safe.</summary>
 internal sealed class RemoteLogPoller(RemoteLogLeader broker, RemoteLogRetries retries, IScheduler scheduler)
+    : BackgroundLoop(scheduler, "remote log metadata poll")
 {
-    private readonly Lock gate = new();
-    private readonly CancellationTokenSource closing = new();
-    private IReadOnlyList<RemoteLogShard> shards = [];
-    private bool isPolling;
+    private volatile IReadOnlyList<RemoteLogShard> shards = [];
 
     /// <summary>Gets the broker.</summary>
     public RemoteLogLeader Broker => broker;
@@ -17,43 +15,29 @@ internal sealed class RemoteLogPoller(RemoteLogLeader broker, RemoteLogRetries r
     /// <summary>Sets the shards of the next fetches.</summary>
     public void Poll(IReadOnlyList<RemoteLogShard> loaded)
     {
-        lock (gate)
-        {
-            shards = loaded;
-            if (isPolling || loaded.Count == 0)
-                return;
-            isPolling = true;
-        }
-
-        _ = scheduler.Start("remote log metadata poll", RunAsync);
+        shards = loaded;
+        Wake();
     }
 
     /// <summary>Ends the polls and closes the connections, so that nobody waits for a broker that is gone.</summary>
     public Task CloseAsync()
     {
-        closing.Cancel();
+        _ = StopAsync();
         return broker.CloseAsync();
     }
 
-    private async Task RunAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        while (!closing.IsCancellationRequested)
-        {
-            lock (gate)
-            {
-                isPolling = shards.Count > 0;
-                if (!isPolling)
-                    return;
-            }
-
-            await retries.RunAsync(PollOnceAsync, closing.Token);
-        }
+        if (shards.Count == 0)
+            return NextTurn.WhenWoken;
+        await retries.RunAsync(PollOnceAsync, stopped);
+        return NextTurn.Now;
     }
 
     private async Task PollOnceAsync()
     {
         Dictionary<int, (RemoteLogShard Shard, ShardLeader Leader, FetchRequest.FetchPartition Position)> asked = [];
-        foreach (RemoteLogShard shard in Volatile.Read(ref shards))
+        foreach (RemoteLogShard shard in shards)
         {
             if (shard.Leader is { } leader && leader.Broker == broker)
                 asked.Add(shard.Number, (shard, leader, shard.Position(leader)));

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Client.Waiting;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Tiering.Metadata;

@@ -25,8 +25,7 @@ internal sealed class TierMonitor : IAsyncDisposable
     private readonly TierServices services;
     private readonly MetadataCache metadata;
     private readonly string address;
-    private readonly CancellationTokenSource stopping = new();
-    private readonly Task sampling;
+    private readonly BackgroundLoop sampling;
 
     // The counts of partitions that have left the node: a collector would take a sum that falls for a restart.
     private readonly Dictionary<string, TierTotals> departed = new(StringComparer.Ordinal);
@@ -37,7 +36,7 @@ internal sealed class TierMonitor : IAsyncDisposable
     public TierMonitor(Tier tier, TierServices services, MetadataCache metadata, string address)
     {
         (this.tier, this.services, this.metadata, this.address) = (tier, services, metadata, address);
-        sampling = services.Memory.StartLoop(services.Scheduler, "tier monitor", SampleAsync);
+        sampling = BackgroundLoop.Every(services.Scheduler, "tier monitor", () => Interval, SampleAsync, services.Memory);
     }
 
     private TimeSpan Interval =>
@@ -88,12 +87,7 @@ internal sealed class TierMonitor : IAsyncDisposable
     }
 
     /// <summary>Stops the timer.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        stopping.Cancel();
-        await sampling;
-        stopping.Dispose();
-    }
+    public ValueTask DisposeAsync() => new(sampling.StopAsync());
 
     private static void Add(TieredPartition partition, IDictionary<string, TierTotals> topics)
     {
@@ -116,19 +110,16 @@ internal sealed class TierMonitor : IAsyncDisposable
         }
     }
 
-    private async Task SampleAsync()
+    private async Task SampleAsync(CancellationToken stopped)
     {
-        while (await services.Scheduler.PauseAsync(Interval, stopping.Token))
+        WatchedLog[] logs;
+        lock (gate)
         {
-            WatchedLog[] logs;
-            lock (gate)
-            {
-                Update();
-                logs = [.. watched.Values];
-            }
-
-            foreach (WatchedLog log in logs)
-                await log.SampleAsync();
+            Update();
+            logs = [.. watched.Values];
         }
+
+        foreach (WatchedLog log in logs)
+            await log.SampleAsync();
     }
 }

@@ -1,5 +1,6 @@
 using Moldau.Client.Clusters;
 using Moldau.Client.Waiting;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Client.Groups.Heartbeats;
 

@@ -33,7 +33,7 @@ public sealed class NodeIdentityTests
                 "other incarnation" => (own with { Incarnation = new Uuid(7, 7) }).ToTag(),
                 "zero incarnation" => (own with { Incarnation = Uuid.Zero }).ToTag(),
                 "other node" => (own with { NodeId = own.NodeId + 1 }).ToTag(),
-                "short" => new UnknownTag(NodeClaim.Tag, own.ToTag().Data[..^1]),
+                "short" => new UnknownTag(OwnTags.ApiVersions.NodeClaim.Number, own.ToTag().Data[..^1]),
                 _ => null,
             };
             await GreetAsync(node.Client, tag);

@@ -77,8 +77,8 @@ public sealed class RunningLoginTests
     {
         var stored = new StoredConfigs();
         var config = new DynamicConfig(NodeOptions.Parse([new("node.id", "1")]), stored);
-        config.HasCaughtUp = static _ => true;
         Store("first");
+        config.FixLogins();
         Assert.Equal("first", Rules());
         Store("second");
         Assert.Equal("first", Rules());

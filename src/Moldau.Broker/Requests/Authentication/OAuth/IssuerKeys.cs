@@ -1,8 +1,8 @@
 using Microsoft.IdentityModel.Tokens;
 using Moldau.Broker.Configuration;
 using Moldau.Client.Security;
-using Moldau.Client.Waiting;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Requests.Authentication.OAuth;
 

@@ -1,10 +1,10 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Client.Waiting;
 using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
 using Moldau.Output;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Commands.Clusters.Moving;
 

@@ -1,10 +1,9 @@
 using System.Buffers.Binary;
-using Moldau.Protocol.Transport;
 
-namespace Moldau.Client.Waiting;
+namespace Moldau.Protocol.Transport;
 
-/// <summary>Computes exponential backoff with a jitter of 20%, so that clients do not retry in step (KIP-580).</summary>
-internal sealed class Backoff(IScheduler scheduler, TimeSpan first, TimeSpan longest)
+/// <summary>Computes exponential backoff with a jitter of 20%, so that clients and nodes do not retry in step (KIP-580).</summary>
+public sealed class Backoff(IScheduler scheduler, TimeSpan first, TimeSpan longest)
 {
     private const double Jitter = 0.2;
     private const int DoublingsMax = 30;

@@ -1,0 +1,75 @@
+using System.Runtime.InteropServices;
+
+namespace Moldau.Protocol.Messages;
+
+/// <summary>Represents a tagged field that only Moldau knows.</summary>
+/// <param name="Number">The tag.</param>
+public readonly record struct OwnTag(int Number)
+{
+    /// <summary>Returns the field with its data.</summary>
+    public UnknownTag With(byte[] data) => new(Number, data);
+
+    /// <summary>Returns the data of the field among those of a message; null if it is absent.</summary>
+    public byte[]? In(List<UnknownTag>? tags)
+    {
+        foreach (UnknownTag tag in CollectionsMarshal.AsSpan(tags))
+        {
+            if (tag.Tag == Number)
+                return tag.Data;
+        }
+
+        return null;
+    }
+}
+
+/// <summary>
+/// Lists every tagged field that Moldau adds to Kafka's messages and records, by the message that carries it. Apache Kafka and releases
+/// that do not know a field ignore it. A released number keeps its meaning within its message.
+/// </summary>
+/// <remarks>The numbers begin at 0x4D4F, which is "MO" in ASCII. Kafka numbers its own from 0, and other vendors from 10,000.</remarks>
+public static class OwnTags
+{
+    /// <summary>The fields of DescribeCluster.</summary>
+    public static class DescribeCluster
+    {
+        /// <summary>A question in the request, and the node's report in the response (docs/adr/0020).</summary>
+        public static readonly OwnTag Insight = new(0x4D4F);
+
+        /// <summary>An order to scrub or to accept a gap, beside a question.</summary>
+        public static readonly OwnTag IntegrityOrder = new(0x4D50);
+
+        /// <summary>A step of a restore point, and its outcome (docs/adr/0037).</summary>
+        public static readonly OwnTag RestorePoint = new(0x4D51);
+
+        /// <summary>A question about the refills of a topic from the backup, and their state.</summary>
+        public static readonly OwnTag Refill = new(0x4D52);
+    }
+
+    /// <summary>The fields of ApiVersions.</summary>
+    public static class ApiVersions
+    {
+        /// <summary>The claim that a connection comes from a node (docs/adr/0029).</summary>
+        public static readonly OwnTag NodeClaim = new(0x4D4F);
+    }
+
+    /// <summary>The fields of Envelope.</summary>
+    public static class Envelope
+    {
+        /// <summary>Present, without data, if the forwarded request comes from a verified node.</summary>
+        public static readonly OwnTag FromNode = new(0x4D4F);
+    }
+
+    /// <summary>The fields of BrokerHeartbeat.</summary>
+    public static class BrokerHeartbeat
+    {
+        /// <summary>The pauses and flush times that the broker has measured (docs/adr/0036).</summary>
+        public static readonly OwnTag Delays = new(0x4D51);
+    }
+
+    /// <summary>The fields of the header of a metadata snapshot.</summary>
+    public static class SnapshotHeader
+    {
+        /// <summary>The end offset of the snapshot.</summary>
+        public static readonly OwnTag EndOffset = new(0x4D4F);
+    }
+}
