@@ -330,6 +330,8 @@ internal sealed class HostedPartition : IPartition
 
     public bool AwaitsEpochAt(long offset) => Damage.AwaitsEpochAt(offset);
 
+    public bool AwaitsRepairAt(long offset) => Damage.AwaitsRepairAt(offset);
+
     public EpochStart? EndOffsetForEpoch(LeaderEpoch epoch) => Log.EndOffsetForEpoch(epoch);
 
     public ValueTask<FoundOffset> FindOffsetAsync(long timestamp, DirectoryThreads threads, CancellationToken cancellation) =>

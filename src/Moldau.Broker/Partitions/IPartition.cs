@@ -144,6 +144,9 @@ internal interface IPartition
     /// <summary>Returns whether the epoch of the record at an offset is not known until the record is repaired.</summary>
     bool AwaitsEpochAt(long offset);
 
+    /// <summary>Returns whether the record at an offset is damaged, and a copy of it may still be found.</summary>
+    bool AwaitsRepairAt(long offset);
+
     /// <inheritdoc cref="PartitionLog.EndOffsetForEpoch"/>
     EpochStart? EndOffsetForEpoch(LeaderEpoch epoch);
 

@@ -54,7 +54,10 @@ internal sealed class ReplicaDamage(PartitionLog log)
     }
 
     /// <inheritdoc cref="IPartition.AwaitsEpochAt"/>
-    public bool AwaitsEpochAt(long offset) => log.MayLackEpochAt(offset) && ErrorAt(offset) == ErrorCode.KafkaStorageError;
+    public bool AwaitsEpochAt(long offset) => log.MayLackEpochAt(offset) && AwaitsRepairAt(offset);
+
+    /// <inheritdoc cref="IPartition.AwaitsRepairAt"/>
+    public bool AwaitsRepairAt(long offset) => IsDamaged(offset) && ErrorAt(offset) == ErrorCode.KafkaStorageError;
 
     /// <summary>Called before a leader replaces records that are not committed by a gap. Their producers may still be waiting.</summary>
     public void GiveUp(long from, long to, LeaderEpoch epoch) => givenUp = [.. givenUp, (from, to, epoch)];
@@ -86,6 +89,8 @@ internal sealed class ReplicaDamage(PartitionLog log)
         if (Find(follower) is { } known && Volatile.Read(ref known.Offset) == offset)
             log.Distrust((Offset)offset, (Offset)(offset + 1));
     }
+
+    private bool IsDamaged(long offset) => log.Damage.Any(range => range.Overlaps(offset, offset + 1));
 
     private SentRecords? Find(int follower)
     {

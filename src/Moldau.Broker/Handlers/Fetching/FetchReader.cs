@@ -298,13 +298,15 @@ internal sealed class FetchReader(
         }
 
         // The client's epoch may have begun among damaged records, and a follower would truncate their last intact copy.
-        if (partition.AwaitsEpochAt(Math.Min(end.StartOffset, target.FetchOffset) - 1))
+        bool diverges = end.Epoch < target.LastFetchedEpoch || end.StartOffset < target.FetchOffset;
+        long common = Math.Min(end.StartOffset, target.FetchOffset);
+        if (partition.AwaitsEpochAt(common - 1) || (diverges && partition.AwaitsRepairAt(common)))
         {
             target.Result = FetchResult.Failed(ErrorCode.KafkaStorageError);
             return true;
         }
 
-        if (end.Epoch >= target.LastFetchedEpoch && end.StartOffset >= target.FetchOffset)
+        if (!diverges)
             return false;
         target.Result = Succeeded(partition, readableEnd);
         target.Result.DivergingEpoch = end.Epoch;
