@@ -1,5 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Consuming;
+using Moldau.Client.Waiting;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Streams.Contract;
