@@ -390,8 +390,8 @@ public sealed class PartitionLog
         try
         {
             log.Directory.SaveLogStarts();
-            // The offset is written first: a crash in between leaves files that the next start knows to be below the log start.
-            RemoveFirst(_ => log.Retention.RemoveBelowStart());
+            RemoveFirst(_ => log.Retention.CountBelowStart());
+            Locked(static _ => true, beforehand: log.Manifest.Update);
             return ErrorCode.None;
         }
         catch (LogUnavailableException)
@@ -427,7 +427,7 @@ public sealed class PartitionLog
         GuardedTruncation.Run(this, Offset.Zero, leaderEpoch, LogTruncation.TruncateFully, offset);
 
     /// <summary>Removes segments that are due for retention. Returns their number.</summary>
-    public int DeleteOldSegments() => RemoveFirst(now => log.Retention.Run(now));
+    public int DeleteOldSegments() => RemoveFirst(now => log.Retention.Expire(now));
 
     /// <summary>Starts a new segment, unless the active one is empty.</summary>
     public void Roll() => Locked(now => LogRoll.Roll(log, log.End.Offset, now));
@@ -487,13 +487,13 @@ public sealed class PartitionLog
 
     public override string ToString() => log.Partition.ToString();
 
-    /// <summary>Runs a change that removes the first segments and returns their number. Blocking.</summary>
-    internal int RemoveFirst(Func<long, int> remove)
+    /// <summary>Runs a change that returns a number of first segments, and removes these. Blocking.</summary>
+    internal int RemoveFirst(Func<long, int> count)
     {
         using HeldLog held = HoldSegments();
-        int removed = Locked(remove);
-        if (removed > 0)
-            Locked(static _ => true, beforehand: held.State.SegmentList.Update);
+        LogState state = held.State;
+        int removed = Locked(count);
+        Locked(static _ => true, beforehand: () => state.Retention.Remove(removed));
         return removed;
     }
 

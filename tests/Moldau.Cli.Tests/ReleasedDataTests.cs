@@ -29,6 +29,8 @@ public sealed class ReleasedDataTests(MoldauCli cli)
     [InlineData("50399a6/killed")]
     [InlineData("7739db3/clean")]
     [InlineData("7739db3/killed")]
+    [InlineData("8fcaf312/killed")]
+    [InlineData("61ca94c8/killed")]
     public async Task A_data_directory_of_a_released_program_opens_without_loss(string name)
     {
         await using NodeProcess node = await StartAsync(
@@ -41,6 +43,8 @@ public sealed class ReleasedDataTests(MoldauCli cli)
             data = Lines(await ServedState.DataAsync(client, Token));
         Assert.Equal(expected.Take(data.Length), data);
         Assert.Equal(expected.Skip(data.Length).Order(), (await ServedState.SecurityAsync(client, Token)).Order());
+        Assert.Empty(Directory.GetFiles(node.Setup.DataFolder, "moldau.damage", SearchOption.AllDirectories));
+        Assert.Empty(Directory.GetFiles(node.Setup.DataFolder, "moldau.quarantine.*"));
     }
 
     [Fact]

@@ -50,6 +50,18 @@ public static class DiskLieCatalog
     public static DiskLie LaterOffsets(string checkpoint, int by) =>
         new() { Restarted = disk => Change(disk, Find(disk, checkpoint), text => Raise(text, by)) };
 
+    /// <summary>Returns a disk that tells a lie, and on which the manifests that would expose it are gone after a restart.</summary>
+    public static DiskLie WithoutManifests(DiskLie lie) =>
+        lie with
+        {
+            Restarted = disk =>
+            {
+                lie.Restarted(disk);
+                foreach (string path in Find(disk, "").Where(static path => path.Contains("/moldau.manifest.", StringComparison.Ordinal)))
+                    Remove(disk, path);
+            },
+        };
+
     /// <summary>Returns a disk on which producer snapshots are empty after a restart.</summary>
     public static DiskLie EmptyProducerSnapshots(string folder = "") =>
         new() { Restarted = disk => Change(disk, Find(disk, Snapshot, folder), static _ => EmptySnapshot()) };

@@ -47,6 +47,10 @@ internal sealed class InlineScheduler(FakeTimeProvider time, ulong seed = 1) : I
 internal sealed class TestStore : IAsyncDisposable, ILogListener
 {
     public static readonly DateTimeOffset Epoch = DateTimeOffset.FromUnixTimeMilliseconds(1_795_500_000_000);
+
+    /// <summary>The manifest of the log that <see cref="Create"/> makes for topic <c>t</c> in <c>/data</c>.</summary>
+    public static readonly string Manifest = Storage.Manifests.ManifestFile.PathOf("/data/t-0", new Uuid(1, 1));
+
     private bool closed;
 
     private TestStore(LogStore logs, FakeTimeProvider time, ILogListener? listener)

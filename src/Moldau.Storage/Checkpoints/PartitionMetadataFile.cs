@@ -1,6 +1,7 @@
 using System.Text;
 using Moldau.Protocol;
 using Moldau.Storage.Files;
+using Moldau.Storage.Manifests;
 
 namespace Moldau.Storage.Checkpoints;
 
@@ -13,13 +14,13 @@ internal static class PartitionMetadataFile
     private const string BeforeId = "version: 0\ntopic_id: ";
     private const int IdChars = 22;
 
-    /// <summary>Writes the file and its mark. <see cref="Flush"/> makes it durable with the first flush of the log.</summary>
+    /// <summary>Writes the file and an empty manifest. <see cref="Flush"/> makes it durable with the first flush of the log.</summary>
     public static void Write(IFileSystem files, string directory, Uuid topicId)
     {
         using (IFile file = files.Open(Path.Join(directory, Name), FileOpen.CreateEmpty))
             file.Write(0, Encoding.ASCII.GetBytes(Format(topicId)));
         if (topicId != Uuid.Zero && topicId != Uuid.ClusterMetadata)
-            TopicIdMark.Write(files, directory, topicId);
+            ManifestFile.Create(files, directory, topicId);
     }
 
     /// <summary>Returns the content of the file.</summary>

@@ -182,6 +182,7 @@ internal sealed class LogCleaner(LogStore store)
             log.CleanedTo = cleanedTo;
             try
             {
+                log.Manifest.SaveOrClear();
                 log.Directory.WriteCleanedOffsets();
             }
             catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))

@@ -35,22 +35,8 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
         {
             int at = Find();
             lock (log.Flush.Gate)
-            {
                 log.Directory.Journal.Leave(log);
-                log.SegmentList.Withdraw();
-            }
-
-            try
-            {
-                Replace(at);
-            }
-            finally
-            {
-                lock (log.Flush.Gate)
-                    log.SegmentList.Resume();
-            }
-
-            log.SegmentList.Update();
+            log.Manifest.Change(old[0].BaseOffset, log.Segments[at + old.Length].BaseOffset, () => Replace(at));
         }
     }
 

@@ -1,17 +1,19 @@
 using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
+using Moldau.Storage.Manifests;
 
 namespace Moldau.Storage.Directories;
 
 /// <summary>
 /// Reads the offset checkpoints of a directory and replaces damaged ones. Recovery points, high watermarks and cleaned offsets are found
-/// again, at the cost of reading more. Log start offsets are not, and have a second copy. Blocking.
+/// again, at the cost of reading more. Log start offsets are not, and are in the manifests too. Blocking.
 /// </summary>
 internal static class CheckpointCheck
 {
-    /// <summary>The second copy of the log start offsets, which Apache Kafka ignores. It is written after the first, and only if needed.</summary>
-    public const string LogStartCopy = "moldau." + OffsetCheckpointFile.LogStart;
+    // Where the last release without manifests kept a copy of the log start offsets.
+    private const string EarlierCopy = "moldau." + OffsetCheckpointFile.LogStart;
 
     private static readonly string[] Names =
     [
@@ -25,40 +27,24 @@ internal static class CheckpointCheck
     public static Dictionary<TopicPartition, long> Open(LogDirectory directory, string name)
     {
         Dictionary<TopicPartition, long> offsets = Read(directory, name, out string? problem);
-        if (name == OffsetCheckpointFile.LogStart && directory.Files.FileExists(Path.Join(directory.Path, LogStartCopy)))
-            offsets = CompareWithCopy(directory, offsets, problem);
+        if (name == OffsetCheckpointFile.LogStart)
+            offsets = RestoreLogStarts(directory, offsets, problem);
         else if (problem is not null)
             Heal(directory, name, problem, "the offsets are determined from the logs", offsets);
-        else if (name == OffsetCheckpointFile.LogStart && offsets.Count > 0)
-            TryCopy(directory, offsets);
         directory.Checkpointed[name] = [.. offsets.Keys];
         return offsets;
-    }
-
-    /// <summary>Makes the second copy equal to the log start offsets that were just written.</summary>
-    public static void CopyLogStarts(LogDirectory directory, IReadOnlyCollection<KeyValuePair<TopicPartition, long>> offsets)
-    {
-        string path = Path.Join(directory.Path, LogStartCopy);
-        if (offsets.Count > 0)
-            OffsetCheckpointFile.Write(directory.Files, directory.Path, LogStartCopy, offsets);
-        else if (directory.Files.FileExists(path))
-        {
-            directory.Files.DeleteFile(path);
-            directory.Files.FlushDirectory(directory.Path);
-        }
     }
 
     /// <summary>Rewrites the checkpoints of an open directory that are not as they were written.</summary>
     public static void Scrub(LogDirectory directory, LogStore store)
     {
         foreach (string name in Names)
-            Scrub(directory, store, name, name);
-        Scrub(directory, store, OffsetCheckpointFile.LogStart, LogStartCopy);
+            Scrub(directory, store, name);
     }
 
-    private static void Scrub(LogDirectory directory, LogStore store, string name, string file)
+    private static void Scrub(LogDirectory directory, LogStore store, string name)
     {
-        string path = Path.Join(directory.Path, file);
+        string path = Path.Join(directory.Path, name);
         lock (directory.CheckpointGate)
         {
             string? problem;
@@ -66,11 +52,8 @@ internal static class CheckpointCheck
             {
                 string? text = FileHealing.ReadStoredText(directory.Files, path);
                 bool isComplete = directory.Checkpointed[name].SetEquals(OffsetCheckpointFile.Parse(path, text).Keys);
-                // A write that lacked resources may have replaced the file, or not have reached the copy.
-                problem =
-                    isComplete || text?.Contains(':', StringComparison.Ordinal) == true || (file != name && directory.LogStartsChanged)
-                        ? null
-                        : "partitions are missing";
+                // A write that lacked resources may have replaced the file.
+                problem = isComplete || text?.Contains(':', StringComparison.Ordinal) == true ? null : "partitions are missing";
             }
             catch (CheckpointException damaged)
             {
@@ -97,42 +80,56 @@ internal static class CheckpointCheck
         }
     }
 
-    // An intact first file counts, since another program may have written it.
-    private static Dictionary<TopicPartition, long> CompareWithCopy(
+    // Each log would find its start, but the file also tells which logs are tiered, and Apache Kafka reads nothing else.
+    private static Dictionary<TopicPartition, long> RestoreLogStarts(
         LogDirectory directory,
         Dictionary<TopicPartition, long> offsets,
         string? problem
     )
     {
-        string path = Path.Join(directory.Path, OffsetCheckpointFile.LogStart);
-        Dictionary<TopicPartition, long> copy = Read(directory, LogStartCopy, out string? copyProblem);
-        if (!directory.Files.FileExists(path) || directory.Files.FileLength(path) == 0)
-            problem = "the file is missing or empty";
-        if (problem is not null)
+        (IFileSystem files, string path) = (directory.Files, Path.Join(directory.Path, OffsetCheckpointFile.LogStart));
+        string copy = Path.Join(directory.Path, EarlierCopy);
+        if (problem is not null || !files.FileExists(path) || files.FileLength(path) == 0)
         {
-            string remedy = copyProblem is null ? "restored from its copy" : "logs start with their first segment";
-            Heal(directory, OffsetCheckpointFile.LogStart, problem, remedy, offsets = copy);
+            Dictionary<TopicPartition, long> known = files.FileExists(copy)
+                ? Read(directory, EarlierCopy, out _)
+                : RecordedStarts(directory);
+            // A new directory has no such file yet, and may have a log that was moved there by hand.
+            if (
+                problem is not null
+                || known.Keys.Any(directory.Checkpointed[OffsetCheckpointFile.RecoveryPoint].Contains)
+                || files.FileExists(copy)
+            )
+                Heal(
+                    directory,
+                    OffsetCheckpointFile.LogStart,
+                    problem ?? "the file is missing or empty",
+                    "restored from the logs",
+                    offsets = known
+                );
         }
 
-        if (copyProblem is not null)
-            FileHealing.Run(directory, Path.Join(directory.Path, LogStartCopy), copyProblem, "rewritten", () =>
-                CopyLogStarts(directory, offsets)
-            );
-        else if (copy.Count != offsets.Count || copy.Except(offsets).Any())
-            TryCopy(directory, offsets);
+        if (files.FileExists(copy))
+            files.DeleteFile(copy);
         return offsets;
     }
 
-    private static void TryCopy(LogDirectory directory, Dictionary<TopicPartition, long> offsets)
+    private static Dictionary<TopicPartition, long> RecordedStarts(LogDirectory directory)
     {
-        try
+        Dictionary<TopicPartition, long> starts = [];
+        foreach (string name in directory.Files.ListDirectories(directory.Path))
         {
-            CopyLogStarts(directory, offsets);
+            string folder = Path.Join(directory.Path, name);
+            if (
+                FolderNames.TryParse(name, out TopicPartition partition)
+                && ManifestFile.TopicIdIn(directory.Files.ListFiles(folder)) is { } id
+                && Manifest.Parse(ManifestFile.Read(directory.Files, folder, partition, id) ?? "") is { First: >= 0 } recorded
+                && recorded.LogStart != recorded.First
+            )
+                starts[partition] = recorded.LogStart;
         }
-        catch (IOException shortage) when (directory.StaysOnlineAfter(shortage))
-        {
-            directory.LogStartsChanged = true;
-        }
+
+        return starts;
     }
 
     private static void Heal(

@@ -208,20 +208,11 @@ internal sealed class Housekeeping : BackgroundLoop
         using (HeldLog held = log.HoldSegments())
         {
             LogState state = held.State;
-            Segments.LogSegment first = state.Segments[0];
             if (!state.Closed)
                 state.Retention.Prepare(nowMs);
-            try
-            {
-                lock (state.Gate)
-                    removed = state.Closed ? 0 : state.Retention.Run(nowMs);
-            }
-            finally
-            {
-                // Before the renamed files are deleted, which show until then that the segments were not lost.
-                if (state.Segments[0] != first && !state.Directory.IsOffline)
-                    state.SegmentList.Update();
-            }
+            lock (state.Gate)
+                removed = state.Closed ? 0 : state.Retention.Expire(nowMs);
+            state.Retention.Remove(removed);
         }
 
         if (removed > 0)

@@ -1,6 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Inspection;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
@@ -166,7 +167,7 @@ internal sealed class InterruptedMoves(LogStore store)
         Uuid id = Uuid.Zero;
         Try(log, () =>
         {
-            id = TopicIdMark.Find(store.Files.ListFiles(log.Folder))
+            id = ManifestFile.TopicIdIn(store.Files.ListFiles(log.Folder))
                 ?? PartitionMetadataFile.Read(store.Files, log.Folder, out _)
                 ?? Uuid.Zero;
             return true;

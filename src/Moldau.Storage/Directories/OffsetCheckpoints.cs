@@ -149,8 +149,6 @@ internal static class OffsetCheckpoints
             try
             {
                 OffsetCheckpointFile.Write(directory.Files, directory.Path, name, offsets);
-                if (name == OffsetCheckpointFile.LogStart)
-                    CheckpointCheck.CopyLogStarts(directory, offsets);
             }
             catch (IOException)
             {

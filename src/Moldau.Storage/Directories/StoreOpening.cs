@@ -5,6 +5,7 @@ using Moldau.Storage.Inspection;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
@@ -40,7 +41,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
         NoteVanished();
-        DiscardForeignLists();
+        DiscardForeignManifests();
         await InspectAsync();
         JournalReplay[] replays = await ReplayJournalsAsync();
         NoteOffline();
@@ -69,8 +70,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             );
     }
 
-    // Another program has changed the segments and not their lists. This run will hide that, also for logs that it does not open.
-    private void DiscardForeignLists()
+    // Another program has changed the segments and not their manifests. This run will hide that, also for logs that it does not open.
+    private void DiscardForeignManifests()
     {
         if (!work.Exists(static log => log.Checkpoints.IsForeign))
             return;
@@ -79,7 +80,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             (files, path) =>
             {
                 foreach (FoundLog log in work.Where(log => log.Directory.Path == path))
-                    SegmentList.Discard(files, log.Folder);
+                    ManifestCheck.Discard(files, log.Folder);
             }
         );
     }
@@ -413,9 +414,6 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             [
                 .. store.Files.ListFiles(log.Folder).Where(static name => name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal)),
             ];
-            // The list may still have these segments, and only their files show that they were not lost.
-            if (removed.Length > 0 && !directory.WasClean)
-                SegmentList.Discard(store.Files, log.Folder);
             foreach (string name in removed)
                 store.Files.DeleteFile(Path.Join(log.Folder, name));
         }

@@ -28,6 +28,8 @@ internal sealed class HeldBatches : IDisposable
     public HeldBatches(PartitionLog log, LogState state, LogSegment segment, long from, long to, long nextSegment)
     {
         this.log = log;
+        if (segment.IsUnconfirmed)
+            SegmentInspection.Run(state, segment);
         IndexRebuild.Ensure(state, segment);
         // Before the searches, because the segment may grow.
         SegmentBounds whole = SegmentInspection.BoundsOf(state, segment);

@@ -24,7 +24,7 @@ public enum DamageKind
     /// <summary>The leader epochs begin before the first segment. Retention can leave that too, which only other replicas can tell.</summary>
     Start,
 
-    /// <summary>The batches are intact, and other copies have different ones: a write for another log has landed here.</summary>
+    /// <summary>The batches are intact, but not those that the manifest records or that other copies have.</summary>
     Foreign,
 }
 
@@ -50,7 +50,7 @@ public sealed record DamagedRange(long From, long To, DamageKind Kind, long Segm
             DamageKind.Epoch => "the leader epoch of a batch is wrong",
             DamageKind.Missing => "the file is missing or too short",
             DamageKind.Gap => "the segment ends before the next one begins",
-            DamageKind.Foreign => "the batches are those of another log",
+            DamageKind.Foreign => "the batches are those of another log, or of an earlier version of the file",
             _ => "the first segments are missing",
         };
 

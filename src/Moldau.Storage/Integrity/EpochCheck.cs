@@ -4,6 +4,7 @@ using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Integrity;
@@ -13,30 +14,30 @@ internal sealed record DamagedEpochs(string Problem, EpochStart[] Known);
 
 /// <summary>
 /// Checks <c>leader-epoch-checkpoint</c>, from which replicas learn where to truncate. Its format has no room for a checksum, so a start
-/// compares it with the <see cref="ListedEpochs"/>, with the batches on both sides of each change of the epoch, and with the last one.
-/// Blocking.
+/// compares it with the <see cref="Manifest"/>, and after the end of that with the batches on both sides of each change of the epoch, and
+/// with the last one. Blocking.
 /// </summary>
 internal static class EpochCheck
 {
     private const string Contradicted = "the epochs do not match the batches of the log";
 
     /// <summary>Reads the epochs of a log that is being opened. Returns the damage of a file that cannot be used, or null.</summary>
-    public static DamagedEpochs? Load(LogState log, ListedEpochs listed)
+    public static DamagedEpochs? Load(LogState log, Manifest recorded)
     {
         try
         {
             EpochStart[] stored = LeaderEpochCheckpointFile.Read(log.Files, log.Folder);
             var table = new EpochTable(stored);
             if (table.Entries.Length != stored.Length)
-                return new DamagedEpochs("the epochs are out of order", listed.Entries);
-            if (!listed.AgreesWith(stored))
-                return new DamagedEpochs($"the epochs are not those in {SegmentList.Name}", listed.ContinuedBy(stored));
+                return new DamagedEpochs("the epochs are out of order", recorded.Epochs);
+            if (!recorded.AgreesWith(stored))
+                return new DamagedEpochs("the epochs are not those in the manifest", recorded.EpochsContinuedBy(stored));
             (log.Epochs, log.Damage.Opening!.StoredEpochs) = (table, stored);
             return null;
         }
         catch (CheckpointException damaged)
         {
-            return new DamagedEpochs(damaged.Reason, listed.Entries);
+            return new DamagedEpochs(damaged.Reason, recorded.Epochs);
         }
     }
 
@@ -143,10 +144,12 @@ internal static class EpochCheck
         }
     }
 
+    // The manifest does not confirm the first entry, which moves with the log start.
     private static bool AgreesAtBoundaries(LogState log) =>
-        log.Epochs.Entries.All(entry =>
-            entry.StartOffset <= log.LocalStartOffset || (AgreesAt(log, entry.StartOffset - 1) && AgreesAt(log, entry.StartOffset))
-        ) && AgreesAt(log, log.End.Offset - 1);
+        log.Epochs.Entries.Where((entry, index) => index == 0 || entry.StartOffset >= log.Damage.Opening!.Recorded.EpochsEnd)
+            .All(entry =>
+                entry.StartOffset <= log.LocalStartOffset || (AgreesAt(log, entry.StartOffset - 1) && AgreesAt(log, entry.StartOffset))
+            ) && AgreesAt(log, log.End.Offset - 1);
 
     private static bool AgreesAt(LogState log, long offset)
     {

@@ -157,6 +157,9 @@ internal sealed class LogDamage(LogState log)
     {
         mayExist |= ranges.Length > 0;
         segment.Log.Damage = ranges;
+        // A checksum vouches for the gaps of its segment.
+        if (segment is { HasHole: true, RecordedSize: null })
+            segment.Checksum = null;
     }
 
     /// <summary>Writes or deletes the file if the damage has changed. Blocking. Called with the lock held.</summary>

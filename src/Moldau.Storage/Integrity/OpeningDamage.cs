@@ -1,5 +1,6 @@
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Integrity;
@@ -8,10 +9,7 @@ namespace Moldau.Storage.Integrity;
 /// <param name="remembered">The offsets that were damaged in the last run.</param>
 internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IReadOnlyList<OffsetRange> missing)
 {
-    /// <summary>Gets the offsets that were damaged in the last run. A gap there is no compaction.</summary>
-    public IReadOnlyList<OffsetRange> Remembered => remembered;
-
-    /// <summary>Gets the end of these offsets. The proof that they had been flushed may be gone, such as an entry of the journal.</summary>
+    /// <summary>Gets the end of the offsets that were damaged. The proof that they had been flushed may be gone, such as an entry of the journal.</summary>
     public long RememberedEnd => remembered.Select(static range => range.To).DefaultIfEmpty().Max();
 
     /// <summary>Gets those ranges that had no bytes.</summary>
@@ -20,19 +18,16 @@ internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IRead
     /// <summary>Gets or sets the base offset of an empty segment that stands in for first segments that retention may have removed.</summary>
     public long DoubtfulStart { get; set; } = -1;
 
-    /// <summary>Gets or sets the sizes that <see cref="SegmentList"/> has, by base offset.</summary>
-    public Dictionary<long, int> Listed { get; set; } = [];
-
-    /// <summary>Gets or sets the epochs that <see cref="SegmentList"/> has.</summary>
-    public ListedEpochs ListedEpochs { get; set; } = ListedEpochs.None;
+    /// <summary>Gets or sets what the manifest records.</summary>
+    public Manifest Recorded { get; set; } = Manifest.None;
 
     /// <summary>Gets or sets the epochs that their own file has.</summary>
     public EpochStart[] StoredEpochs { get; set; } = [];
 
-    /// <summary>Returns whether a segment is shorter than it was when it was closed.</summary>
-    public bool IsShort(LogSegment segment) => segment.Size < Listed.GetValueOrDefault(segment.BaseOffset);
+    /// <summary>Returns whether the last run knew of damage between two offsets. A gap there is no compaction.</summary>
+    public bool WasDamaged(long from, long to) => remembered.Any(range => range.From < to && from < range.To);
 
-    /// <summary>Inspects the segments that are empty or short or were damaged, and ends the opening. Blocking.</summary>
+    /// <summary>Inspects the segments that are empty, do not match the manifest or were damaged, and ends the opening. Blocking.</summary>
     public void Finish(LogState log)
     {
         LogDamage damage = log.Damage;
@@ -41,7 +36,7 @@ internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IRead
             long next = log.NextOffsetOf(segment);
             bool wasDamaged = remembered.Append(damage.Unapplied).Any(range => range?.From < next && segment.BaseOffset < range.To);
             segment.HasFullIndexes &= !wasDamaged;
-            if (wasDamaged || IsShort(segment) || (segment.Size == 0 && next > segment.BaseOffset))
+            if (wasDamaged || !ManifestCheck.Matches(log, segment) || (segment.Size == 0 && next > segment.BaseOffset))
                 SegmentInspection.Run(log, segment);
         }
 
@@ -58,7 +53,7 @@ internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IRead
     // The file of the epochs has no checksum. Above their copy, only the batches around the start of an epoch confirm its digits.
     private bool HasUnconfirmedEpoch(DamagedRange range, long end) =>
         StoredEpochs.Any(entry =>
-            entry.StartOffset >= Math.Max(range.From, ListedEpochs.End)
+            entry.StartOffset >= Math.Max(range.From, Recorded.EpochsEnd)
             && (entry.StartOffset < range.To || (range.To == end && entry.StartOffset > end))
         );
 

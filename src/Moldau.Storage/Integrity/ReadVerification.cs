@@ -39,7 +39,7 @@ internal static class ReadVerification
             if (validator.HasStopped)
                 return false;
             bool hasGap = validator.EndPosition == bounds.Size && validator.NextOffset < bounds.NextOffset && !segment.Verified.HasEnd;
-            if (hasGap && mayWait && OffsetGaps.AtEnd(log, segment, bounds, validator.NextOffset) is not null)
+            if (hasGap && mayWait && SegmentInspection.FindGap(log, segment, bounds, validator.NextOffset) is not null)
                 return false;
             segment.Verified.IsEndSeen |= segment != log.Active && validator.NextOffset == bounds.NextOffset;
             segment.Verified.Add(position, validator.EndPosition, isToEnd: hasGap && mayWait);

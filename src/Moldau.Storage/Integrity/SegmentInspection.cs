@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Segments;
 using Moldau.Storage.Tiers;
 
@@ -22,6 +23,8 @@ internal sealed class SegmentInspection : IDisposable
     private readonly OpenFile? opened;
     private readonly SegmentValidator validator;
     private readonly List<DamagedRange> found = [];
+    private readonly bool isClosed;
+    private SegmentChecksum? checksum;
 
     /// <summary>Begins to inspect a segment.</summary>
     /// <param name="log">The log.</param>
@@ -33,6 +36,7 @@ internal sealed class SegmentInspection : IDisposable
         lock (log.Gate)
         {
             (bounds, truncations, repairs) = (BoundsOf(log, segment), log.Truncations, segment.Repairs);
+            (isClosed, checksum) = (segment != log.Active, new SegmentChecksum(segment.BaseOffset));
             if (IsCurrent && !log.Files.FileExists(segment.Log.Path))
                 ReplaceLostFile();
         }
@@ -63,6 +67,20 @@ internal sealed class SegmentInspection : IDisposable
         while (inspection.MoveNext()) { }
 
         return inspection.HasNews;
+    }
+
+    /// <summary>Returns the damage between the last batch of a segment, which ends at an offset, and the next segment; null if there is none.</summary>
+    public static DamagedRange? FindGap(LogState log, LogSegment segment, in SegmentBounds bounds, long from)
+    {
+        long to = bounds.NextOffset;
+        SegmentChecksum? recorded = segment != log.Active ? segment.Checksum : null;
+        bool isShort = segment.Size < segment.RecordedSize;
+        DamageKind? kind =
+            from >= to || (!isShort && recorded?.EndOffset == from) ? null
+            : log.Damage.Opening?.DoubtfulStart == segment.BaseOffset ? DamageKind.Start
+            : isShort || recorded is not null || log.Damage.Opening?.WasDamaged(from, to) == true ? DamageKind.Missing
+            : Adoption.JudgeGap(log, segment, from, to);
+        return kind is null ? null : new DamagedRange(from, to, kind.Value, segment.BaseOffset, bounds.Size, bounds.Size);
     }
 
     /// <summary>Returns what the log knows about one of its segments.</summary>
@@ -99,9 +117,10 @@ internal sealed class SegmentInspection : IDisposable
             return Finish();
         if (opened is not null && validator is { Damage: null, Header.IsTransactional: true })
             log.Damage.HasTransactions = true;
+        checksum = validator.Damage is null ? checksum?.With(validator.Header) : null;
         if (validator.Damage is { } damage)
             found.Add(damage);
-        else if (validator.Header.BaseOffset > before && OffsetGaps.WasDamaged(log, before, validator.Header.BaseOffset))
+        else if (validator.Header.BaseOffset > before && log.Damage.Opening?.WasDamaged(before, validator.Header.BaseOffset) == true)
             found.Add(
                 new(before, validator.Header.BaseOffset, DamageKind.Missing, bounds.BaseOffset, validator.Position, validator.Position)
             );
@@ -133,6 +152,7 @@ internal sealed class SegmentInspection : IDisposable
         log.Files.Open(segment.Log.Path, FileOpen.OpenOrCreate).Dispose();
         if (bounds.Size > 0)
         {
+            checksum = null;
             found.Add(new DamagedRange(bounds.BaseOffset, bounds.NextOffset, DamageKind.Missing, bounds.BaseOffset, 0, bounds.Size));
             return;
         }
@@ -143,14 +163,39 @@ internal sealed class SegmentInspection : IDisposable
         log.Directory.Report(new DamagedFile(segment.Log.Path, FileHealing.Missing, true, "created again, as empty as it was"));
     }
 
+    // Judges a closed segment whose batches are all intact. A short file may be the beginning of the right one, unless the cleaner has
+    // worked there: it could then bring back the values of deleted keys.
+    private void Compare(SegmentChecksum whole)
+    {
+        int expected = segment.RecordedSize ?? bounds.Size;
+        if (bounds.Size == expected && segment.Checksum is null)
+        {
+            if (found.Count == 0 && segment.Damage.Length == 0 && log.Damage.Opening is null)
+                segment.Checksum = whole;
+        }
+        else if (whole == segment.Checksum)
+            found.Clear();
+        else if (bounds.Size >= expected || (bounds.Size > 0 && bounds.BaseOffset < log.CleanedTo))
+        {
+            found.Clear();
+            found.Add(new DamagedRange(bounds.BaseOffset, bounds.NextOffset, DamageKind.Foreign, bounds.BaseOffset, 0, bounds.Size));
+            // The indexes and the state of the producers may have been made from these batches.
+            segment.HasFullIndexes = false;
+            log.Damage.Miss(new OffsetRange(bounds.BaseOffset, bounds.NextOffset));
+        }
+    }
+
     private bool Finish()
     {
-        if (OffsetGaps.AtEnd(log, segment, bounds, validator.NextOffset) is { } gap)
+        if (FindGap(log, segment, bounds, validator.NextOffset) is { } gap)
             found.Add(gap);
         lock (log.Gate)
         {
             if (!IsCurrent)
                 return false;
+            if (isClosed && checksum is { } whole)
+                Compare(whole);
+            segment.IsUnconfirmed = false;
             HasNews = log.Damage.Add(segment, found);
             if (opened is not null)
                 segment.Verified.Add(0, bounds.Size, isToEnd: log.Damage.Opening is null);

@@ -4,10 +4,11 @@ using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 
 namespace Moldau.Storage.Integrity;
 
-/// <summary>Keeps <c>partition.metadata</c> and <see cref="TopicIdMark"/> equal: a wrong id would make the log a stray. Blocking.</summary>
+/// <summary>Keeps <c>partition.metadata</c> and the name of the <see cref="ManifestFile"/> equal: a wrong id would make the log a stray. Blocking.</summary>
 internal static class TopicIdCheck
 {
     // Two random ids are this close once in 10^26 times. A character of the file has six bits.
@@ -18,7 +19,7 @@ internal static class TopicIdCheck
     {
         Uuid? stored = PartitionMetadataFile.Read(log.Files, log.Folder, out CheckpointException? damage);
         bool isMetadata = log.Partition == WellKnown.ClusterMetadata;
-        Uuid? known = isMetadata ? (stored is null && damage is null ? null : Uuid.ClusterMetadata) : TopicIdMark.Find(names);
+        Uuid? known = isMetadata ? (stored is null && damage is null ? null : Uuid.ClusterMetadata) : ManifestFile.TopicIdIn(names);
         log.TopicId = known ?? stored ?? Uuid.Zero;
         // The file of a log without records may not have been flushed yet.
         bool isTorn = stored is null && Array.TrueForAll(log.Segments, static segment => segment.Size == 0);
@@ -28,8 +29,6 @@ internal static class TopicIdCheck
             log.Directory.MayHaveLostRecords = true;
             log.Directory.Report(new DamagedFile(damage.Path, damage.Reason, false, "the topic of the log is unknown"));
         }
-        else if (known is null && stored is { } id && !names.Any(TopicIdMark.HasName))
-            Mark(log, id, wasLost: names.Contains(SegmentList.Name));
         else if (known is not null && isTorn)
             Rewrite(log);
         else if (known is not null && known != stored)
@@ -47,8 +46,6 @@ internal static class TopicIdCheck
         // The scrubber reads what the disk has, and a log without records has had no flush.
         if (log.Flush.HasNewTopicId && log.End.Offset == 0)
             log.Files.FlushIfPresent(PathOf(log));
-        if (log.Partition != WellKnown.ClusterMetadata && !log.Files.FileExists(TopicIdMark.PathOf(log.Folder, id)))
-            Mark(log, id, wasLost: true);
         string path = PathOf(log);
         try
         {
@@ -62,7 +59,7 @@ internal static class TopicIdCheck
     }
 
     /// <summary>
-    /// Gives a log the id of the topic with its name if its own differs in a few bits only. The file was then damaged while it had no mark,
+    /// Gives a log the id of the topic with its name if its own differs in a few bits only. The file was then damaged while it had no manifest,
     /// as in a log of Apache Kafka or of an earlier release.
     /// </summary>
     public static void Correct(LogState log, Uuid expected)
@@ -75,10 +72,14 @@ internal static class TopicIdCheck
             return;
         lock (log.SwapGate)
         {
-            log.Files.DeleteFile(TopicIdMark.PathOf(log.Folder, wrong));
-            lock (log.Gate)
-                log.TopicId = expected;
-            Mark(log, expected, wasLost: false);
+            lock (log.Flush.Gate)
+            {
+                log.Files.DeleteFile(ManifestFile.PathOf(log.Folder, wrong));
+                lock (log.Gate)
+                    log.TopicId = expected;
+                log.Manifest.Rewrite();
+            }
+
             Heal(log, ProblemOf(wrong));
         }
     }
@@ -92,19 +93,4 @@ internal static class TopicIdCheck
 
     private static void Rewrite(LogState log) =>
         AtomicFile.Write(log.Files, log.Folder, PartitionMetadataFile.Name, PartitionMetadataFile.Format(log.TopicId));
-
-    // The first marks are not flushed, because the first start of this release creates one for every log.
-    private static void Mark(LogState log, Uuid id, bool wasLost)
-    {
-        try
-        {
-            TopicIdMark.Write(log.Files, log.Folder, id);
-            if (wasLost)
-                log.Files.FlushDirectory(log.Folder);
-        }
-        catch (DiskException shortage) when (log.Directory.StaysOnlineAfter(shortage))
-        {
-            // The next start tries again.
-        }
-    }
 }

@@ -15,7 +15,7 @@ internal sealed class VerifiedBytes
     /// <summary>Gets whether a gap between the last batch and the next segment was found to be compaction.</summary>
     public bool HasEnd { get; private set; }
 
-    /// <summary>Gets or sets whether the end of the segment was checked, so that <see cref="OffsetGaps.InspectEnds"/> need not.</summary>
+    /// <summary>Gets or sets whether the end of the segment was checked, so that <see cref="Manifests.Adoption.InspectEnds"/> need not.</summary>
     public bool IsEndSeen { get; set; }
 
     /// <summary>Returns whether the bytes between two positions need no validation.</summary>

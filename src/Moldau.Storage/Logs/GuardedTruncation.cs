@@ -56,9 +56,9 @@ internal static class GuardedTruncation
                 log.Locked(static _ => true, beforehand: state.Directory.WriteCleanedOffsets);
             }
 
-            // No flush can write the list again before the lock is released.
-            if (leaderEpoch >= state.Fence && offset < state.Active.BaseOffset)
-                log.Locked(static _ => true, beforehand: state.SegmentList.Delete);
+            // No flush can write the manifest again before the lock is released. A log that continues elsewhere keeps no segment.
+            if (leaderEpoch >= state.Fence)
+                log.Locked(static _ => true, beforehand: () => state.Manifest.EndAt(argument == offset ? offset : -1));
             bool isStartToSave = false;
             ErrorCode error = log.Locked(now =>
             {
@@ -77,8 +77,8 @@ internal static class GuardedTruncation
             // Without the lock, so that nothing else waits for the disk.
             if (error == ErrorCode.None)
                 log.Locked(_ => state.Flush.IsCut = false, beforehand: () => CutFlush.Run(state));
-            log.Locked(static _ => true, beforehand: state.SegmentList.Save);
             log.Locked(static _ => true, beforehand: state.TransactionChecksums.Save);
+            log.Locked(static _ => true, beforehand: state.Manifest.Update);
             return error;
         }
     }

@@ -40,7 +40,7 @@ internal static class LogFlush
             {
                 for (int attempt = 0; attempt < Limits.FlushRetries && !TryRun(log, scope); attempt++) { }
 
-                log.SegmentList.Save();
+                log.Manifest.Update();
             }
             catch (IOException) when (log.Closed)
             {

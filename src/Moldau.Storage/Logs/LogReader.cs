@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
@@ -110,7 +111,7 @@ internal static class LogReader
         LogSegment segment = segments[read.SegmentIndex];
         try
         {
-            OffsetGaps.InspectEnds(log, segments, read.SegmentIndex, mayWait);
+            Adoption.InspectEnds(log, segments, read.SegmentIndex, mayWait);
             // The reader has chosen its upper bound before this call, or the read itself, could find that markers are missing.
             if (log.Damage.Undecided is { } undecided && from < undecided.To && undecided.From < Math.Min(before, read.UpperBound))
                 throw new DamagedRangeException(

@@ -59,19 +59,32 @@ internal sealed class LogRetention(LogState log)
         return due < segments.Length ? segments[due].BaseOffset : log.End.Offset;
     }
 
-    /// <summary>Removes the segments that are due. Returns their number. Called with the lock held.</summary>
-    public int Run(long nowMs)
+    /// <summary>Raises the log start past the segments that are due. Returns the number to <see cref="Remove"/>. Called with the lock held.</summary>
+    public int Expire(long nowMs)
     {
         ForgetTierIfOff();
-        int removed = RemoveBelowStart();
+        int below = CountBelowStart();
         (long Bytes, long Ms, bool IsLocal) limits = Limits;
-        int due = CountDue(log.Segments, 0, CountRemovable(limits.IsLocal), limits, nowMs);
+        int due = CountDue(log.Segments, below, CountRemovable(limits.IsLocal), limits, nowMs);
         // The active segment of a copied log is only rolled: it is removed after its copy.
         if (due == log.Segments.Length && (!TryRoll(nowMs, isNeeded: due == 1) || limits.IsLocal))
             due--;
-        if (due > 0 && !limits.IsLocal)
+        if (due > below && !limits.IsLocal)
             RaiseStart(log.Segments[due].BaseOffset);
-        return removed + Remove(due);
+        return due;
+    }
+
+    /// <summary>Removes the first segments. Blocking. Called with <see cref="LogState.SwapGate"/> held, and no other lock.</summary>
+    public void Remove(int count)
+    {
+        if (count == 0)
+            return;
+        log.Manifest.BeginAt(log.Segments[count].BaseOffset);
+        lock (log.Gate)
+        {
+            if (!log.Closed)
+                Delete(count);
+        }
     }
 
     /// <summary>Makes a log that is not tiered start with its local part. Called with the lock held.</summary>
@@ -84,8 +97,8 @@ internal sealed class LogRetention(LogState log)
         RaiseStart(log.Segments[0].BaseOffset);
     }
 
-    /// <summary>Removes the segments below the log start. Returns their number. Called with the lock held.</summary>
-    public int RemoveBelowStart() => Remove(LogState.Floor(log.Segments, Math.Min(log.LogStartOffset, log.HighWatermark)));
+    /// <summary>Returns the number of segments below the log start.</summary>
+    public int CountBelowStart() => LogState.Floor(log.Segments, Math.Min(log.LogStartOffset, log.HighWatermark));
 
     /// <summary>Raises the log start. Called with the lock held.</summary>
     public void RaiseStart(long offset)
@@ -160,11 +173,8 @@ internal sealed class LogRetention(LogState log)
         return true;
     }
 
-    private int Remove(int count)
+    private void Delete(int count)
     {
-        log.AssertHeld();
-        if (count == 0)
-            return 0;
         LogSegment[] segments = log.Segments;
         int removed = 0;
         try
@@ -184,7 +194,6 @@ internal sealed class LogRetention(LogState log)
 
         log.Damage.Save();
         log.Touched = true;
-        return count;
     }
 
     // Rolling needs space. On a full volume the older segments are removed first and free some.

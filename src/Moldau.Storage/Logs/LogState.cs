@@ -4,6 +4,7 @@ using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Segments;
 
@@ -28,7 +29,7 @@ internal sealed class LogState
     {
         (Directory, Partition, TopicId, Folder, this.config) = (directory, partition, topicId, folder, config);
         (Flush, Recovery, Retention) = (new(this), new(this), new(this));
-        (Damage, TransactionChecksums, SegmentList) = (new(this), new(this), new(this));
+        (Damage, TransactionChecksums, Manifest) = (new(this), new(this), new(this));
     }
 
     /// <summary>Gets how much of the log is durable.</summary>
@@ -46,8 +47,8 @@ internal sealed class LogState
     /// <summary>Gets the checksums of the transaction indexes.</summary>
     public TransactionChecksums TransactionChecksums { get; }
 
-    /// <summary>Gets the record of the closed segments.</summary>
-    public SegmentList SegmentList { get; }
+    /// <summary>Gets what writes the manifest.</summary>
+    public ManifestKeeper Manifest { get; }
 
     /// <summary>Gets the lock for changes.</summary>
     public Lock Gate { get; } = new();

@@ -4,6 +4,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Recovery;
@@ -176,6 +177,7 @@ internal sealed class LogCopy
     private void StartOver(LogState source)
     {
         truncations = source.Truncations;
+        State.Manifest.Clear();
         lock (State.Gate)
             LogTruncation.TruncateFully(State, source.Segments[0].BaseOffset, target.NowMs);
         StartAt(source, State.Segments[0].BaseOffset);
@@ -200,7 +202,7 @@ internal sealed class LogCopy
     private int Read(LogState source, ref byte[] buffer, int bytesMax)
     {
         var read = new SegmentRead(State.End.Offset, bytesMax, long.MaxValue, AtLeastOneBatch: true, MayWait: true);
-        if (FromSource(() => LogReader.ReadStored(source, read)).Records.Region is not { } region)
+        if (FromSource(() => ReadConfirmed(source, read)) is not { } region)
             return 0;
         try
         {
@@ -219,6 +221,17 @@ internal sealed class LogCopy
         {
             region.File.Release();
         }
+    }
+
+    // The copy gets checksums of its own, which would vouch for a wrong file.
+    private static FileRegion? ReadConfirmed(LogState source, in SegmentRead read)
+    {
+        LogReadResult result = LogReader.ReadStored(source, read);
+        if (result.Records.Region is not { } region || result.Segments![result.SegmentIndex] is not { IsUnconfirmed: true } segment)
+            return result.Records.Region;
+        region.File.Release();
+        SegmentInspection.Run(source, segment);
+        return LogReader.ReadStored(source, read).Records.Region;
     }
 
     private int Append(ReadOnlyMemory<byte> records)

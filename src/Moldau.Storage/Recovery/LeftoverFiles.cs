@@ -1,6 +1,7 @@
 using Moldau.Storage.Files;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Recovery;
@@ -49,7 +50,9 @@ internal static class LeftoverFiles
             names = log.Files.ListFiles(log.Folder);
         }
 
-        if (LostSegments.Replace(log, names, checkpoints, wasCleaning: swaps))
+        if (ManifestCheck.Reconcile(log, names, log.Damage.Opening!.Recorded))
+            names = log.Files.ListFiles(log.Folder);
+        if (Adoption.ReplaceLostFiles(log, names, checkpoints, wasCleaning: swaps))
             names = log.Files.ListFiles(log.Folder);
         RemoveOrphans(log, names);
         return names;
@@ -64,11 +67,14 @@ internal static class LeftoverFiles
         string[] swaps = [.. log.Files.ListFiles(log.Folder).Where(name => name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal))];
         if (swaps.Length == 0)
             return;
-        // Only another program leaves a list beside these files.
-        log.SegmentList.Delete();
-        log.Damage.Opening!.Listed.Clear();
-        log.Damage.Opening.ListedEpochs = Integrity.ListedEpochs.None;
         (long first, long end) = Range(log, swaps, nowMs);
+        // A swap that was given up for lack of resources may have left its names after all.
+        if (log.Damage.Opening!.Recorded.Segments.Any(segment => segment.BaseOffset >= first && segment.BaseOffset < end))
+        {
+            log.Manifest.Clear();
+            log.Damage.Opening.Recorded = Manifest.None;
+        }
+
         RemoveWhere(log, names, name =>
             !name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal)
             && !name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal)
@@ -121,7 +127,7 @@ internal static class LeftoverFiles
                 continue;
             first = Math.Min(first, offset);
             // At least one offset, even for an empty segment, so that the files of the old ones are deleted.
-            end = Math.Max(end, Math.Max(LostSegments.NextOffset(log, name, offset), offset + 1));
+            end = Math.Max(end, Math.Max(Adoption.NextOffset(log, name, offset), offset + 1));
         }
 
         return (first, end);
@@ -129,13 +135,7 @@ internal static class LeftoverFiles
 
     private static void RemoveOrphans(LogState log, IReadOnlyList<string> names)
     {
-        HashSet<long> logs = [];
-        foreach (string name in names)
-        {
-            if (SegmentNames.TryParse(name, out long offset, out ReadOnlySpan<char> suffix) && suffix.SequenceEqual(SegmentNames.Log))
-                logs.Add(offset);
-        }
-
+        HashSet<long> logs = [.. SegmentNames.OffsetsIn(names, SegmentNames.Log)];
         RemoveWhere(log, names, name =>
             SegmentNames.TryParse(name, out long offset, out ReadOnlySpan<char> suffix)
             && !logs.Contains(offset)

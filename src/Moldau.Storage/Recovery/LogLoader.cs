@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Recovery;
@@ -24,7 +25,7 @@ internal readonly record struct LogCheckpoints(bool Clean, long RecoveryPoint, l
         init;
     }
 
-    /// <summary>Gets whether the last run was one of Apache Kafka or an earlier release, which do not keep <see cref="SegmentList"/>.</summary>
+    /// <summary>Gets whether the last run was one of Apache Kafka, or of a release that wrote no checksums into the checkpoints.</summary>
     public bool IsForeign { get; init; }
 }
 
@@ -52,31 +53,31 @@ internal static class LogLoader
         };
         IReadOnlyList<string> names = log.Files.ListFiles(folder);
         OpeningDamage damage = log.Damage.BeginOpening(names);
-        if (names.Contains(SegmentList.Name))
-            (damage.Listed, damage.ListedEpochs) = log.SegmentList.Open();
-        DamagedEpochs? damagedEpochs = EpochCheck.Load(log, damage.ListedEpochs);
+        damage.Recorded = ManifestCheck.Read(log, names, checkpoints.Clean);
+        log.TransactionChecksums.Words = damage.Recorded.Aborted;
+        DamagedEpochs? damagedEpochs = EpochCheck.Load(log, damage.Recorded);
         LeaderEpoch storedEpoch = log.Epochs.Latest;
-        names = LeftoverFiles.Clear(log, names, checkpoints, nowMs);
         long storedEnd = checkpoints.ProvenEnd;
-        long provenByFolder = Math.Max(LostSegments.ListedEnd(log, names), checkpoints.IsForeign ? 0 : damage.RememberedEnd);
-        checkpoints = checkpoints with { ProvenEnd = Math.Max(storedEnd, provenByFolder) };
+        long provenByFolder = Math.Max(damage.Recorded.End, checkpoints.IsForeign ? 0 : damage.RememberedEnd);
+        checkpoints = checkpoints with { ProvenEnd = Math.Max(storedEnd, provenByFolder), CleanedTo = log.CleanedTo };
+        names = LeftoverFiles.Clear(log, names, checkpoints, nowMs);
         bool complete = OpenSegments(log, names, checkpoints, nowMs);
         TopicIdCheck.Open(log, names);
         if (log.Segments.Length == 0)
-            Begin(log, checkpoints.LogStartOffset, nowMs);
+            Begin(log, log.LogStartOffset, nowMs);
         if (!config.IsTiered)
             log.LogStartOffset = log.LocalStartOffset;
         bool isRecovered = FindEnd(log, checkpoints, storedEnd, complete, nowMs);
         if (log.End.Offset < log.LogStartOffset)
             StartOver(log, nowMs);
+        log.Active.Reopen();
         EpochCheck.Open(log, damagedEpochs, hadEpochs: storedEpoch.Value >= 0);
         log.Recovery.HasNewEpoch = log.Epochs.Latest.Value > storedEpoch.Value;
-        log.TransactionChecksums.Open(names, checkpoints);
+        log.TransactionChecksums.Open(checkpoints);
         SettleOffsets(log, checkpoints);
-        // Retention was interrupted, and its renamed files will be deleted.
-        if (damage.Listed.Keys.Any(offset => offset < log.Segments[0].BaseOffset))
-            log.SegmentList.Delete();
         damage.Finish(log);
+        log.TransactionChecksums.Save();
+        ManifestCheck.Finish(log, names);
         if (isRecovered)
             MarkUnflushed(log, checkpoints);
         log.Active.UnloadIndexes();
@@ -160,6 +161,7 @@ internal static class LogLoader
         }
 
         log.Segments = [.. segments];
+        ManifestCheck.Assign(log, log.Damage.Opening!.Recorded);
         return OpenIndexes(log, names, checkpoints);
     }
 
@@ -225,6 +227,7 @@ internal static class LogLoader
     private static void StartOver(LogState log, long nowMs)
     {
         LogMessages.LogStartsBehindEnd(log.Directory.Logger, log.Partition, log.LogStartOffset, log.End.Offset);
+        log.Manifest.Clear();
         lock (log.Gate)
             LogTruncation.TruncateFully(log, log.LogStartOffset, nowMs);
     }

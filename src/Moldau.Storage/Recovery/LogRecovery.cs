@@ -4,6 +4,7 @@ using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Recovery;
@@ -85,13 +86,15 @@ internal static class LogRecovery
     {
         long end = recovery.NextOffset,
             next = log.NextOffsetOf(segment);
-        if (next <= end || (end >= proven && segment.Size == 0 && IsBeforeFirstFile(log, segment)))
+        if (next <= end || (segment.Checksum?.EndOffset == end && segment.Size == segment.RecordedSize))
+            return true;
+        if (end >= proven && segment.Size == 0 && IsBeforeFirstFile(log, segment))
             return true;
         bool mayBeCleaned =
             end < recoveryPoint
             || next <= log.CleanedTo
             || log.Active.Offsets.HasPreallocatedTail
-            || (recoveryPoint == 0 && OffsetGaps.ShowsCompaction(log));
+            || (recoveryPoint == 0 && Adoption.ShowsCompaction(log));
         if (end < proven && (!mayBeCleaned || (end < indexed && indexed <= next)))
             recovery.AddMissing(segment, next);
         else if (!mayBeCleaned)

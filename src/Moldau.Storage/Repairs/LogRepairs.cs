@@ -73,9 +73,6 @@ public static class LogRepairs
                 return 0;
             if (!state.Config.IsTiered)
                 state.Retention.RaiseStart(next.BaseOffset);
-            LogDeletion.Delete(state, state.Segments.AsSpan(0, 1));
-            state.Segments = state.Segments[1..];
-            state.Touched = true;
             return 1;
         });
 

@@ -4,6 +4,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Repairs;
@@ -85,7 +86,7 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
     private bool BelongsAtStart(in RecordBatchHeader batch)
     {
         (long next, int end) = (range.From + batch.LastOffsetDelta + 1, position + batch.SizeInBytes);
-        if (next != range.To && OffsetGaps.MayBeCompacted(log, range.From))
+        if (next != range.To && Adoption.MayBeCompacted(log, range.From))
             return false;
         return end == range.EndPosition
             ? next == range.To

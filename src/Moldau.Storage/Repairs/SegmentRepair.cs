@@ -4,6 +4,7 @@ using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Repairs;
@@ -227,7 +228,7 @@ public sealed class SegmentRepair : IDisposable
     {
         if (to <= log.LogStartOffset || (part.Range.Kind == DamageKind.Gap && to == part.Range.To))
             return FillGap(part, to);
-        if (!isLegacy && part.Range.Kind != DamageKind.Gap && !OffsetGaps.MayBeCompacted(log, part.NextOffset))
+        if (!isLegacy && part.Range.Kind != DamageKind.Gap && !Adoption.MayBeCompacted(log, part.NextOffset))
             return false;
         part.IsCompacted |= !isLegacy;
         part.Pass(to);

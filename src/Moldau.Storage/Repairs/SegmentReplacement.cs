@@ -30,7 +30,11 @@ internal static class SegmentReplacement
                 Quarantine(log, replacement.Segment, fits ? ranges : replacement.Segment.Damage);
                 // First: followers are judged by the epochs as soon as the damage is gone.
                 CorrectEpochs(replacement);
-                return fits ? Overwrite(replacement, ranges) : SegmentRewrite.Run(replacement);
+                if (!fits)
+                    return SegmentRewrite.Run(replacement);
+                long first = replacement.Segment.BaseOffset;
+                log.Manifest.Change(first, first + 1, () => Overwrite(replacement, ranges));
+                return true;
             }
         }
         catch (CleaningAbandonedException)
@@ -61,7 +65,7 @@ internal static class SegmentReplacement
         }
     }
 
-    private static bool Overwrite(Replacement replacement, DamagedRange[] ranges)
+    private static void Overwrite(Replacement replacement, DamagedRange[] ranges)
     {
         (LogState log, LogSegment segment) = (replacement.Log, replacement.Segment);
         OpenFile file = segment.Log.Acquire();
@@ -72,6 +76,8 @@ internal static class SegmentReplacement
             using IFile named = log.Files.Open(segment.Log.Path, FileOpen.ReadWrite);
             lock (log.Gate)
             {
+                // A batch that another replica has compacted may fit, and differ.
+                segment.Checksum = null;
                 foreach (ReplacementPart part in replacement.Parts.Where(static part => part.HasProgress))
                 {
                     FileCopy.Run(replacement.BatchesOf(part), file.File, part.Range.Position);
@@ -95,8 +101,6 @@ internal static class SegmentReplacement
             segment.Repairs++;
             log.Damage.Set(segment, [.. segment.Damage.Except(ranges)]);
         }
-
-        return true;
     }
 
     private static void CorrectEpochs(Replacement replacement)

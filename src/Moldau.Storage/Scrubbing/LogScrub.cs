@@ -15,8 +15,7 @@ internal sealed class LogScrub(ScrubPass pass, LogState log)
         Check(ReplaceLostFolder);
         yield return Check(TopicIdCheck.Scrub) + Check(EpochCheck.Scrub);
         Check(DamageFile.Scrub);
-        Check(static log => log.TransactionChecksums.Scrub());
-        Check(ScrubSegmentList);
+        Check(static log => log.Manifest.Scrub());
         long[] snapshots;
         lock (log.Gate)
             snapshots = [.. log.Recovery.Snapshots];
@@ -32,12 +31,6 @@ internal sealed class LogScrub(ScrubPass pass, LogState log)
         log.Files.CreateDirectory(log.Folder);
         log.Files.FlushDirectory(log.Directory.Path);
         log.Directory.Report(new DamagedFile(log.Folder, "the folder is missing", true, "created again"));
-    }
-
-    private static void ScrubSegmentList(LogState log)
-    {
-        lock (log.Flush.Gate)
-            log.SegmentList.Scrub();
     }
 
     // The lock keeps the folder and the segments in place.
@@ -67,9 +60,12 @@ internal sealed class LogScrub(ScrubPass pass, LogState log)
             if (!scrub.IsComplete && attempt++ < Limits.ReadRetries)
                 continue;
             if (scrub.WasActive || scrub.NextOffset > end)
-                yield break;
+                break;
             (from, attempt) = (scrub.NextOffset, 0);
             pass.Position = new ScrubPosition(log.Partition, from);
         }
+
+        // With the checksums of the segments that had none.
+        Check(static log => log.Manifest.TrySave());
     }
 }

@@ -3,6 +3,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
+using Moldau.Storage.Manifests;
 
 namespace Moldau.Storage.Segments;
 
@@ -52,6 +53,18 @@ internal sealed class LogSegment
 
     /// <summary>Gets the damaged ranges, in order.</summary>
     public DamagedRange[] Damage => Log.Damage;
+
+    /// <summary>Gets whether offsets are damaged that have no bytes in the file.</summary>
+    public bool HasHole => Array.Exists(Damage, static range => range.Position == range.EndPosition);
+
+    /// <summary>Gets or sets the size that the manifest had when the log was opened; null if it had none.</summary>
+    public int? RecordedSize { get; set; }
+
+    /// <summary>Gets or sets the checksum that the batches should have; null if it is not known. Changed with the lock of the log held.</summary>
+    public SegmentChecksum? Checksum { get; set; }
+
+    /// <summary>Gets or sets whether the checksum is from an earlier run, and this one has not compared the batches with it.</summary>
+    public bool IsUnconfirmed { get; set; }
 
     /// <summary>Gets or sets how often damaged bytes were overwritten.</summary>
     public int Repairs { get; set; }
@@ -131,6 +144,7 @@ internal sealed class LogSegment
     public void Create(int preallocatedBytes = 0)
     {
         Log.Create();
+        Checksum = new SegmentChecksum(BaseOffset);
         IndexesTrusted = true;
         if (preallocatedBytes == 0)
             return;
@@ -206,7 +220,11 @@ internal sealed class LogSegment
 
         var walk = new RecordBatchEnumerator(batches);
         while (walk.MoveNext())
+        {
             Index(walk.Current, position + walk.Position, indexIntervalBytes);
+            Checksum = Checksum?.With(walk.Current);
+        }
+
         Invariant.That(walk.State == BatchScan.End);
         size = position + batches.Length;
     }
@@ -288,6 +306,10 @@ internal sealed class LogSegment
         Transactions.Flush();
     }
 
+    /// <summary>Forgets what was recorded of a segment that becomes the active one. Only that of an empty one is known without reading it.</summary>
+    public void Reopen() =>
+        (RecordedSize, IsUnconfirmed, Checksum) = (null, false, size == 0 && Damage.Length == 0 ? new SegmentChecksum(BaseOffset) : null);
+
     /// <summary>Truncates the files at an offset that is not within a batch.</summary>
     public void TruncateTo(long offset, long nowMs)
     {
@@ -314,6 +336,7 @@ internal sealed class LogSegment
             SetLength(cut);
         }
 
+        Reopen();
         FlushedSize = Math.Min(FlushedSize, cut);
         bytesSinceIndexEntry = 0;
         largest = this.LargestAfterIndex();

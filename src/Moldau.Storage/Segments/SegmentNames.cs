@@ -25,6 +25,19 @@ internal static class SegmentNames
             of.suffix.CopyTo(target[Digits..]);
         });
 
+    /// <summary>Returns the offsets of the files with a suffix, in the order of their names.</summary>
+    public static List<long> OffsetsIn(IReadOnlyList<string> names, string suffix)
+    {
+        List<long> offsets = [];
+        foreach (string name in names)
+        {
+            if (TryParse(name, out long offset, out ReadOnlySpan<char> found) && found.SequenceEqual(suffix))
+                offsets.Add(offset);
+        }
+
+        return offsets;
+    }
+
     /// <summary>Parses the offset and the suffix of a file name.</summary>
     public static bool TryParse(string name, out long offset, out ReadOnlySpan<char> suffix)
     {

@@ -28,7 +28,7 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, List<R
                 "the file is missing: the node was not stopped cleanly",
                 Response.Kept("logs are recovered from their recovery points")
             );
-        var cleaned = Offsets(OffsetCheckpointFile.Cleaner);
+        Offsets(OffsetCheckpointFile.Cleaner);
         foreach (string name in files.ListDirectories(directory))
         {
             if (name.EndsWith(FolderNames.DeleteSuffix, StringComparison.Ordinal))
@@ -42,7 +42,7 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, List<R
             else
             {
                 var check = new PartitionCheck(files, Path.Join(directory, name), findings);
-                check.Run(isClosed && partition != WellKnown.ClusterMetadata, cleaned.ContainsKey(partition), deep, progress);
+                check.Run(isClosed && partition != WellKnown.ClusterMetadata, deep, progress);
                 partitions.Add(partition, check);
             }
         }

@@ -4,6 +4,7 @@ using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Verification;
 
@@ -77,9 +78,11 @@ public static class LogDirectoryVerifier
         }
 
         CompareDirectories(checks, clusterId, findings);
-        CompareTopics(files, checks, findings);
+        Dictionary<Uuid, string>? topics = ReadTopics(files, checks);
+        CompareTopics(topics, checks, findings);
         StartForecast start = await StartForecast.RunAsync(files, directories, LogConfig.Default, scheduler);
-        AddReported(start, findings);
+        AddReported(start, checks.SelectMany(static check => check.Check.Partitions), findings);
+        AddVanished(start, topics, findings);
         PartitionCheck[] logs = [.. checks.SelectMany(static check => check.Check.Partitions.Values)];
         Finding[] complete =
         [
@@ -106,14 +109,36 @@ public static class LogDirectoryVerifier
         );
     }
 
-    // A start compares files with their copies and checksums. For an index it may name the wrong one of the two.
-    private static void AddReported(StartForecast start, List<RawFinding> findings)
+    // A start compares files with the manifests and their copies. For an index it may name the wrong one of the two.
+    private static void AddReported(
+        StartForecast start,
+        IEnumerable<KeyValuePair<TopicPartition, PartitionCheck>> logs,
+        List<RawFinding> findings
+    )
     {
         HashSet<string> known = [.. findings.Where(static raw => raw.IsDamage).Select(static raw => raw.Damage.Path)];
         foreach ((string path, string problem, _, string remedy) in start.DamagedFiles)
         {
             if (problem != Recovery.IndexRebuild.Misfit && known.Add(path))
                 findings.Add(new RawFinding(new FileDamage(path, null, problem), true, Response.Kept(remedy)));
+        }
+
+        foreach ((string path, DamagedRange range) in logs.SelectMany(log => start.DamageOf(log.Key, log.Value.Checksums)))
+        {
+            var damage = new FileDamage(path, range.Position, $"{range.Problem}: offsets {range.From} to {range.To - 1}");
+            if (range.Kind == DamageKind.Foreign || !known.Contains(path))
+                findings.Add(new RawFinding(damage, true, SegmentCheck.WhenLogIsKept));
+        }
+    }
+
+    // After a crash, the checkpoint may still have the partitions of a deleted topic.
+    private static void AddVanished(StartForecast start, Dictionary<Uuid, string>? topics, List<RawFinding> findings)
+    {
+        foreach (FoundLog log in start.Vanished.Where(log => topics?.ContainsValue(log.Partition.Topic) != false))
+        {
+            string problem =
+                $"the folder is in none of these directories, and had committed records below offset {log.Checkpoints.HighWatermark}";
+            findings.Add(new RawFinding(new FileDamage(log.Folder, null, problem), true, SegmentCheck.WhenLogIsKept));
         }
     }
 
@@ -160,13 +185,18 @@ public static class LogDirectoryVerifier
             findings.Add(new RawFinding(new FileDamage(path, null, problem), true, untouched));
     }
 
+    private static Dictionary<Uuid, string>? ReadTopics(IFileSystem files, List<(string Path, DirectoryCheck Check)> checks) =>
+        checks.FirstOrDefault(static check => check.Check.Partitions.ContainsKey(WellKnown.ClusterMetadata)).Path is { } home
+            ? MetadataTopics.Read(files, Path.Join(home, WellKnown.ClusterMetadata.ToString()))
+            : null;
+
     // The folder name has the topic of a log, and a file in it the topic id. The metadata log, if the node has one, shows which ids exist.
-    private static void CompareTopics(IFileSystem files, List<(string Path, DirectoryCheck Check)> checks, List<RawFinding> findings)
+    private static void CompareTopics(
+        Dictionary<Uuid, string>? topics,
+        List<(string Path, DirectoryCheck Check)> checks,
+        List<RawFinding> findings
+    )
     {
-        string? home = checks.FirstOrDefault(static check => check.Check.Partitions.ContainsKey(WellKnown.ClusterMetadata)).Path;
-        Dictionary<Uuid, string>? topics = home is null
-            ? null
-            : MetadataTopics.Read(files, Path.Join(home, WellKnown.ClusterMetadata.ToString()));
         var ids = new Dictionary<string, Uuid>(StringComparer.Ordinal);
         foreach ((string path, DirectoryCheck check) in checks)
         {

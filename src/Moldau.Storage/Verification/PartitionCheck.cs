@@ -5,6 +5,7 @@ using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Verification;
@@ -26,42 +27,31 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
     /// <summary>Gets the end offset.</summary>
     public long EndOffset { get; private set; }
 
-    /// <summary>
-    /// Runs the check. <paramref name="isClosed"/>: the last stop was clean. <paramref name="isCompacted"/>: offsets may be missing.
-    /// </summary>
-    public void Run(bool isClosed, bool isCompacted, bool deep, Action<string, long> progress)
+    /// <summary>Gets the checksums of the segments whose batches are all intact, by base offset.</summary>
+    public Dictionary<long, SegmentChecksum> Checksums { get; } = [];
+
+    /// <summary>Runs the check. <paramref name="isClosed"/>: the last stop was clean.</summary>
+    public void Run(bool isClosed, bool deep, Action<string, long> progress)
     {
         CheckTopicId();
-        long[] segments =
-        [
-            .. names
-                .Where(static name => name.EndsWith(SegmentNames.Log, StringComparison.Ordinal))
-                .Select(DataFileNames.BaseOffset)
-                .OfType<long>()
-                .Order(),
-        ];
-        long end = segments.Length > 0 ? segments[0] : 0;
+        long[] segments = [.. SegmentNames.OffsetsIn(names, SegmentNames.Log)];
         (int Epoch, long Offset) latest = (-1, -1);
         IReadOnlyList<EpochStart>? epochs = isClosed ? ReadEpochs() : null;
-        List<(string Path, long From, long To)> gaps = [];
         for (int i = 0; i < segments.Length; i++)
         {
             string path = Path.Join(folder, SegmentNames.File(segments[i], SegmentNames.Log));
-            if (end < segments[i])
-                gaps.Add((path, end, segments[i]));
             long next = i + 1 < segments.Length ? segments[i + 1] : long.MaxValue;
             var segment = new SegmentCheck(files, folder, segments[i], findings) { NextBaseOffset = next, Epochs = epochs };
             segment.Run(isOpen: !isClosed && i == segments.Length - 1, deep, position => progress(path, Bytes + position));
             if (segment.LatestEpoch.Epoch > latest.Epoch)
                 latest = segment.LatestEpoch;
-            (end, isCompacted) = (segment.EndOffset, isCompacted || segment.ShowsCompaction);
+            if (segment.Checksum is { } checksum)
+                Checksums.Add(segments[i], checksum);
+            EndOffset = segment.EndOffset;
             Bytes += segment.Bytes;
             Segments++;
         }
 
-        foreach ((string path, long from, long to) in gaps.Where(_ => !isCompacted))
-            Add(path, 0, $"offsets {from} to {to - 1} are missing before it", Response.Kept("they are repaired from another replica"));
-        EndOffset = end;
         CheckEpochs(isClosed, latest);
         foreach (string name in names)
             CheckFile(name, segments);
@@ -75,7 +65,7 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
         string path = Path.Join(folder, PartitionMetadataFile.Name);
         try
         {
-            TopicId = SmallFiles.TopicId(files, path) is { } stored ? TopicIdMark.Find(names) ?? stored : null;
+            TopicId = SmallFiles.TopicId(files, path) is { } stored ? ManifestFile.TopicIdIn(names) ?? stored : null;
             if (TopicId is null)
                 Add(path, null, "the topic's id is missing", Response.Kept(UnknownTopic));
         }
@@ -146,7 +136,7 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
 
     private void CheckFile(string name, long[] segments)
     {
-        // Marks, checksums and the promises of a voter, which the start checks.
+        // The manifest, marks and the promises of a voter, which the start checks.
         if (JournalMark.HasName(name) || name.StartsWith("moldau.", StringComparison.Ordinal))
             return;
         string path = Path.Join(folder, name);

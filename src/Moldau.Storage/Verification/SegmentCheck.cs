@@ -5,6 +5,7 @@ using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Integrity;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
@@ -13,7 +14,7 @@ namespace Moldau.Storage.Verification;
 /// <summary>Validates a complete segment and compares the entries of its indexes with it, in one pass.</summary>
 internal sealed class SegmentCheck
 {
-    private static readonly Response WhenLogIsKept = Response.Kept(
+    public static readonly Response WhenLogIsKept = Response.Kept(
         "these records are not served until they are repaired from another replica or the object store"
     );
     private static readonly Response WhenIndexIsKept = Response.Kept("the scrubber rebuilds it");
@@ -55,8 +56,8 @@ internal sealed class SegmentCheck
     /// <summary>Gets the offset after the last batch, or after damage whose end is known.</summary>
     public long EndOffset { get; private set; }
 
-    /// <summary>Gets whether offsets are missing among intact batches, as only compaction leaves it.</summary>
-    public bool ShowsCompaction { get; private set; }
+    /// <summary>Gets the checksum of the batches; null if any is damaged.</summary>
+    public SegmentChecksum? Checksum { get; private set; }
 
     /// <summary>Gets the newest leader epoch in the segment and its first offset here; -1 for none.</summary>
     public (int Epoch, long Offset) LatestEpoch { get; private set; } = (-1, -1);
@@ -75,7 +76,7 @@ internal sealed class SegmentCheck
         if (files.FileExists(transactionPath))
             aborted = Index(transactionPath, IndexReading.Transactions, isOpen);
         using IFile file = files.Open(log, FileOpen.Read);
-        (Bytes, EndOffset) = (file.Length, baseOffset);
+        (Bytes, EndOffset, Checksum) = (file.Length, baseOffset, new SegmentChecksum(baseOffset));
         var bounds = new SegmentBounds(baseOffset, NextBaseOffset, (int)Math.Min(Bytes, int.MaxValue)) { Epochs = Epochs };
         using var batches = new SegmentValidator(file, bounds);
         while (batches.MoveNext())
@@ -118,6 +119,7 @@ internal sealed class SegmentCheck
             : $"before offset {damage.From}";
         Add(log, damage.Position, $"{damage.Problem}: {damage.EndPosition - damage.Position} bytes, {offsets}", WhenLogIsKept);
         indexes.Skip(damage);
+        Checksum = null;
         while (nextAborted < aborted.Count && aborted[nextAborted].LastOffset < damage.To)
             nextAborted++;
         EndOffset = damage.To == long.MaxValue ? damage.From : damage.To;
@@ -126,7 +128,7 @@ internal sealed class SegmentCheck
     private void Compare(IFile file, SegmentValidator batch, IndexComparison indexes, bool deep)
     {
         RecordBatchHeader header = batch.Header;
-        ShowsCompaction |= !header.IsLegacy && (header.BaseOffset > EndOffset || header.Count <= header.LastOffsetDelta);
+        Checksum = Checksum?.With(header);
         EndOffset = batch.NextOffset;
         if (!header.IsLegacy && header.LeaderEpoch.Value > LatestEpoch.Epoch)
             LatestEpoch = (header.LeaderEpoch.Value, header.BaseOffset);

@@ -7,6 +7,7 @@ using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
@@ -80,6 +81,27 @@ internal sealed class StartForecast
     /// <summary>Returns the end offset of a log after the start, or null if it was not opened.</summary>
     public long? EndOffset(TopicPartition partition) => store?.Find(partition)?.LogEndOffset.Value;
 
+    /// <summary>Gets the logs that had committed records, and whose folders are in none of the directories.</summary>
+    public IEnumerable<FoundLog> Vanished =>
+        store is null ? [] : store.Vanished.Logs.Partitions.Select(store.Vanished.Logs.Find).OfType<FoundLog>();
+
+    /// <summary>Returns what the start and the scrubber would find in a log whose intact segments have some checksums.</summary>
+    public IEnumerable<(string Path, DamagedRange Range)> DamageOf(TopicPartition partition, Dictionary<long, SegmentChecksum> checksums)
+    {
+        if (store?.Find(partition)?.State is not { Directory.IsOffline: false } log)
+            return [];
+        foreach (LogSegment segment in log.Segments[..^1])
+        {
+            if (
+                checksums.TryGetValue(segment.BaseOffset, out SegmentChecksum found)
+                && (segment.Checksum is { } recorded ? recorded != found : found.EndOffset < log.NextOffsetOf(segment))
+            )
+                SegmentInspection.Run(log, segment);
+        }
+
+        return log.Damage.Ranges.Select(range => (Path.Join(log.Folder, range.FileName), range));
+    }
+
     /// <summary>Completes a finding with what the start did to its file.</summary>
     public Finding Of(in RawFinding raw)
     {
@@ -128,11 +150,11 @@ internal sealed class StartForecast
         lengthAfter = null;
         if (FolderNames.TryParseFuture(Path.GetFileName(path), out _))
             return RespondToCopy(path) ?? raw.Untouched;
-        if (!files.Disk.FileExists(path))
-            return files.FileExists(path) ? Response.Rebuilt() : raw.Untouched;
-        (StartOutcome outcome, long length) = files.ChangeOf(path);
         DataFileKind kind = DataFileNames.KindOf(Path.GetFileName(path));
         bool isLog = kind == DataFileKind.Segment && DataFileNames.LeftoverSuffix(Path.GetFileName(path)) is null;
+        if (!files.Disk.FileExists(path))
+            return files.FileExists(path) && !isLog ? Response.Rebuilt() : raw.Untouched;
+        (StartOutcome outcome, long length) = files.ChangeOf(path);
         switch (outcome)
         {
             case StartOutcome.Cut when raw.Damage.Position is { } at && at < length:

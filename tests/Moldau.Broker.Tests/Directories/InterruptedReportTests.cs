@@ -111,7 +111,7 @@ public sealed class InterruptedReportTests
             SimulatedDisk disk = play.World.Machine.Disk;
             disk.Rename($"{First}/t-{partition}", CopyOf(partition));
             string mark = disk.ListFiles(CopyOf(partition))
-                .Single(static name => name.StartsWith("moldau.topic-id.", StringComparison.Ordinal));
+                .Single(static name => name.StartsWith("moldau.manifest.", StringComparison.Ordinal));
             disk.DeleteFile($"{CopyOf(partition)}/{mark}");
             using (IFile file = disk.Open($"{CopyOf(partition)}/partition.metadata", FileOpen.CreateEmpty))
                 file.Write(0, Encoding.ASCII.GetBytes($"version: 0\ntopic_id: {new Uuid(8, 8)}"));

@@ -36,7 +36,7 @@ public sealed class StrayTests
             RawClient client = await world.ConnectAsync();
             await client.AskAsync(Batches.Produce("t", 0, Batches.Of(world.Now(), "old")), 9);
             await world.StopNodeAsync();
-            world.Machine.Disk.DeleteFile($"/data/t-0/moldau.topic-id.{topic}");
+            world.Machine.Disk.DeleteFile($"/data/t-0/moldau.manifest.{topic}");
             using (Storage.Files.IFile file = world.Machine.Disk.Open("/data/t-0/partition.metadata", Storage.Files.FileOpen.CreateEmpty))
                 file.Write(0, System.Text.Encoding.ASCII.GetBytes($"version: 0\ntopic_id: {new Uuid(7, 7)}"));
             await world.StartNodeAsync();

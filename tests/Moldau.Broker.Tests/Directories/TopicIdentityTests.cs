@@ -137,7 +137,7 @@ public sealed class TopicIdentityTests
         disk.DeleteFile(File);
         // The file would be restored from its mark.
         foreach (
-            string mark in disk.ListFiles("/data/t-0").Where(static name => name.StartsWith("moldau.topic-id.", StringComparison.Ordinal))
+            string mark in disk.ListFiles("/data/t-0").Where(static name => name.StartsWith("moldau.manifest.", StringComparison.Ordinal))
         )
             disk.DeleteFile($"/data/t-0/{mark}");
         if (content == Absent)

@@ -198,7 +198,10 @@ public sealed class TailRecoveryTests
                 CutPower();
                 Shorten(records: 1);
                 Disk.DeleteFile("/data/log-start-offset-checkpoint");
-                Disk.DeleteFile("/data/moldau.log-start-offset-checkpoint");
+                Disk.DeleteFile(
+                    "/data/t-0/"
+                        + Disk.ListFiles("/data/t-0").Single(static name => name.StartsWith("moldau.manifest.", StringComparison.Ordinal))
+                );
 
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
 

@@ -24,7 +24,7 @@ internal sealed class DamagedCluster(ClusterWorld cluster)
     /// <summary>Gets the changes that the nodes have announced since their starts.</summary>
     public List<(int Node, DamageStatus Status)> Changes { get; } = [];
 
-    public int Written { get; private set; }
+    public int Written { get; set; }
 
     public PartitionRegistration Registration => cluster.Node(1).Context.Metadata.Image.Topics.Find("t")!.Partition(0)!;
 

@@ -449,7 +449,7 @@ public sealed class ReplicaRepairTests
         });
 
     [Fact]
-    public void A_changed_topic_id_without_its_mark_does_not_make_the_log_a_stray() =>
+    public void A_changed_topic_id_without_the_manifest_does_not_make_the_log_a_stray() =>
         DamagedCluster.Run(async cluster =>
         {
             await cluster.CreateAsync(1);
@@ -458,7 +458,7 @@ public sealed class ReplicaRepairTests
             byte[] intact = cluster.Disk(1).Read(Metadata);
             await cluster.RestartAsync(1, () =>
             {
-                cluster.Disk(1).Lose($"/data/t-0/moldau.topic-id.{id}");
+                cluster.Disk(1).Lose($"/data/t-0/moldau.manifest.{id}");
                 using IFile file = cluster.World.Machines[0].Disk.Open(Metadata, FileOpen.ReadWrite);
                 file.Write(intact.Length - 10, intact[^10] == 'A' ? "B"u8 : "A"u8);
                 file.Flush();

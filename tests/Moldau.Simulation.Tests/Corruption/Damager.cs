@@ -170,7 +170,8 @@ internal sealed class Damager
             ],
             Stake.Batches when blow is { Written: [], From: > 0 } && BeginsIn(node, path, blow, 0, 1) =>
             [
-                LostBatches(node, path, blow, all),
+                // The rest of a compacted segment cannot be told from an earlier version of it.
+                LostBatches(node, path, CorruptionPlan.IsCompacted(path) ? blow with { From = 0 } : blow, all),
                 new("cut between batches", $"{name}{path} base offsets", 0, 1),
             ],
             Stake.Batches when BeginsIn(node, path, blow, RecordBatchLayout.LeaderEpoch, RecordBatchLayout.Magic) =>
@@ -181,7 +182,15 @@ internal sealed class Damager
             Stake.Batches => [LostBatches(node, path, blow, all)],
             Stake.Snapshot => [new(name, LogOf(path)!, 0, Math.Max(1, StoredBatches.OffsetIn(path)!.Value))],
             Stake.Votes => [new(name, "votes", 0, 1)],
-            Stake.Pair => [new(kind.Name, $"{name}{FolderOf(path)} {kind.Pair}", 0, 1)],
+            Stake.Pair =>
+            [
+                .. kind.Pairs.Select(pair => new Loss(
+                    kind.Name,
+                    $"{name}{(pair == FileKind.LogStarts ? "" : FolderOf(path))} {pair}",
+                    0,
+                    1
+                )),
+            ],
             Stake.Tails =>
             [
                 .. from log in all.Where(each => DirectoryOf(each) == DirectoryOf(path)).Select(LogOf).OfType<string>().Distinct()

@@ -34,13 +34,16 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
     /// <summary>The pair of the table of leader epochs and the epoch fields of batches, none of which has a checksum.</summary>
     public const string Epochs = "epochs";
 
+    /// <summary>The pair of the checkpoint of the log start offsets and any manifest of its node.</summary>
+    public const string LogStarts = "log starts";
+
     private const string Metadata = "/__cluster_metadata-0/",
         Offset = @"/\d{20}";
 
     private readonly Regex paths = new($"({Pattern})$", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture);
 
-    /// <summary>Gets the name that both kinds of a <see cref="Stake.Pair"/> have.</summary>
-    public string? Pair { get; private init; }
+    /// <summary>Gets the names that this kind shares with the other kind of each <see cref="Stake.Pair"/>.</summary>
+    public string[] Pairs { get; private init; } = [];
 
     /// <summary>Gets all kinds. A file is of the first one that matches.</summary>
     public static IReadOnlyList<FileKind> All { get; } =
@@ -54,25 +57,23 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("segment", Offset + @"\.log(\.swap)?", Stake.Batches, 16),
         new("offset index", Offset + @"\.index(\.swap)?", Weight: 2),
         new("time index", Offset + @"\.timeindex(\.swap)?"),
-        new("transaction index", Offset + @"\.txnindex(\.swap)?", Stake.Pair, 2) { Pair = "aborted" },
-        new("transaction checksums", @"/moldau\.aborted", Stake.Pair) { Pair = "aborted" },
+        new("transaction index", Offset + @"\.txnindex(\.swap)?", Stake.Pair, 2) { Pairs = ["aborted"] },
         new("producer snapshot", Offset + @"\.snapshot"),
-        new("leader epochs", "/leader-epoch-checkpoint", Stake.Pair, 2) { Pair = Epochs },
-        new("topic id", @"/partition\.metadata", Stake.Pair) { Pair = "topic" },
-        new("topic id mark", @"/moldau\.topic-id\.[^/]*", Stake.Pair) { Pair = "topic" },
+        new("leader epochs", "/leader-epoch-checkpoint", Stake.Pair, 2) { Pairs = [Epochs] },
+        new("topic id", @"/partition\.metadata", Stake.Pair) { Pairs = ["topic"] },
+        new("manifest", @"/moldau\.manifest\.[^/.]*", Stake.Pair, 3) { Pairs = ["aborted", "topic", LogStarts] },
         new("recovery points", "/recovery-point-offset-checkpoint"),
         new("high watermarks", "/replication-offset-checkpoint"),
-        new("log starts", @"/(moldau\.)?log-start-offset-checkpoint"),
+        new("log starts", "/log-start-offset-checkpoint", Stake.Pair) { Pairs = [LogStarts] },
         new("cleaner offsets", "/cleaner-offset-checkpoint"),
-        new("meta.properties", @"/meta\.properties", Stake.Pair) { Pair = "identity" },
-        new("meta.properties copy", @"/moldau\.meta", Stake.Pair) { Pair = "identity" },
+        new("meta.properties", @"/meta\.properties", Stake.Pair) { Pairs = ["identity"] },
+        new("meta.properties copy", @"/moldau\.meta", Stake.Pair) { Pairs = ["identity"] },
         new("broker epoch", @"/moldau\.broker-epoch"),
         new("clean shutdown", @"/\.kafka_cleanshutdown"),
         new("journal", @"/moldau\.journal-[01]", Stake.Tails, 3),
         new("journal mark", @"\.moldau-journal\.cleaned|/moldau\.(replay-required|proven-ends)", Stake.Tails),
-        new("segment list", @"/moldau\.segments"),
-        new("damage list", @"/moldau\.damage", Stake.Pair, 3) { Pair = "damage" },
-        new("damage list copy", @"/moldau\.damage-copy", Stake.Pair) { Pair = "damage" },
+        new("damage list", @"/moldau\.damage", Stake.Pair, 3) { Pairs = ["damage"] },
+        new("damage list copy", @"/moldau\.damage-copy", Stake.Pair) { Pairs = ["damage"] },
         new("scrub progress", @"/moldau\.scrub"),
         new("tier cache", @"\.cold\.tmp", Weight: 2),
         new("quarantine", @"/moldau\.quarantine\.[^/]*"),

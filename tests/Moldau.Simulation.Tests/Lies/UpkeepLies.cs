@@ -37,7 +37,11 @@ internal static class UpkeepLies
 
     /// <summary>The cleaner's checkpoint covers records that are not cleaned.</summary>
     public static Lie EarlyCleanerOffset { get; } =
-        new("early-cleaner-offset", "is said to be clean", DiskLieCatalog.LaterOffsets(OffsetCheckpointFile.Cleaner, by: 5));
+        new(
+            "early-cleaner-offset",
+            "is said to be clean",
+            DiskLieCatalog.WithoutManifests(DiskLieCatalog.LaterOffsets(OffsetCheckpointFile.Cleaner, by: 5))
+        );
 
     /// <summary>A log moves to another directory before its copy is durable.</summary>
     public static Lie LostMoves { get; } = new("lost-moves", "the recovery point says", DiskLieCatalog.LostFlushes(Log, "-future"));
@@ -48,7 +52,11 @@ internal static class UpkeepLies
 
     /// <summary>A restart brings deleted records back.</summary>
     public static Lie ForgottenDeletions { get; } =
-        new("forgotten-deletions", "was deleted for good", DiskLieCatalog.LostFiles(OffsetCheckpointFile.LogStart));
+        new(
+            "forgotten-deletions",
+            "was deleted for good",
+            DiskLieCatalog.WithoutManifests(DiskLieCatalog.LostFiles(OffsetCheckpointFile.LogStart))
+        );
 
     /// <summary>Retention removes a segment whose records count.</summary>
     public static Lie LostSegments { get; } =

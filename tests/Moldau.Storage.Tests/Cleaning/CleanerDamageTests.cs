@@ -85,7 +85,7 @@ public sealed class CleanerDamageTests
         BinaryPrimitives.WriteInt64BigEndian(offset, 1000);
         Write("/data/t-0/00000000000000000000.txnindex", 18, offset);
         // Without its checksum, as in a directory of Apache Kafka, the start does not notice.
-        disk.DeleteFile("/data/t-0/" + Storage.Integrity.TransactionChecksums.Name);
+        disk.DeleteFile(TestStore.Manifest);
         TestStore store = await TestStore.Open(disk, "/data", CompactedLog.Config);
         await store.Clean();
         Assert.Equal(contents, new CompactedLog(store, store["t", 0]).Contents());

@@ -101,7 +101,7 @@ public sealed class CleaningCrashTests
         DiskLie lie = promise switch
         {
             "lost cleaned segments" => DiskLieCatalog.LostFlushes(".cleaned"),
-            "early cleaner offset" => DiskLieCatalog.LaterOffsets(OffsetCheckpointFile.Cleaner, by: 20),
+            "early cleaner offset" => DiskLieCatalog.WithoutManifests(DiskLieCatalog.LaterOffsets(OffsetCheckpointFile.Cleaner, by: 20)),
             "misleading indexes" => DiskLieCatalog.MisleadingIndexes(),
             "forgotten producers" => DiskLieCatalog.EmptyProducerSnapshots(),
             _ => DiskLie.None,

@@ -114,7 +114,7 @@ public sealed class LogDirectoryVerifierTests
     {
         DamagedStore store = await DamagedStore.Create(clean: false);
         store.Disk.DeleteFile("/data/" + OffsetCheckpointFile.RecoveryPoint);
-        store.Disk.DeleteFile("/data/t-0/" + Storage.Integrity.SegmentList.Name);
+        store.Disk.DeleteFile(TestStore.Manifest);
         string path = store.Segments[0] + ".log";
         store.Change(path, static bytes => bytes[..^1]);
         VerifyReport report = await store.Verify();
@@ -280,23 +280,43 @@ public sealed class LogDirectoryVerifierTests
         await AssertOnly(store, "/data/t-0/00000000000000000777.index", null, StartOutcome.Removed);
     }
 
-    [Fact]
-    public async Task A_gap_between_segments_is_found()
+    [Theory]
+    [InlineData(0, true, 0, "missing or too short: offsets 0 to 14")]
+    [InlineData(1, true, 1, "missing or too short: offsets 15 to 29")]
+    [InlineData(0, false, 0, "first segments are missing: offsets 0 to 14")]
+    [InlineData(1, false, 0, "ends before the next one begins: offsets 15 to 29")]
+    public async Task A_segment_that_is_lost_with_its_indexes_is_found(int lost, bool hasManifest, int named, string problem)
     {
         DamagedStore store = await DamagedStore.Create(clean: true);
         foreach (string suffix in new[] { ".log", ".index", ".timeindex" })
-            store.Disk.DeleteFile(store.Segments[1] + suffix);
-        VerifyReport report = await AssertOnly(store, store.Segments[2] + ".log", 0, StartOutcome.Kept);
-        Assert.Contains("are missing", report.Findings[0].Damage.Problem, StringComparison.Ordinal);
+            store.Disk.DeleteFile(store.Segments[lost] + suffix);
+        if (!hasManifest)
+            store.Disk.DeleteFile(TestStore.Manifest);
+
+        Finding finding = Assert.Single((await store.Verify()).Findings, static finding => finding.IsDamage);
+
+        Assert.Equal((store.Segments[named] + ".log", StartOutcome.Kept), (finding.Damage.Path, finding.Outcome));
+        Assert.EndsWith(problem, finding.Damage.Problem, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_gap_in_a_compacted_log_is_no_damage()
+    public async Task A_lost_folder_is_found()
+    {
+        DamagedStore store = await DamagedStore.Create(clean: true);
+        store.Write("/data/" + OffsetCheckpointFile.HighWatermark, "0\n1\nt 0 40\n");
+        store.Disk.DeleteDirectory("/data/t-0");
+
+        Assert.Equal("/data/t-0", Assert.Single((await store.Verify()).Findings, static finding => finding.IsDamage).Damage.Path);
+    }
+
+    [Fact]
+    public async Task A_gap_in_a_compacted_log_without_a_manifest_is_no_damage()
     {
         DamagedStore store = await DamagedStore.Create(clean: true);
         foreach (string suffix in new[] { ".log", ".index", ".timeindex" })
             store.Disk.DeleteFile(store.Segments[1] + suffix);
         store.Write("/data/" + OffsetCheckpointFile.Cleaner, "0\n1\nt 0 20\n");
+        store.Disk.DeleteFile(TestStore.Manifest);
         Assert.Empty((await store.Verify()).Findings);
     }
 
@@ -329,7 +349,7 @@ public sealed class LogDirectoryVerifierTests
     {
         DamagedStore store = await DamagedStore.Create(clean: true);
         store.Write("/data/t-0/partition.metadata", "version: 9\ntopic_id: x");
-        store.Disk.DeleteFile($"/data/t-0/{TopicIdMark.Prefix}{new Uuid(1, 1)}");
+        store.Disk.DeleteFile(TestStore.Manifest);
         VerifyReport report = await store.Verify();
         Assert.Equal(StartOutcome.Kept, Assert.Single(report.Findings).Outcome);
         await using TestStore opened = await TestStore.Open(store.Disk, "/data");

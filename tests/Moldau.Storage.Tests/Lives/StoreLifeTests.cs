@@ -178,7 +178,7 @@ public sealed class StoreLifeTests
             "lost cleaned segments" => DiskLieCatalog.LostFlushes(".cleaned"),
             "lost moves" => DiskLieCatalog.LostFlushes(".log", "-future"),
             "lost segments" => DiskLieCatalog.LostFirstSegments("/trimmed-"),
-            _ => DiskLieCatalog.LostFiles(OffsetCheckpointFile.LogStart),
+            _ => DiskLieCatalog.WithoutManifests(DiskLieCatalog.LostFiles(OffsetCheckpointFile.LogStart)),
         };
         string? other = null;
         foreach (ulong seed in new[] { Seed, 4ul, 7ul, 13ul })

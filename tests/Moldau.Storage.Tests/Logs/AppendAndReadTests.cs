@@ -74,7 +74,7 @@ public sealed class AppendAndReadTests
         log.AppendAsLeader(TestBatch.Of(5, "a"), Client);
         disk.PowerCut();
         Assert.Equal(
-            ["00000000000000000000.log", "leader-epoch-checkpoint", $"moldau.topic-id.{log.TopicId}", "partition.metadata"],
+            ["00000000000000000000.log", "leader-epoch-checkpoint", $"moldau.manifest.{log.TopicId}", "partition.metadata"],
             disk.ListFiles("/data/t-0")
         );
         await using TestStore again = await TestStore.Open(disk, "/data");

@@ -59,7 +59,7 @@ public sealed class DamagedFileTests
         {
             SimulatedDisk disk = await Written(clean: false);
             disk.DeleteFile("/data/" + OffsetCheckpointFile.RecoveryPoint);
-            disk.DeleteFile("/data/t-0/" + SegmentList.Name);
+            disk.DeleteFile(TestStore.Manifest);
             (string path, int position) = await PlaceOf(disk.Clone(9), offset);
             using (IFile file = disk.Open(path, FileOpen.ReadWrite))
                 file.Write(position, new byte[512 - (position % 512)]);
@@ -216,7 +216,7 @@ public sealed class DamagedFileTests
     {
         SimulatedDisk disk = await Written(clean: false);
         disk.DeleteFile("/data/" + OffsetCheckpointFile.RecoveryPoint);
-        disk.DeleteFile("/data/t-0/" + SegmentList.Name);
+        disk.DeleteFile(TestStore.Manifest);
         (string path, int position) = await PlaceOf(disk.Clone(9), 3);
         using (IFile file = disk.Open(path, FileOpen.ReadWrite))
             file.SetLength(position);

@@ -28,10 +28,11 @@ public sealed class LostSegmentTests
         Assert.Equal([(first, first + 2, DamageKind.Missing)], await DamageAsync(Compacted));
     }
 
+    // The rest cannot be told from an earlier version of the file.
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_compacted_segment_that_has_lost_its_last_batch_and_its_indexes_is_damage(bool clean)
+    public async Task A_compacted_segment_that_has_lost_its_last_batch_and_its_indexes_is_damaged_whole(bool clean)
     {
         CompactedLog log = await WriteCleanedAsync();
         int half = log.Log.State.Segments[1].Size / 2;
@@ -39,7 +40,7 @@ public sealed class LostSegmentTests
         Lose(2, "index");
         disk.Damage.Shorten($"/data/t-0/{SegmentNames.File(2, SegmentNames.Log)}", half);
 
-        Assert.Equal([(3, 4, DamageKind.Missing)], await DamageAsync(Compacted));
+        Assert.Equal([(2, 4, DamageKind.Foreign)], await DamageAsync(Compacted));
     }
 
     [Fact]
@@ -61,7 +62,6 @@ public sealed class LostSegmentTests
         Lose(0, "");
         await DamageAsync(Compacted);
         Lose(0, "");
-        disk.DeleteFile("/data/t-0/" + SegmentList.Name);
         disk.DeleteFile("/data/" + CleanShutdownFile.Name);
 
         Assert.Equal([(0, 2)], (await DamageAsync(Compacted)).Select(static range => (range.Item1, range.Item2)));
@@ -123,17 +123,13 @@ public sealed class LostSegmentTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task What_retention_has_removed_is_no_damage_after_a_power_cut(bool isListed)
+    public async Task What_retention_has_removed_is_no_damage_after_a_power_cut(bool isDeleted)
     {
         LogConfig config = Compacted with { Compact = false, Delete = true, RetentionBytes = 200 };
         CompactedLog log = await WriteAsync(config);
-        if (isListed)
-        {
-            Assert.True(log.Log.DeleteOldSegments() > 0);
+        Assert.True(log.Log.DeleteOldSegments() > 0);
+        if (isDeleted)
             log.Log.Directory.Deletions.Run(long.MaxValue);
-        }
-        else
-            Assert.True(log.Log.Locked(log.Log.State.Retention.Run) > 0);
         disk.FlushDirectory("/data/t-0");
         await log.Store.Close(clean: false);
         disk.PowerCut();

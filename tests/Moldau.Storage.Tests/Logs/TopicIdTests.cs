@@ -74,7 +74,7 @@ public sealed class TopicIdTests
 
         using (Storage.Files.IFile file = disk.Open("/data/t-0/partition.metadata", Storage.Files.FileOpen.CreateEmpty))
             file.Write(0, System.Text.Encoding.ASCII.GetBytes(content));
-        disk.DeleteFile($"/data/t-0/{TopicIdMark.Prefix}{new Uuid(1, 1)}");
+        disk.DeleteFile(TestStore.Manifest);
         await using TestStore again = await TestStore.Open(disk, "/data");
         Assert.Empty(again.Failures);
         Assert.Equal((Uuid.Zero, new Uuid(1, 5)), (again["t", 0].TopicId, again["other", 0].TopicId));

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Integrity;
+using Moldau.Storage.Manifests;
 using Moldau.Storage.Repairs;
 
 namespace Moldau.Storage.Tests.Repairs;
@@ -150,7 +151,7 @@ public sealed class SegmentRepairTests
         await using TestStore intact = await TestStore.Open(disk.Clone(1), "/data", Config);
         Damage(disk, "lost");
         if (!hasChecksums)
-            disk.Damage.Lose($"/data/t-0/{TransactionChecksums.Name}");
+            ForgetAborted(disk);
         await using TestStore store = await TestStore.Open(disk, "/data", Config);
         PartitionLog log = store["t", 0];
 
@@ -205,7 +206,7 @@ public sealed class SegmentRepairTests
         SimulatedDisk disk = await WrittenAsync(isClean: true);
         await using TestStore intact = await TestStore.Open(disk.Clone(1), "/data", Config);
         Damage(disk, "lost");
-        disk.Damage.Lose($"/data/t-0/{TransactionChecksums.Name}");
+        ForgetAborted(disk);
         await using TestStore store = await TestStore.Open(disk, "/data", Config);
         Repair(store["t", 0], intact["t", 0]);
 
@@ -467,6 +468,14 @@ public sealed class SegmentRepairTests
             );
         if (damage != "lost")
             disk.Damage.Evict(Middle);
+    }
+
+    // As before the first checkpoint after the aborts.
+    private static void ForgetAborted(SimulatedDisk disk)
+    {
+        (TopicPartition partition, Uuid id) = (new("t", 0), new(1, 1));
+        Manifest recorded = Manifest.Parse(ManifestFile.Read(disk, "/data/t-0", partition, id)!);
+        ManifestFile.Write(disk, "/data/t-0", partition, id, (recorded with { Aborted = "" }).Format());
     }
 
     private static byte[] BatchOf(PartitionLog log, long offset) =>

@@ -25,14 +25,12 @@ public sealed class SmallFileDamageTests : ILogListener
         OffsetCheckpointFile.LogStart,
         OffsetCheckpointFile.HighWatermark,
         OffsetCheckpointFile.Cleaner,
-        CheckpointCheck.LogStartCopy,
         MetaProperties.FileName,
         MetaPropertiesCopy.Name,
         CleanShutdownFile.Name,
         "t-0/" + LeaderEpochCheckpointFile.Name,
         "t-0/" + PartitionMetadataFile.Name,
-        "t-0/" + TransactionChecksums.Name,
-        "t-0/" + SegmentList.Name,
+        TestStore.Manifest["/data/".Length..],
         Closed + ".index",
         Closed + ".timeindex",
         Closed + ".txnindex",
@@ -151,13 +149,12 @@ public sealed class SmallFileDamageTests : ILogListener
     }
 
     [Fact]
-    public async Task Log_start_offsets_that_another_program_has_written_replace_the_copy()
+    public async Task Log_start_offsets_that_another_program_has_written_count()
     {
         (SimulatedDisk disk, _) = await WriteAsync();
         Change(disk, "/data/" + OffsetCheckpointFile.LogStart, static _ => "0\n1\nt 0 9\n"u8.ToArray());
         await using TestStore store = await OpenAsync(disk);
         Assert.Equal((9, 0), (store["t", 0].LogStartOffset.Value, reports.Count));
-        Assert.Equal(9, OffsetCheckpointFile.Read(disk, "/data", CheckpointCheck.LogStartCopy)[store["t", 0].Partition]);
     }
 
     [Fact]
@@ -256,8 +253,8 @@ public sealed class SmallFileDamageTests : ILogListener
             && Path.GetExtension(file) switch
             {
                 ".index" => damage is "halved" or "emptied",
-                ".snapshot" or ".segments" => damage == "lost",
-                ".aborted" => damage == "lost",
+                ".snapshot" => damage == "lost",
+                _ when TestStore.Manifest.EndsWith(file, StringComparison.Ordinal) => damage is "emptied" or "lost",
                 _ => file.EndsWith("offset-checkpoint", StringComparison.Ordinal)
                     && file != OffsetCheckpointFile.LogStart
                     && damage is "emptied" or "lost",

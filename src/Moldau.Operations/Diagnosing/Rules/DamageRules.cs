@@ -96,7 +96,10 @@ internal static class DamageRules
                 "If you have an intact copy of the object, such as an earlier version, put it back and scrub.",
                 ShellCommand.Of("cluster scrub")
             )
-            : new("If you have an intact copy of one of these files, stop that broker, put the file in its place, and start the broker.");
+            : new(
+                "If you have an intact copy of one of these files, made since it was last written or compacted, stop that broker, "
+                    + "put the file in its place, and start the broker. It refuses an older version."
+            );
 
     private static Finding Damaged(Evidence evidence, BrokerDamage[] damage)
     {

@@ -1,0 +1,61 @@
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Manifests;
+
+/// <summary>
+/// Reads the files that the last release without manifests kept in the folder of a log. That release creates the mark of the topic id
+/// whenever it opens a log, and this one removes it, so that any of these files shows that the manifest beside it is outdated. Blocking.
+/// </summary>
+internal static class EarlierMarks
+{
+    public const string TopicIdPrefix = "moldau.topic-id.",
+        Segments = "moldau.segments",
+        Aborted = "moldau.aborted";
+
+    /// <summary>Returns whether a file is one of them.</summary>
+    public static bool HasName(string name) => name is Segments or Aborted || name.StartsWith(TopicIdPrefix, StringComparison.Ordinal);
+
+    /// <summary>Returns what the files record. After a crash, the list of segments may still have those that retention has removed.</summary>
+    public static Manifest Read(LogState log, IReadOnlyList<string> names, bool isClean)
+    {
+        string[][] lines = Lines(Segments);
+        string[] epochs = lines is [.., ["epochs", .. var words]] ? words : ["0"];
+        List<long> logs = SegmentNames.OffsetsIn(names, SegmentNames.Log);
+        return new Manifest
+        {
+            End = Manifest.Number(epochs[0]),
+            CleanedTo = log.CleanedTo,
+            Epochs = Manifest.ParseEpochs(epochs[1..]),
+            Segments =
+            [
+                .. from line in lines
+                where line[0] != "epochs"
+                let offset = Manifest.Number(line[0])
+                where isClean || logs.BinarySearch(offset) >= 0
+                select new RecordedSegment(offset, offset + 1, (int)Manifest.Number(line[1]), null),
+            ],
+            Aborted = string.Join(' ', Lines(Aborted).Select(static words => string.Join(':', words))),
+        };
+
+        string[][] Lines(string name) =>
+            names.Contains(name)
+                ? Manifest.Lines(
+                    TextChecksum.Unseal(log.Partition.ToString(), FileHealing.ReadStoredText(log.Files, Path.Join(log.Folder, name)))
+                )
+                : [];
+    }
+
+    /// <summary>Removes those that describe segments, durably.</summary>
+    public static void RemoveLists(IFileSystem files, string folder, IReadOnlyList<string> names)
+    {
+        if (!names.Contains(Segments) && !names.Contains(Aborted))
+            return;
+        files.DeleteFile(Path.Join(folder, Segments));
+        files.DeleteFile(Path.Join(folder, Aborted));
+        files.FlushDirectory(folder);
+    }
+}

@@ -1,0 +1,161 @@
+using Moldau.Protocol;
+using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
+using Moldau.Storage.Segments;
+
+namespace Moldau.Storage.Manifests;
+
+/// <summary>Compares the folder of a log that is being opened with its <see cref="Manifest"/>. Blocking.</summary>
+internal static class ManifestCheck
+{
+    /// <summary>Forgets the segments in a folder that another program has run on, durably. The log is not open.</summary>
+    public static void Discard(IFileSystem files, string folder)
+    {
+        IReadOnlyList<string> names = files.ListFiles(folder);
+        EarlierMarks.RemoveLists(files, folder, names);
+        if (
+            ManifestFile.TopicIdIn(names) is { } id
+            && ManifestFile.PathOf(folder, id) is var path
+            && files.FileExists(path)
+            && files.FileLength(path) > 0
+        )
+            ManifestFile.Clear(files, folder, id);
+    }
+
+    /// <summary>Returns what is recorded about a log, and gives it its topic id, its start and the offset up to which it is compacted.</summary>
+    public static Manifest Read(LogState log, IReadOnlyList<string> names, bool isClean)
+    {
+        log.TopicId = ManifestFile.TopicIdIn(names) ?? Uuid.Zero;
+        Manifest recorded = log.Manifest.Load();
+        if (names.Any(EarlierMarks.HasName))
+            recorded = EarlierMarks.Read(log, names, isClean);
+        else if (recorded.First >= 0)
+        {
+            // The checkpoints may be older, or those of the directory from which the folder was moved by hand.
+            if (recorded.LogStart > log.LogStartOffset && recorded.LogStart != recorded.First)
+                log.Directory.LogStartsChanged = true;
+            log.LogStartOffset = Math.Max(log.LogStartOffset, recorded.LogStart);
+            long cleanedTo = log.CleanedTo;
+            log.CleanedTo = cleanedTo < 0 ? recorded.CleanedTo : Math.Min(cleanedTo, recorded.CleanedTo);
+            // The cleaner writes its checkpoint last.
+            if (cleanedTo > recorded.CleanedTo)
+            {
+                LogMessages.ManifestOutdated(log.Directory.Logger, log.Partition, recorded.CleanedTo, cleanedTo);
+                log.CleanedTo = Math.Max(0, log.CleanedTo);
+                recorded = Manifest.None;
+            }
+        }
+
+        log.Manifest.Continue(recorded);
+        return recorded;
+    }
+
+    /// <summary>
+    /// Removes the log files that a manifest excludes, and creates empty ones for those that are lost, which then count as damaged. Returns
+    /// whether there were any.
+    /// </summary>
+    public static bool Reconcile(LogState log, IReadOnlyList<string> names, Manifest recorded)
+    {
+        List<long> logs = SegmentNames.OffsetsIn(names, SegmentNames.Log);
+        // Retention was interrupted. A power cut may have undone any of its renames.
+        List<long> removed = logs.FindAll(offset => offset < recorded.First);
+        removed.ForEach(offset => log.Files.DeleteFile(PathOf(log, offset)));
+        foreach (RecordedSegment segment in recorded.Segments)
+        {
+            int at = logs.BinarySearch(segment.BaseOffset);
+            while (at >= 0 && ++at < logs.Count && logs[at] < segment.NextOffset && IsAsRecorded(log, segment))
+            {
+                string path = PathOf(log, logs[at]);
+                removed.Add(logs[at]);
+                FileHealing.Run(log, path, "a later segment has replaced it", "removed", () => log.Files.DeleteFile(path));
+            }
+        }
+
+        long[] ends = [recorded.First, recorded.End > 0 ? recorded.End : -1];
+        long[] lost = [.. recorded.Segments.Select(static each => each.BaseOffset).Union(ends).Except([-1, .. logs])];
+        // Without a size, nothing proves that the first segment had records.
+        if (
+            lost.Contains(recorded.First)
+            && recorded.First < recorded.End
+            && recorded.Segments.All(each => each.BaseOffset > recorded.First)
+        )
+            log.Damage.Opening!.DoubtfulStart = recorded.First;
+        Array.ForEach(lost, offset => CreateEmpty(log, offset));
+        return removed.Count > 0 || lost.Length > 0;
+    }
+
+    /// <summary>Gives the closed segments the sizes and checksums that they should have.</summary>
+    public static void Assign(LogState log, Manifest recorded)
+    {
+        LogSegment[] segments = log.Segments;
+        foreach (RecordedSegment expected in recorded.Segments)
+        {
+            int at = LogState.Floor(segments, expected.BaseOffset);
+            (segments[at].RecordedSize, segments[at].Checksum) = (expected.Size, expected.Checksum);
+            segments[at].IsUnconfirmed = expected.Checksum is not null;
+            // These files have come back together with the segment that preceded them.
+            while (++at < segments.Length && segments[at].BaseOffset < expected.NextOffset)
+                segments[at].RecordedSize = 0;
+        }
+    }
+
+    /// <summary>
+    /// Returns whether a segment has its recorded size and, if it is compacted, its last batch: with a fixed set of keys, each version of
+    /// the first segment may have the same size.
+    /// </summary>
+    public static bool Matches(LogState log, LogSegment segment)
+    {
+        if (segment.Size != (segment.RecordedSize ?? segment.Size))
+            return false;
+        if (segment is not { IsUnconfirmed: true, Size: > 0, Checksum.EndOffset: var end } || segment.BaseOffset >= log.CleanedTo)
+            return true;
+        try
+        {
+            return segment.Find(end - 1, out BatchPlace last) && (last.LastOffset + 1, last.End) == (end, segment.Size);
+        }
+        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit))
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Records the log as it was opened, and removes what that replaces. Called when its damage is known.</summary>
+    public static void Finish(LogState log, IReadOnlyList<string> names)
+    {
+        string own = Path.GetFileName(ManifestFile.PathOf(log.Folder, log.TopicId));
+        try
+        {
+            // Not flushed, because the first start on a directory creates one for every log.
+            if (log.Manifest.IsKept && !names.Contains(own))
+                ManifestFile.Create(log.Files, log.Folder, log.TopicId);
+            // Beside that of another topic, it was not read.
+            else if (log.Manifest.IsKept && ManifestFile.TopicIdIn(names) is null)
+                log.Manifest.Rewrite();
+        }
+        catch (DiskException shortage) when (log.Directory.StaysOnlineAfter(shortage))
+        {
+            // The scrubber tries again.
+        }
+
+        log.Manifest.SaveOrClear();
+        EarlierMarks.RemoveLists(log.Files, log.Folder, names);
+        foreach (string name in log.Manifest.IsKept ? names : [])
+        {
+            if (name != own && (EarlierMarks.HasName(name) || name.StartsWith(ManifestFile.Prefix, StringComparison.Ordinal)))
+                log.Files.DeleteFile(Path.Join(log.Folder, name));
+        }
+    }
+
+    /// <summary>Creates the file that stands for a lost segment.</summary>
+    public static void CreateEmpty(LogState log, long offset)
+    {
+        log.Files.Open(PathOf(log, offset), FileOpen.CreateEmpty).Dispose();
+        log.Flush.HasNewNames = log.Touched = true;
+    }
+
+    private static bool IsAsRecorded(LogState log, RecordedSegment segment) =>
+        log.Files.FileLength(PathOf(log, segment.BaseOffset)) == segment.Size;
+
+    private static string PathOf(LogState log, long offset) => Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Log));
+}
