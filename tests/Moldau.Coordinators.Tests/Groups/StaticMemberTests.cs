@@ -30,6 +30,14 @@ public sealed class StaticMemberTests
         Assert.Equal(ErrorCode.None, group.Heartbeat(current, 1, "two"));
     }
 
+    [Theory, InlineData("other"), InlineData("in", "later")]
+    public void A_static_member_that_returns_with_other_topics_begins_a_rebalance(params string[] topics)
+    {
+        var (leader, _) = Settle();
+        group.Join(instance: "two", metadata: GroupClient.Subscription(topics));
+        Assert.Equal(ErrorCode.RebalanceInProgress, group.Heartbeat(leader, 1, "one"));
+    }
+
     [Fact]
     public void An_instance_id_that_is_not_in_the_group_is_unknown()
     {

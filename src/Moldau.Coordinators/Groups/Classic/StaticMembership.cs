@@ -7,7 +7,7 @@ namespace Moldau.Coordinators.Groups.Classic;
 
 /// <summary>
 /// Handles the JoinGroup of a static member that has restarted (KIP-345): the member gets a new id, and its former id is fenced. A stable
-/// group whose protocol does not change needs no rebalance for this.
+/// group needs no rebalance for this, unless its protocol or the topics of the member change.
 /// </summary>
 internal sealed class StaticMembership(ClassicGroupRegistry groups, Rebalance rebalance)
 {
@@ -32,7 +32,10 @@ internal sealed class StaticMembership(ClassicGroupRegistry groups, Rebalance re
 
         switch (group.State)
         {
-            case ClassicGroupState.Stable when group.SelectProtocol() == group.ProtocolName && !OwesRebalance(group, former):
+            case ClassicGroupState.Stable
+                when group.SelectProtocol() == group.ProtocolName
+                    && !OwesRebalance(group, former)
+                    && !HasOtherTopics(group, former, member):
                 result.Append(
                     GroupRecords.GroupMetadata(group, group.Members.ToDictionary(each => each.MemberId, each => each.Assignment))
                 );
@@ -73,6 +76,17 @@ internal sealed class StaticMembership(ClassicGroupRegistry groups, Rebalance re
     /// </summary>
     private static bool OwesRebalance(ClassicGroup group, ClassicMember former) =>
         group.UsesConsumerProtocol && EmbeddedProtocol.TakesPartitions(former.Assignment, former.Metadata(group.ProtocolName!));
+
+    /// <summary>Returns whether a member subscribes to other topics than before its restart, which Kafka ignores (KAFKA-12759).</summary>
+    private static bool HasOtherTopics(ClassicGroup group, ClassicMember former, ClassicMember member)
+    {
+        HashSet<string> before = [],
+            after = [];
+        return group.UsesConsumerProtocol
+            && ConsumerSubscription.TryReadTopics(former.Metadata(group.ProtocolName!), before)
+            && ConsumerSubscription.TryReadTopics(member.Metadata(group.ProtocolName!), after)
+            && !before.SetEquals(after);
+    }
 
     /// <summary>Answers the member after its new id has been written.</summary>
     private void Replaced(ClassicGroup group, ClassicMember member, string? formerLeader, short version, CoordinatorResult result)
