@@ -12,7 +12,10 @@ public interface IRecordHandler<TKey, TValue>
 {
     /// <summary>Handles a record. If the call throws, the worker retries the record as it is configured.</summary>
     /// <param name="record">The record.</param>
-    /// <param name="cancellation">Is cancelled when the host cannot wait any longer, or another worker takes over the partition.</param>
+    /// <param name="cancellation">
+    /// Is cancelled when the host cannot wait any longer, or another worker takes over the partition or may have. The record is then
+    /// handled again, even if the call returns without an exception.
+    /// </param>
     Task HandleAsync(ConsumedRecord<TKey, TValue> record, CancellationToken cancellation);
 }
 
@@ -26,6 +29,9 @@ public interface IBatchHandler<TKey, TValue>
     /// record.
     /// </summary>
     /// <param name="records">The records, at least one.</param>
-    /// <param name="cancellation">Is cancelled when the host cannot wait any longer, or another worker takes over a partition.</param>
+    /// <param name="cancellation">
+    /// Is cancelled when the host cannot wait any longer, or another worker takes over a partition or may have. All records are then
+    /// handled again, even if the call returns without an exception.
+    /// </param>
     Task HandleAsync(IReadOnlyList<ConsumedRecord<TKey, TValue>> records, CancellationToken cancellation);
 }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Consuming;
@@ -57,6 +58,26 @@ public sealed class KafkaBuilder
     {
         Func<ProducerOptions, ProducerOptions> before = registration.ChangeProducer;
         registration.ChangeProducer = options => change(before(options));
+        return this;
+    }
+
+    /// <summary>
+    /// Adds a health check for a readiness probe, named like the client with <c>-ready</c> appended, and with the tag <c>ready</c>. It is
+    /// unhealthy whenever the client's own check is degraded, and until the workers have joined their groups. Leave it out of the endpoint
+    /// of a liveness probe, by its tag.
+    /// </summary>
+    public KafkaBuilder AddReadinessCheck()
+    {
+        Services
+            .AddHealthChecks()
+            .Add(
+                new HealthCheckRegistration(
+                    $"{Name}-ready",
+                    services => new KafkaHealthCheck(services.GetRequiredKeyedService<KafkaSource>(Name), isReadiness: true),
+                    failureStatus: null,
+                    tags: ["ready"]
+                )
+            );
         return this;
     }
 

@@ -60,8 +60,7 @@ public static class KafkaHostingExtensions
                     name,
                     provider => new KafkaHealthCheck(provider.GetRequiredKeyedService<KafkaSource>(name)),
                     failureStatus: null,
-                    tags: null,
-                    KafkaHealthCheck.Timeout
+                    tags: null
                 )
             );
         services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(ClientTelemetry.Name));

@@ -80,6 +80,9 @@ internal static partial class LogMessages
         string reason
     );
 
+    [LoggerMessage(340, LogLevel.Warning, "The worker of group '{Group}' for topic '{Topic}' makes no progress: {Reason}")]
+    public static partial void WorkerStalls(this ILogger logger, string group, string topic, string reason);
+
     [LoggerMessage(311, LogLevel.Information, "The worker of group '{Group}' for topic '{Topic}' continues after a pause of {Time}")]
     public static partial void WorkerResumed(this ILogger logger, string group, string topic, TimeSpan time);
 

@@ -6,6 +6,12 @@ internal static class Limits
     /// <summary>Requests in flight on one connection. Further requests wait.</summary>
     public const int InFlightRequests = 256;
 
+    /// <summary>How long a consumer may wait for a fetch, a commit or its group before it reports a stall.</summary>
+    public static readonly TimeSpan StallTime = TimeSpan.FromSeconds(30);
+
+    /// <summary>Decompressed records that a poll may return, however small <c>fetch.max.bytes</c> is.</summary>
+    public const int PollBytesMin = 1024 * 1024;
+
     /// <summary>Requests in one send operation.</summary>
     public const int RequestsPerSend = 64;
 

@@ -76,6 +76,41 @@ internal static partial class LogMessages
     )]
     public static partial void LocksLost(this ILogger logger, string group, int count, TopicPartition partition, string reason);
 
+    [LoggerMessage(
+        2220,
+        LogLevel.Error,
+        "{Partition}: the records from offset {Offset} to before {Next} are lost: retention or DeleteRecords has removed them before they were read. The consumer continues at the start of the log"
+    )]
+    public static partial void RecordsLost(this ILogger logger, TopicPartition partition, long offset, long next);
+
+    [LoggerMessage(
+        2221,
+        LogLevel.Warning,
+        "The coordinator of group '{Group}' has accepted no heartbeat for {Seconds} s, so that other members may have the partitions. The consumer returns no records, and a worker cancels its handlers, until the coordinator answers"
+    )]
+    public static partial void LeaseExpired(this ILogger logger, string group, long seconds);
+
+    [LoggerMessage(
+        2222,
+        LogLevel.Warning,
+        "Group '{Group}': the topics cannot be listed, so that auto.offset.reset also applies to topics that are created later: {Reason}"
+    )]
+    public static partial void TopicsNotListed(this ILogger logger, string group, string reason);
+
+    [LoggerMessage(
+        2223,
+        LogLevel.Information,
+        "Group '{Group}': consumer.session.timeout.ms cannot be read, and the consumer assumes its SessionTimeout of {Session}: {Reason}"
+    )]
+    public static partial void SessionUnknown(this ILogger logger, string group, TimeSpan session, string reason);
+
+    [LoggerMessage(
+        2224,
+        LogLevel.Warning,
+        "The thread pool is blocked ({Threads} threads, {Waiting} waiting work items). The consumer stays in group '{Group}' with heartbeats from a thread of its own, but fetches and commits wait. Look for code that blocks on tasks"
+    )]
+    public static partial void PoolBlocked(this ILogger logger, string group, int threads, long waiting);
+
     [LoggerMessage(2211, LogLevel.Debug, "Group '{Group}': the coordinator has assigned {Partitions} partitions")]
     public static partial void AssignmentChanged(this ILogger logger, string group, int partitions);
 

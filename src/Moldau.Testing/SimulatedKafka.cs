@@ -100,7 +100,7 @@ public sealed class SimulatedKafka
         if (host.Process is not null)
             throw new InvalidOperationException($"'{name}' is running: kill it before you start it again");
         SimulatedProcess process = host.Start();
-        var service = new SimulatedService(process, nodes.Servers);
+        var service = new SimulatedService(process, nodes.Servers, machines);
         Task running = process.Scheduler.Start(name, () => main(service));
         _ = world.Driver.Scheduler.Start("end", async () =>
         {

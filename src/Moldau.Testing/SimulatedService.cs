@@ -13,10 +13,11 @@ public sealed class SimulatedService
 {
     private readonly SimulatedProcess process;
     private readonly IReadOnlyList<string> servers;
+    private readonly Machines machines;
 
-    internal SimulatedService(SimulatedProcess process, IReadOnlyList<string> servers)
+    internal SimulatedService(SimulatedProcess process, IReadOnlyList<string> servers, Machines machines)
     {
-        (this.process, this.servers) = (process, servers);
+        (this.process, this.servers, this.machines) = (process, servers, machines);
         Random = NewRandom(process.Random);
     }
 
@@ -64,6 +65,15 @@ public sealed class SimulatedService
         if (process.Host.Process == process)
             process.Host.Resume();
     }
+
+    /// <summary>
+    /// Cuts the machine of the service off from all others, until <see cref="Reconnect"/>, also for a later service with its name.
+    /// Connections stay open, and are silent.
+    /// </summary>
+    public void Cut() => machines.Cut(process.Host);
+
+    /// <summary>Connects the machine again.</summary>
+    public void Reconnect() => machines.Reconnect(process.Host);
 
     internal static KafkaClient CreateClient(SimulatedProcess process, IReadOnlyList<string> servers, ClientOptions? options) =>
         new(

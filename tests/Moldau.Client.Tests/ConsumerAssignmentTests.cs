@@ -16,7 +16,8 @@ public sealed class ConsumerAssignmentTests
         assigned.Add(Partition);
         AssignedPartition current = assigned[Partition];
         current.SeekTo(3);
-        current.Start = 3;
+        current.SeekTo(3);
+        current.BeginGroup(awaitsCommit: false);
         current.HandOut(3, epoch: 0);
         current.FinishAll();
         // As when the response arrives on a thread of the pool, during a poll.

@@ -310,19 +310,55 @@ public abstract class FinishedRecordsTests(GroupProtocol protocol)
             }
         );
 
-    [Fact]
-    public void Polled_records_are_finished_when_the_poll_returns() =>
+    [
+        Theory,
+        InlineData("nothing", 0),
+        InlineData("cancelled poll", 0),
+        InlineData("poll", 100),
+        InlineData("commit", 100),
+        InlineData("record", 10)
+    ]
+    public void Polled_records_are_finished_by_the_next_poll_or_a_commit_and_not_by_closing(string next, long committed) =>
         Run(
             async (_, client) =>
             {
                 await using (Consumer consumer = Member(client))
                 {
-                    while ((await consumer.PollAsync(TimeSpan.FromSeconds(1))).Count == 0) { }
-
+                    IReadOnlyList<ConsumedRecord> records = await consumer.PollAsync(TimeSpan.FromSeconds(30));
                     Assert.Equal(100, consumer.Position(Partition));
+                    if (next == "cancelled poll")
+                        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                            consumer.PollAsync(TimeSpan.Zero, new(canceled: true))
+                        );
+                    else if (next == "poll")
+                        await consumer.PollAsync(TimeSpan.Zero);
+                    else if (next != "nothing")
+                        await (next == "commit" ? consumer.CommitAsync() : consumer.CommitAsync(records[9]));
                 }
 
-                Assert.Equal(100, await SimulatedCluster.CommittedAsync(client, Group, Topic));
+                Assert.Equal(committed, await SimulatedCluster.CommittedAsync(client, Group, Topic));
+            }
+        );
+
+    /// <summary>The form that the manual shows for batches and parallel work.</summary>
+    [Fact]
+    public void Chunks_of_a_poll_are_not_committed_if_one_of_them_throws() =>
+        Run(
+            async (_, client) =>
+            {
+                await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+                {
+                    await using Consumer consumer = Member(client);
+                    while (true)
+                    {
+                        foreach (ConsumedRecord[] chunk in (await consumer.PollAsync(TimeSpan.FromSeconds(1))).Chunk(30))
+                        {
+                            if (chunk[0].Offset == 30)
+                                throw new InvalidOperationException("no");
+                        }
+                    }
+                });
+                Assert.Equal(0, await SimulatedCluster.CommittedAsync(client, Group, Topic));
             }
         );
 

@@ -75,6 +75,7 @@ public sealed class GroupConsumerTests(Peers peers)
         {
             consumer.Subscribe([topic]);
             await ReadAsync(consumer, 9);
+            await consumer.PollAsync(TimeSpan.Zero, Cancellation);
         }
 
         IReadOnlyList<CommittedOffset> committed = await client.Admin.Groups.OffsetsAsync(group, cancellation: Cancellation);

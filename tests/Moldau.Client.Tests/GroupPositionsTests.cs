@@ -35,6 +35,8 @@ public abstract class GroupPositionsTests(GroupProtocol protocol)
                 await first.CommitAsync();
             else if (way == "automatic")
                 await first.PollAsync(TimeSpan.FromSeconds(10));
+            else
+                await first.PollAsync(TimeSpan.Zero);
             if (way == "automatic")
                 Assert.Equal((1, 0), await CommittedAsync(client));
             await first.DisposeAsync();

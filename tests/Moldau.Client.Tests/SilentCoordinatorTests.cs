@@ -173,7 +173,11 @@ public sealed class SilentCoordinatorTests
                 Assert.InRange(await TimeAsync(500), 5 * Second, 8 * Second);
                 // Another member may have its partitions from here on.
                 await cluster.Delay(30 * Second);
-                Assert.InRange(await TimeAsync(50), 3 * Second, 10 * Second);
+                Assert.Empty(await consumer.PollAsync(5 * Second));
+                Assert.Contains("no heartbeat", consumer.Stall, StringComparison.Ordinal);
+                cluster.Relay.IsSilent = static _ => false;
+                await TimeAsync(50);
+                Assert.Null(consumer.Stall);
 
                 async Task<TimeSpan> TimeAsync(int records)
                 {

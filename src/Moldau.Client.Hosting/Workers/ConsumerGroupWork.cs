@@ -47,6 +47,7 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
             source.Serdes.WithCopies(settings.Topic, retryTopics)
         );
         consumer = Reader.Untyped;
+        dispatcher.Follow(consumer.Lease!);
         failed = new FailedRecords(source, settings, logger);
         damaged = new DamagedRecords(settings, failed, consumer, logger, source.Clock);
     }
@@ -54,6 +55,10 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
     public Consumer<TKey, TValue> Reader { get; }
 
     public string? PauseReason => damaged.PauseReason;
+
+    public string? Stall => consumer.Stall;
+
+    public bool IsMember => consumer.Lease!.IsValid;
 
     public void Subscribe(CancellationToken hurry)
     {
@@ -92,6 +97,9 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
 
     public void Wake() => consumer.Wake();
 
+    // The dispatcher starts no record without the lease, and cancels those in work at its end.
+    public bool IsWithdrawn(WorkItem<ConsumedRecord> item) => false;
+
     public void Accept(WorkSlot slot)
     {
         // The next commit covers the records.
@@ -107,15 +115,6 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
     // Calls the rebalance listener, which waits for handlers that are still busy, and commits what is done.
     public Task CloseAsync() => consumer.CloseAsync(CancellationToken.None);
 
-    // The next poll learns which partitions the worker has lost.
-    private static bool IsRebalance(ErrorCode code) =>
-        code
-            is ErrorCode.RebalanceInProgress
-                or ErrorCode.IllegalGeneration
-                or ErrorCode.UnknownMemberId
-                or ErrorCode.StaleMemberEpoch
-                or ErrorCode.FencedMemberEpoch;
-
     private async Task CommitAsync(CancellationToken hurry)
     {
         HashSet<TopicPartition> assigned = [.. consumer.Assignment];
@@ -129,7 +128,7 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
             await consumer.CommitAsync(offsets, hurry);
             dispatcher.Offsets.Committed(offsets);
         }
-        catch (KafkaException e) when (e.IsRetriable || IsRebalance(e.Code))
+        catch (KafkaException e) when (e.IsRetriable || OffsetCommitter.IsRebalance(e.Code))
         {
             logger.CommitFailed(settings.Group, e.Message);
         }

@@ -42,11 +42,20 @@ internal sealed class HandlerCaller<TKey, TValue>(
         slot.LimitStartedAt = clock.GetTimestamp();
         try
         {
-            await FailurePolicy.RunWithinAsync("the handler", limit, clock, token => CallInScopeAsync(records, token), slot.Cancellation);
+            await FailurePolicy.RunWithinAsync("the handler", limit, clock, CallUntilAsync, slot.Cancellation);
         }
         finally
         {
             slot.LimitStartedAt = -1;
+        }
+
+        // A handler may return early when it is cancelled. One that returns long after that has ignored the token and finished its
+        // record, but a loop over several may have looked at it only then.
+        async Task CallUntilAsync(CancellationToken over)
+        {
+            await CallInScopeAsync(records, over);
+            if (records.Count > 1 || clock.GetElapsedTime(slot.LimitStartedAt) < limit + WorkerWatch.CancelledTime)
+                over.ThrowIfCancellationRequested();
         }
     }
 

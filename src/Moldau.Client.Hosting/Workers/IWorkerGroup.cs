@@ -8,13 +8,10 @@ namespace Moldau.Client.Hosting.Workers;
 /// </summary>
 /// <typeparam name="TKey">The type of the keys.</typeparam>
 /// <typeparam name="TValue">The type of the values.</typeparam>
-internal interface IWorkerGroup<TKey, TValue>
+internal interface IWorkerGroup<TKey, TValue> : IWorkerProgress
 {
     /// <summary>Gets the consumer that deserializes and traces the records.</summary>
     Consumer<TKey, TValue> Reader { get; }
-
-    /// <summary>Gets why the polls wait for a dependency that has failed; null if they do not.</summary>
-    string? PauseReason { get; }
 
     /// <summary>Joins the group.</summary>
     /// <param name="hurry">Is cancelled when the host does not wait any longer.</param>
@@ -26,6 +23,9 @@ internal interface IWorkerGroup<TKey, TValue>
 
     /// <summary>Ends the current poll, or the next one if there is none.</summary>
     void Wake();
+
+    /// <summary>Returns whether a record that was started has gone back to the group, so that it must not be handled.</summary>
+    bool IsWithdrawn(WorkItem<ConsumedRecord> item);
 
     /// <summary>Notes that the handler has succeeded for the records of a slot that are not done.</summary>
     void Accept(WorkSlot slot);
@@ -41,4 +41,17 @@ internal interface IWorkerGroup<TKey, TValue>
 
     /// <summary>Reports the last records that are done, and leaves the group.</summary>
     Task CloseAsync();
+}
+
+/// <summary>Tells whether the consumer of a worker makes progress. Thread-safe.</summary>
+internal interface IWorkerProgress
+{
+    /// <summary>Gets why the polls wait for a dependency that has failed; null if they do not.</summary>
+    string? PauseReason { get; }
+
+    /// <inheritdoc cref="Consumer.Stall"/>
+    string? Stall { get; }
+
+    /// <summary>Gets whether the worker is a member of its group.</summary>
+    bool IsMember { get; }
 }

@@ -55,6 +55,12 @@ internal sealed class RecordProcessor<TKey, TValue>(
     {
         foreach (WorkItem<ConsumedRecord> item in slot.Items)
         {
+            if (group.IsWithdrawn(item))
+            {
+                dispatcher.Withdraw(slot, item);
+                return;
+            }
+
             try
             {
                 records.Add(await group.Reader.DeserializeAsync(item.Record, slot.Cancellation));
@@ -68,6 +74,7 @@ internal sealed class RecordProcessor<TKey, TValue>(
 
         try
         {
+            slot.Cancellation.ThrowIfCancellationRequested();
             if (records.Count > 0)
                 await caller.CallAsync(slot, records);
         }
@@ -77,6 +84,8 @@ internal sealed class RecordProcessor<TKey, TValue>(
             return;
         }
 
+        // A handler may return early when it is cancelled, as a loop over a batch does.
+        slot.Cancellation.ThrowIfCancellationRequested();
         group.Accept(slot);
         slot.HasSucceeded = true;
     }
@@ -103,6 +112,13 @@ internal sealed class RecordProcessor<TKey, TValue>(
     private async Task HandleFailureAsync(WorkSlot slot, Exception failure, FailureKind kind)
     {
         WorkItem<ConsumedRecord>[] open = [.. slot.Items.Where(static item => !item.IsDone)];
+        if (kind == FailureKind.Outage && settings.Rules.IsNamedOutage(failure))
+        {
+            if (dispatcher.TryPause(slot, failure))
+                return;
+            kind = FailureKind.Retriable;
+        }
+
         if (kind == FailureKind.Outage)
             dispatcher.Pause(slot, failure);
         else if (open is not [var item])

@@ -20,10 +20,15 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
     private readonly ShareConsumer consumer;
     private readonly TimeSpan pollTime;
 
-    public ShareGroupWork(WorkerSettings settings, KafkaSource source, WorkDispatcher dispatcher, ILogger logger)
+    public ShareGroupWork(
+        WorkerSettings settings,
+        ShareConsumerOptions options,
+        KafkaSource source,
+        WorkDispatcher dispatcher,
+        ILogger logger
+    )
     {
         (this.settings, this.dispatcher, this.logger) = (settings, dispatcher, logger);
-        ShareConsumerOptions options = source.ShareOptionsOf(settings);
         pollTime = options.PollIntervalMax / 2 < LongestPoll ? options.PollIntervalMax / 2 : LongestPoll;
         // It never subscribes, and so sends no requests.
         Reader = new Consumer<TKey, TValue>(
@@ -38,10 +43,18 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
 
     public string? PauseReason => null;
 
+    public string? Stall => consumer.Stall;
+
+    public bool IsMember => consumer.IsMember;
+
     public void Subscribe(CancellationToken hurry) => consumer.Subscribe([settings.Topic]);
 
     public async Task PollAsync(CancellationToken hurry)
     {
+        // Another member would fail in the same way, and each delivery counts. A probe that hangs does not keep the records for good.
+        if (dispatcher.IsBetweenProbes)
+            consumer.KeepLocks();
+        dispatcher.Cancel(slot => slot.Items.Exists(item => !item.IsDone && !slot.HasSucceeded && IsWithdrawn(item)));
         try
         {
             if (dispatcher.NeedsRecords)
@@ -57,6 +70,8 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
     }
 
     public void Wake() => consumer.Wake();
+
+    public bool IsWithdrawn(WorkItem<ConsumedRecord> item) => !consumer.Holds((SharedRecord)item.Delivery!);
 
     public void Accept(WorkSlot slot)
     {

@@ -1,6 +1,8 @@
 using Moldau.Client.Consuming;
+using Moldau.Client.Groups;
 using Moldau.Client.Sharing;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Client.Hosting.Workers;
 
@@ -23,6 +25,7 @@ internal sealed class WorkDispatcher
     private readonly Queue<TaskCompletionSource> idle = new();
     private readonly List<WorkSlot> slots = [];
     private readonly List<TaskCompletionSource> drains = [];
+    private Lease? lease;
     private bool isStopping;
     private bool isOver;
 
@@ -47,8 +50,38 @@ internal sealed class WorkDispatcher
         get
         {
             lock (gate)
-                return !isStopping && queue.Running < settings.Handlers && !queue.MayStart(NowMs) && queue.Delayed < settings.OpenMax;
+                return !isStopping
+                    && queue.Running < settings.Handlers
+                    && !queue.MayStart(NowMs)
+                    && queue.Delayed < settings.OpenMax
+                    && queue.DelayedBytes < settings.OpenBytesMax;
         }
+    }
+
+    /// <summary>Gets whether the worker pauses, and waits for the time of the next probe.</summary>
+    public bool IsBetweenProbes
+    {
+        get
+        {
+            lock (gate)
+                return pause is { IsActive: true, Probe: null };
+        }
+    }
+
+    /// <summary>Starts records only while a lease is valid, and cancels those in work when it is not. Called before the first record.</summary>
+    public void Follow(Lease followed)
+    {
+        lease = followed;
+        followed.Changed += () =>
+        {
+            lock (gate)
+            {
+                WakeAll();
+                NotifyEnded();
+            }
+
+            Cancel(slot => slot.Items.Count > 0 && !followed.IsValid);
+        };
     }
 
     /// <summary>Adds a slot for a handler.</summary>
@@ -98,6 +131,8 @@ internal sealed class WorkDispatcher
     {
         lock (gate)
         {
+            if (item.Failures > 0)
+                item.FailedAt ??= time.GetTimestamp();
             queue.Return(item, delay > TimeSpan.Zero ? NowMs + (long)delay.TotalMilliseconds : 0);
             NotifyEnded();
         }
@@ -115,6 +150,27 @@ internal sealed class WorkDispatcher
         }
 
         wakePoll();
+    }
+
+    /// <inheritdoc cref="WorkPause.TryPostpone"/>
+    public bool TryPause(WorkSlot slot, Exception failure)
+    {
+        lock (gate)
+        {
+            if (!pause.TryPostpone(queue, slot, failure))
+                return false;
+            NotifyEnded();
+        }
+
+        wakePoll();
+        return true;
+    }
+
+    /// <summary>Ends the record of a slot that the group delivers again. As a probe, it says nothing about the dependency.</summary>
+    public void Withdraw(WorkSlot slot, WorkItem<ConsumedRecord> item)
+    {
+        Cancel(each => each == slot);
+        Finish(item);
     }
 
     /// <summary>Counts the failure of a record. If the breaker is open then, does what <see cref="Pause"/> does and returns true.</summary>
@@ -182,7 +238,7 @@ internal sealed class WorkDispatcher
             var next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             lock (gate)
             {
-                if (closed.All(partition => partition.IsEnded || ((isOver || pause.IsActive) && partition.Running == 0)))
+                if (closed.All(partition => partition.IsEnded || ((isOver || IsHalted) && partition.Running == 0)))
                 {
                     // Their next owner handles the records that a pause has left.
                     Abandon(closed);
@@ -219,7 +275,7 @@ internal sealed class WorkDispatcher
         lock (gate)
         {
             foreach (SharedRecord record in records)
-                queue.AddUnordered(record.Partition, record.Offset, record.ForHandler, record);
+                queue.AddUnordered(record.Partition, record.Offset, record.ForHandler, record, record.Bytes);
             WakeNext();
         }
     }
@@ -236,8 +292,8 @@ internal sealed class WorkDispatcher
                     record.Offset,
                     record.LeaderEpoch,
                     record,
-                    settings.DueMsOf(record),
-                    record.Key.Length + record.Value.Length
+                    settings.DueMsOf(record, time),
+                    record.Bytes
                 );
             WakeNext();
             return room.Update(isStopping);
@@ -292,6 +348,17 @@ internal sealed class WorkDispatcher
         wakePoll();
     }
 
+    /// <summary>Cancels the handlers of some slots.</summary>
+    public void Cancel(Func<WorkSlot, bool> isAffected)
+    {
+        CancellationTokenSource[] sources;
+        lock (gate)
+            sources = [.. slots.Where(isAffected).Select(static slot => slot.TakeSource())];
+        // Callbacks of the application run within the call.
+        foreach (CancellationTokenSource source in sources)
+            source.Cancel();
+    }
+
     /// <summary>Cancels all handlers.</summary>
     public void CancelAll()
     {
@@ -304,6 +371,7 @@ internal sealed class WorkDispatcher
     {
         if (!slot.HasSucceeded)
             return false;
+        pause.Successes++;
         bool hasRoom = false;
         foreach (WorkItem<ConsumedRecord> item in slot.Items)
         {
@@ -324,13 +392,16 @@ internal sealed class WorkDispatcher
     {
         waiting = null;
         slot.Clear();
-        if (isOver || (isStopping && (queue.IsIdle || pause.IsActive)))
+        if (isOver || (isStopping && (queue.IsIdle || IsHalted)))
         {
             WakeAll();
             return false;
         }
 
-        if (pause.IsActive ? pause.TryStartProbe(queue, slot, NowMs) : queue.TryStart(NowForStart, settings.BatchMax, slot.Items))
+        if (
+            HasLease
+            && (pause.IsActive ? pause.TryStartProbe(queue, slot, NowMs) : queue.TryStart(NowForStart, settings.BatchMax, slot.Items))
+        )
         {
             slot.StartedAt = time.GetTimestamp();
             WakeNext();
@@ -364,25 +435,20 @@ internal sealed class WorkDispatcher
         return hasNext;
     }
 
-    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+    private long NowMs => time.MonotonicMs;
+
+    private bool HasLease => lease is not { IsValid: false };
+
+    // Waiting records do not start, so that a drain need not wait for them.
+    private bool IsHalted => pause.IsActive || !HasLease;
 
     // Most workers have no record that waits for its time, and need not read the clock for each one.
     private long NowForStart => settings.RetryTopics.Count > 0 || queue.NextDueMs() is not null ? NowMs : 0;
 
-    private void Cancel(Func<WorkSlot, bool> isAffected)
-    {
-        CancellationTokenSource[] sources;
-        lock (gate)
-            sources = [.. slots.Where(isAffected).Select(static slot => slot.TakeSource())];
-        // Callbacks of the application run within the call.
-        foreach (CancellationTokenSource source in sources)
-            source.Cancel();
-    }
-
     // Each handler that finds a record wakes the next one, so that no more are woken than there are records.
     private void WakeNext()
     {
-        if (idle.Count > 0 && (pause.IsActive ? pause.MayProbe(NowMs) : queue.MayStart(NowMs)))
+        if (idle.Count > 0 && HasLease && (pause.IsActive ? pause.MayProbe(NowMs) : queue.MayStart(NowMs)))
             idle.Dequeue().SetResult();
     }
 

@@ -25,7 +25,7 @@ internal sealed class WorkItem<T>
     /// <summary>Gets the key.</summary>
     public NullableBytes Key { get; set; }
 
-    /// <summary>Gets the size of key and value.</summary>
+    /// <summary>Gets the size of key, value and headers.</summary>
     public long Bytes { get; set; }
 
     /// <summary>Gets the records with the same key, which are handled one after the other; null until a handler may need the record.</summary>
@@ -37,11 +37,20 @@ internal sealed class WorkItem<T>
     /// <summary>Gets or sets the number of the last batch with the record; 0 if it has not started.</summary>
     public long Batch { get; set; }
 
-    /// <summary>Gets or sets the time before which the record must not start, in milliseconds since 1970; 0 for none.</summary>
+    /// <summary>Gets or sets the time before which the record must not start, in milliseconds of the monotonic clock; 0 for none.</summary>
     public long DueMs { get; set; }
 
     /// <summary>Gets or sets how often the handler has failed.</summary>
     public int Failures { get; set; }
+
+    /// <summary>Gets or sets when the record has first been returned for a retry, as a timestamp of the worker's clock.</summary>
+    public long? FailedAt { get; set; }
+
+    /// <summary>Gets or sets the <see cref="WorkPause.Successes"/> when the record has last paused the worker; null if it never has.</summary>
+    public long? PausedAt { get; set; }
+
+    /// <summary>Gets or sets how often the record has paused the worker again, although others had succeeded in between.</summary>
+    public int Relapses { get; set; }
 
     /// <summary>Gets or sets the trace context of the first attempt, for a record that has none of its own and has failed.</summary>
     public string? TraceParent { get; set; }

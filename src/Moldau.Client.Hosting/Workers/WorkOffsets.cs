@@ -13,7 +13,21 @@ internal sealed class WorkOffsets(WorkQueue<ConsumedRecord> queue, Lock gate)
     public long? FirstOpen(TopicPartition name)
     {
         lock (gate)
-            return queue.TryGet(name, out WorkPartition<ConsumedRecord>? partition) ? partition.FirstOpen : null;
+            return queue.TryGet(name, out WorkPartition<ConsumedRecord>? partition) ? partition.First?.Offset : null;
+    }
+
+    /// <summary>Returns the record that has held back the commits of its partition for longest, because it keeps failing; null for none.</summary>
+    public (TopicPartition Partition, long Offset, long Since)? OldestFailure()
+    {
+        lock (gate)
+            return
+                queue
+                    .Partitions.Select(static partition => partition.First)
+                    .Where(static first => first?.FailedAt is not null)
+                    .MinBy(static first => first!.FailedAt)
+                    is { } item
+                ? (item.Partition.Name, item.Offset, item.FailedAt!.Value)
+                : null;
     }
 
     /// <summary>Returns the offsets that have changed since the last commit, of the assigned partitions or of removed ones.</summary>

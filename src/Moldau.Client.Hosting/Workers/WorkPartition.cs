@@ -23,8 +23,8 @@ internal sealed class WorkPartition<T>(TopicPartition name)
     /// <summary>Gets the number of records from the first one that is not done.</summary>
     public int OpenCount => open.Count;
 
-    /// <summary>Gets the offset of the first record that is not done; null if all are done.</summary>
-    public long? FirstOpen => open.TryPeek(out WorkItem<T>? first) ? first.Offset : null;
+    /// <summary>Gets the first record that is not done; null if all are done.</summary>
+    public WorkItem<T>? First => open.TryPeek(out WorkItem<T>? first) ? first : null;
 
     /// <summary>Gets the size of these records.</summary>
     public long OpenBytes { get; private set; }

@@ -47,6 +47,9 @@ internal sealed class WorkQueue<T>
     /// <summary>Gets how many records wait for their time.</summary>
     public int Delayed => delayed.Count;
 
+    /// <summary>Gets the size of these records.</summary>
+    public long DelayedBytes => delayed.UnorderedItems.Sum(static each => each.Element.Bytes);
+
     /// <summary>Begins with a partition that was assigned to the worker.</summary>
     public void Assign(TopicPartition name)
     {
@@ -97,7 +100,7 @@ internal sealed class WorkQueue<T>
     /// <param name="offset">The offset.</param>
     /// <param name="leaderEpoch">The leader epoch, which is committed with the offset.</param>
     /// <param name="record">The record.</param>
-    /// <param name="dueMs">The time before which the record must not start, in milliseconds since 1970; 0 for none.</param>
+    /// <param name="dueMs">The time before which the record must not start, in milliseconds of the monotonic clock; 0 for none.</param>
     /// <param name="bytes">The size of the record.</param>
     public void Add(TopicPartition name, NullableBytes key, long offset, int leaderEpoch, T record, long dueMs = 0, long bytes = 0)
     {
@@ -129,7 +132,7 @@ internal sealed class WorkQueue<T>
     }
 
     /// <summary>Adds a record of a share group, which has no order among the others and is not committed.</summary>
-    public void AddUnordered(TopicPartition name, long offset, T record, object delivery)
+    public void AddUnordered(TopicPartition name, long offset, T record, object delivery, long bytes = 0)
     {
         var item = new WorkItem<T>
         {
@@ -138,6 +141,7 @@ internal sealed class WorkQueue<T>
             Offset = offset,
             Record = record,
             Delivery = delivery,
+            Bytes = bytes,
         };
         item.Partition.Add(item);
         polled.Enqueue(item);
@@ -153,7 +157,7 @@ internal sealed class WorkQueue<T>
                 continue;
             (item.Record, item.Key) = (default!, default);
             (item.Lane, item.NextOfKey, item.TraceParent) = (null, null, null);
-            (item.Batch, item.Failures) = (0, 0);
+            (item.Batch, item.Failures, item.Relapses, item.FailedAt, item.PausedAt) = (0, 0, 0, null, null);
             item.IsAlone = item.IsDone = item.IsReplaced = false;
             idle.Push(item);
         }
@@ -176,20 +180,21 @@ internal sealed class WorkQueue<T>
     }
 
     /// <summary>Ends the wait of the records that were returned as <see cref="Parked"/>.</summary>
-    public void Unpark()
+    /// <param name="which">Selects among them; null for all.</param>
+    public void Unpark(Predicate<WorkItem<T>>? which = null)
     {
         WorkItem<T>[] waiting = [.. delayed.UnorderedItems.Select(static each => each.Element)];
         delayed.Clear();
         foreach (WorkItem<T> item in waiting)
         {
-            if (item.DueMs == Parked)
+            if (item.DueMs == Parked && which?.Invoke(item) != false)
                 item.DueMs = 0;
             Schedule(item);
         }
     }
 
     /// <summary>Starts the next records.</summary>
-    /// <param name="nowMs">The time, in milliseconds since 1970.</param>
+    /// <param name="nowMs">The time, in milliseconds of the monotonic clock.</param>
     /// <param name="max">How many records to start at most.</param>
     /// <param name="started">Receives the records in their order. Each of them ends with <see cref="Finish"/> or
     /// <see cref="Return"/>.</param>
@@ -236,7 +241,7 @@ internal sealed class WorkQueue<T>
 
     /// <summary>Ends a record that has to start again.</summary>
     /// <param name="item">The record.</param>
-    /// <param name="dueMs">The time before which it must not start, in milliseconds since 1970; 0 for none.</param>
+    /// <param name="dueMs">The time before which it must not start, in milliseconds of the monotonic clock; 0 for none.</param>
     public void Return(WorkItem<T> item, long dueMs)
     {
         item.DueMs = dueMs;

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Consuming;
 using Moldau.Client.Failures;
+using Moldau.Client.Sharing;
 
 namespace Moldau.Client.Hosting.Workers;
 
@@ -53,15 +54,16 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
         // The host waits in real time, whichever clock the application has.
         hurry = new CancellationTokenSource(Timeout.InfiniteTimeSpan, client.Scheduler.Time);
         ConsumerOptions? options = settings.IsShared ? null : source.ConsumerOptionsOf(settings);
-        this.settings = settings = options is null ? settings : settings with { OpenBytesMax = options.FetchBytesMax };
+        ShareConsumerOptions? shared = settings.IsShared ? source.ShareOptionsOf(settings) : null;
+        this.settings = settings = settings with { OpenBytesMax = options?.FetchBytesMax ?? shared!.FetchBytesMax };
         var pause = new WorkPause(settings, client.Scheduler, clock, logger);
         dispatcher = new WorkDispatcher(settings, clock, pause, Wake);
         group = options is null
-            ? new ShareGroupWork<TKey, TValue>(settings, source, dispatcher, logger)
+            ? new ShareGroupWork<TKey, TValue>(settings, shared!, source, dispatcher, logger)
             : new ConsumerGroupWork<TKey, TValue>(settings, options, source, dispatcher, logger);
         var caller = new HandlerCaller<TKey, TValue>(settings, group.Reader, services, call, clock);
         processor = new RecordProcessor<TKey, TValue>(settings, dispatcher, group, caller, client.Scheduler, logger);
-        watch = new WorkerWatch(settings, dispatcher, () => pause.Reason ?? group.PauseReason, clock, logger);
+        watch = new WorkerWatch(settings, dispatcher, pause, group, clock, logger);
         source.Workers.Enqueue(watch);
     }
 

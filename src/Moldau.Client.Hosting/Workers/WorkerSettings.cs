@@ -1,6 +1,7 @@
 using Moldau.Client.Consuming;
 using Moldau.Client.Failures;
 using Moldau.Client.Sharing;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Client.Hosting.Workers;
 
@@ -43,15 +44,20 @@ internal sealed record WorkerSettings(string Topic, string Group) : FailurePolic
         return next < RetryTopics.Count ? RetryTopics[next] : null;
     }
 
-    /// <summary>Returns the time before which a record of a topic must not start, in milliseconds since 1970; 0 for none.</summary>
-    public long DueMsOf(in ConsumedRecord record)
+    /// <summary>
+    /// Returns the time before which a record of a topic must not start, in milliseconds of the monotonic clock; 0 for none. Only the wall
+    /// clock tells how long the record has waited in its topic. A clock that is wrong cannot make it wait for longer than its stage says.
+    /// </summary>
+    public long DueMsOf(in ConsumedRecord record, TimeProvider clock)
     {
         if (RetryTopics.Count == 0)
             return 0;
         string topic = record.Partition.Topic;
-        return RetryTopics.FirstOrDefault(stage => stage.Topic == topic) is { } stage
-            ? FailureHeaders.FailedAtMs(record) + (long)stage.Delay.TotalMilliseconds
-            : 0;
+        if (RetryTopics.FirstOrDefault(stage => stage.Topic == topic) is not { } stage)
+            return 0;
+        long waitedMs = Math.Max(0, clock.GetUtcNow().ToUnixTimeMilliseconds() - FailureHeaders.FailedAtMs(record));
+        long leftMs = (long)stage.Delay.TotalMilliseconds - waitedMs;
+        return leftMs > 0 ? clock.MonotonicMs + leftMs : 0;
     }
 }
 

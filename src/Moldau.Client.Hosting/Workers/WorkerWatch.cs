@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Telemetry;
+using Moldau.Client.Waiting;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Client.Hosting.Workers;
@@ -11,7 +12,8 @@ namespace Moldau.Client.Hosting.Workers;
 internal sealed class WorkerWatch(
     WorkerSettings settings,
     WorkDispatcher dispatcher,
-    Func<string?> pauseReason,
+    WorkPause pause,
+    IWorkerProgress group,
     TimeProvider clock,
     ILogger logger
 ) : IDisposable
@@ -20,7 +22,7 @@ internal sealed class WorkerWatch(
         DefaultWarning = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a handler may take to end after its time limit has cancelled it.</summary>
-    private static readonly TimeSpan CancelledTime = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan CancelledTime = TimeSpan.FromSeconds(2);
 
     // Weak, because the workers of a simulated process that was killed never stop.
     private static readonly ConditionalWeakTable<WorkerWatch, WorkerSettings> Running = [];
@@ -44,7 +46,14 @@ internal sealed class WorkerWatch(
         );
     }
 
-    private bool IsPaused => pauseReason() is not null;
+    /// <summary>Gets why the worker is not ready although it has no problem; null if it is.</summary>
+    public string? Absence => group.IsMember ? null : $"{Name} is not a member of its group";
+
+    private string Name => $"the worker of group '{settings.Group}' for topic '{settings.Topic}'";
+
+    private string? PauseReason => pause.Reason ?? group.PauseReason;
+
+    private bool IsPaused => PauseReason is not null;
 
     private TimeSpan? Limit => settings.TimeLimit + CancelledTime;
 
@@ -61,18 +70,24 @@ internal sealed class WorkerWatch(
     /// <summary>Notes the exception at which the worker stops.</summary>
     public void Fail(Exception reason) => failure = reason;
 
-    /// <summary>Returns what is wrong with the worker. A slow handler or a pause may pass; the rest needs a restart.</summary>
+    /// <summary>Returns what is wrong with the worker. A slow handler, a pause or a stall may pass; the rest needs a restart.</summary>
     public IEnumerable<(HealthStatus Status, string Description)> Problems()
     {
-        string worker = $"the worker of group '{settings.Group}' for topic '{settings.Topic}'";
         if (failure is { } reason)
-            yield return (HealthStatus.Unhealthy, $"{worker} has stopped: {reason.Message}");
-        else if (pauseReason() is { } cause)
-            yield return (HealthStatus.Degraded, $"{worker} is paused: {cause}");
+            yield return (HealthStatus.Unhealthy, $"{Name} has stopped: {reason.Message}");
+        else if (PauseReason is { } cause)
+            yield return (HealthStatus.Degraded, $"{Name} is paused: {cause}");
+        else if (dispatcher.Offsets.OldestFailure() is { } failing && clock.GetElapsedTime(failing.Since) >= Expected)
+            yield return (
+                HealthStatus.Degraded,
+                $"{Name} has been retrying {failing.Partition}, offset {failing.Offset} for {clock.GetElapsedTime(failing.Since).TotalSeconds:0} s"
+            );
+        if (failure is null && group.Stall is { } stall)
+            yield return (HealthStatus.Degraded, $"{Name} makes no progress: {stall}");
         if (Hung() is [var (call, time), ..] hung)
             yield return (
                 hung.Exists(each => IsOverdue(each.Call)) ? HealthStatus.Unhealthy : HealthStatus.Degraded,
-                $"{worker} has been handling {call.Partition}, offset {call.Offset} for {time.TotalSeconds:0} s"
+                $"{Name} has been handling {call.Partition}, offset {call.Offset} for {time.TotalSeconds:0} s"
             );
     }
 
@@ -108,9 +123,14 @@ internal sealed class WorkerWatch(
     private async Task WarnAsync(IScheduler scheduler)
     {
         Dictionary<HandlerCall, TimeSpan> warned = [];
+        var stalls = new LogThrottle(scheduler.Time);
         while (true)
         {
             await scheduler.Delay(Interval, stop.Token);
+            if (group.Stall is not { } stall)
+                stalls.Reset();
+            else if (stalls.ShouldLog())
+                logger.WorkerStalls(settings.Group, settings.Topic, stall);
             Dictionary<HandlerCall, TimeSpan> before = warned;
             warned = [];
             foreach ((HandlerCall call, TimeSpan time) in Hung())

@@ -34,6 +34,10 @@ internal sealed class Cluster
     {
         Options = options;
         Logger = new SafeLogger(options.LoggerFactory.CreateLogger("Moldau.Client"));
+#pragma warning disable RS0030 // Only a comparison.
+        HasSystemClock = scheduler.Time == TimeProvider.System;
+#pragma warning restore RS0030
+        HasSockets = transport is SocketTransport;
         Scheduler = scheduler = DetachedScheduler.Of(scheduler);
         Metrics = new MetricsPusher(this);
         Silent = new SilentBrokers(this);
@@ -50,6 +54,12 @@ internal sealed class Cluster
     public ClientOptions Options { get; }
 
     public IScheduler Scheduler { get; }
+
+    /// <summary>Gets whether the scheduler has the system's clock, and not that of a test.</summary>
+    public bool HasSystemClock { get; }
+
+    /// <summary>Gets whether the client is on the real network.</summary>
+    public bool HasSockets { get; }
 
     /// <summary>Gets the logger of the client, its producers and its consumers.</summary>
     public ILogger Logger { get; }

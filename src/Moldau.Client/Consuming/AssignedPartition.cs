@@ -8,6 +8,9 @@ internal sealed class AssignedPartition(TopicPartition partition, Uuid topicId =
 {
     public TopicPartition Partition => partition;
 
+    /// <summary>Gets what the partition waits for. Created on first use, because records of share groups have a partition each.</summary>
+    public PartitionProgress Progress => field ?? Interlocked.CompareExchange(ref field, new(partition), null) ?? field;
+
     /// <summary>
     /// Gets or sets the topic id; zero until it is known. If the topic is deleted and created again, another instance replaces this one.
     /// </summary>
@@ -41,7 +44,13 @@ internal sealed class AssignedPartition(TopicPartition partition, Uuid topicId =
     /// Gets or sets the offset at which a group without a committed offset has begun, until an offset of the partition is committed; -1 if
     /// there is none.
     /// </summary>
-    public long Start { get; set; } = -1;
+    public long Start { get; private set; } = -1;
+
+    /// <summary>Gets whether records wait until <see cref="Start"/> is committed, because another look-up would find a later offset.</summary>
+    public bool AwaitsStart { get; private set; }
+
+    /// <summary>Gets the position that was not in the log, while the start of the log is looked up; -1 at other times.</summary>
+    public long OutOfRange { get; private set; } = -1;
 
     /// <summary>
     /// Gets the offset at which the group continues, with its leader epoch: the last committed one, or where the consumer began to read. An
@@ -65,8 +74,11 @@ internal sealed class AssignedPartition(TopicPartition partition, Uuid topicId =
     /// </summary>
     public bool IsBeingRevoked { get; set; }
 
+    /// <summary>Gets or sets whether the consumer is not subscribed to the topic, although the group has assigned the partition.</summary>
+    public bool IsUnsubscribed { get; set; }
+
     /// <summary>Gets whether no records are fetched or handed out at the moment.</summary>
-    public bool IsHeld => IsPaused || IsBeingRevoked;
+    public bool IsHeld => IsPaused || IsBeingRevoked || IsUnsubscribed || AwaitsStart;
 
     /// <summary>Gets or sets whether a fetch is in progress.</summary>
     public bool IsFetching { get; set; }
@@ -125,10 +137,32 @@ internal sealed class AssignedPartition(TopicPartition partition, Uuid topicId =
         Rewind(offset, epoch);
         FinishAll();
         BeginsGroup = false;
-        Start = -1;
+        OutOfRange = -1;
+        ForgetStart();
         if (!HasUnsettled)
             Settle(offset, epoch);
     }
+
+    /// <summary>Notes that the group begins at the position.</summary>
+    public void BeginGroup(bool awaitsCommit) => (Start, AwaitsStart) = (Position, awaitsCommit);
+
+    /// <summary>Notes that the start needs no commit any more.</summary>
+    public void ForgetStart() => (Start, AwaitsStart) = (-1, false);
+
+    /// <summary>Looks up the start of the log, which tells whether the position is before it or beyond the end.</summary>
+    public void ResetOutOfRange()
+    {
+        long position = Position;
+        Reset(OffsetSpec.Earliest);
+        OutOfRange = position;
+    }
+
+    /// <summary>Returns the leader epoch to commit with an offset; -1 if unknown.</summary>
+    public int EpochAt(long offset) =>
+        offset == Position ? PositionEpoch
+        : offset == Finished ? FinishedEpoch
+        : offset == Settled.Offset ? Settled.Epoch
+        : -1;
 
     /// <summary>Notes the offset at which the group continues.</summary>
     public void Settle(long offset, int epoch)

@@ -77,6 +77,9 @@ public readonly struct ConsumedRecord
     /// <summary>Gets whether the partition is still assigned, and its position was not set since the fetch.</summary>
     internal bool IsCurrent => Source.Revision == revision;
 
+    /// <summary>Gets the size of the decompressed record, with its headers.</summary>
+    internal int Bytes => record.SizeInBytes;
+
     /// <summary>Gets what metrics and traces need.</summary>
     internal TracedRecord Traced => new(Partition, Offset, Headers);
 

@@ -19,8 +19,10 @@ namespace Moldau.Client.Consuming;
 /// <remarks>
 /// Automatic commits and <see cref="CommitAsync(CancellationToken)"/> cover the records that the caller has finished, and the positions of
 /// partitions without records, so that the group continues there. With <see cref="ReadAsync"/> a record is finished when the caller
-/// requests the next one. If the loop ends earlier, by an exception or otherwise, its last record is not finished. With
-/// <see cref="PollAsync"/> all returned records are finished.
+/// requests the next one. If the loop ends earlier, by an exception or otherwise, its last record is not finished. The records of
+/// <see cref="PollAsync"/> are finished when the caller polls again or commits, and not when it closes the consumer. The consumer cannot see
+/// work that continues after the next record or poll was requested, as with <c>Chunk</c> or <c>Parallel.ForEachAsync</c> over
+/// <see cref="ReadAsync"/>: apply those to the list of a poll.
 /// </remarks>
 /// <example>
 /// <code>
@@ -89,6 +91,23 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
             return assigned.Names;
         }
     }
+
+    /// <summary>
+    /// Gets why the consumer makes no progress; null if it does, or has nothing to do. That is a subscribed topic that is missing, a
+    /// session without an accepted heartbeat, or 30 s without a membership, without a successful fetch of a partition that is polled, or
+    /// without a success of a commit. Thread-safe, for health checks.
+    /// </summary>
+    public string? Stall =>
+        PartitionProgress.StallOf(
+            cluster,
+            group?.Subscription ?? Subscription.None,
+            group?.Lease,
+            assigned.Copy().Select(static partition => partition.Progress),
+            options.FetchWaitMax
+        );
+
+    /// <summary>Gets the lease of the consumer's partitions; null without a group.</summary>
+    internal Lease? Lease => group?.Lease;
 
     /// <summary>Replaces the assigned partitions. Partitions that were assigned before keep their position.</summary>
     /// <exception cref="InvalidOperationException">The consumer is subscribed to topics.</exception>
@@ -246,8 +265,8 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     }
 
     /// <summary>
-    /// Returns the next records, up to <see cref="ConsumerOptions.PollRecordsMax"/>, or an empty list after the timeout. The returned
-    /// records count as finished.
+    /// Returns the next records, up to <see cref="ConsumerOptions.PollRecordsMax"/>, or an empty list after the timeout. The records
+    /// count as finished at the next poll or <see cref="CommitAsync(CancellationToken)"/>.
     /// </summary>
     /// <exception cref="KafkaException">A partition cannot be read, or the group refuses the consumer. No records are lost: the next poll
     /// continues at the same position.</exception>
@@ -260,8 +279,6 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
         ConsumedRecord[] records = [.. next];
         next.Clear();
         spare = next;
-        if (loopRecords is null)
-            assigned.FinishAll();
         return records;
     }
 
@@ -284,7 +301,7 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
             PolledRecords records = await NextForLoopAsync(cancellation);
             try
             {
-                while (records.TryTake(out ConsumedRecord record))
+                while (group is not { MayDispatch: false } && records.TryTake(out ConsumedRecord record))
                 {
                     yield return record;
                     records.Finish();
@@ -324,7 +341,8 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     public void Wake() => poll.Wake();
 
     /// <summary>
-    /// Commits all records that the caller has finished. Within the loop of <see cref="ReadAsync"/> this includes the current record,
+    /// Commits all records that the caller has finished, including those of the last poll.
+    /// Within the loop of <see cref="ReadAsync"/> this includes the current record,
     /// unless the token of the loop is cancelled: call it after the record was handled. After the loop it does not include the last record,
     /// whose handler may have thrown. If that record was handled, commit it with
     /// <see cref="CommitAsync(ConsumedRecord, CancellationToken)"/>.
@@ -337,8 +355,10 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
         // The partitions are not used after the call has begun, so that callers need not await it before the next call.
         using CallGuard.Scope call = calls.Enter();
         // Within a poll, the call comes from the listener, and the current record of the loop is not finished.
-        if (!call.IsNested)
-            loopRecords?.FinishUnlessCancelled();
+        if (!call.IsNested && loopRecords is null)
+            assigned.FinishAll();
+        else if (!call.IsNested)
+            loopRecords!.FinishUnlessCancelled();
         return Group.Commits.CommitAsync(assigned.Finished, cancellation);
     }
 
@@ -436,7 +456,6 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
             return;
         // Not SeekTo, which forgets where the group has begun to read the partition.
         record.Source.Rewind(record.Offset, record.LeaderEpoch);
-        record.Source.FinishAll();
         ForgetUnfinished(record.Partition);
     }
 
@@ -478,8 +497,10 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        if (!isNested)
-            loopRecords?.Finish();
+        if (loopRecords is null)
+            assigned.FinishAll();
+        else if (!isNested)
+            loopRecords.Finish();
         if (unfinished is { } last)
             FinishLate(last);
         if (assigned.Abandoned is { } lost)
@@ -536,12 +557,15 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
         IReadOnlyCollection<CommittedOffset> offsets,
         Func<CommittingMember, IReadOnlyCollection<CommittedOffset>, CancellationToken, Task> send,
         CancellationToken cancellation
-    ) =>
-        group!.Commits.CommitInTransactionAsync(
-            offsets,
-            (generation, token) => send(new CommittingMember(options.GroupId!, generation, options.GroupInstanceId), offsets, token),
+    )
+    {
+        List<CommittedOffset> complete = group!.Commits.Complete(offsets);
+        return group.Commits.CommitInTransactionAsync(
+            complete,
+            (generation, token) => send(new CommittingMember(options.GroupId!, generation, options.GroupInstanceId), complete, token),
             cancellation
         );
+    }
 
     private async Task<PolledRecords> NextForLoopAsync(CancellationToken cancellation)
     {

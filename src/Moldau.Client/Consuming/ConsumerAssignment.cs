@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Client.Groups;
 using Moldau.Protocol;
 
 namespace Moldau.Client.Consuming;
@@ -16,6 +17,7 @@ internal sealed class ConsumerAssignment
     // Guards changes of byName against Copy.
     private readonly Lock gate = new();
     private ClusterSnapshot? lastSnapshot;
+    private Subscription subscription = Subscription.None;
 
     public IReadOnlyCollection<AssignedPartition> All
     {
@@ -85,8 +87,33 @@ internal sealed class ConsumerAssignment
     {
         ApplySettled();
         using Lock.Scope changing = gate.EnterScope();
-        if (byName.TryAdd(partition, new AssignedPartition(partition)))
+        if (byName.TryAdd(partition, new AssignedPartition(partition) { IsUnsubscribed = IsUnsubscribed(partition) }))
             lastSnapshot = null;
+    }
+
+    /// <summary>Hands out no records of topics that the consumer is not subscribed to, while the group still assigns them.</summary>
+    public void Fit(Subscription wanted)
+    {
+        subscription = wanted;
+        foreach (AssignedPartition partition in byName.Values)
+            partition.IsUnsubscribed = IsUnsubscribed(partition.Partition);
+    }
+
+    /// <summary>Returns a partition; null if it is not assigned. Thread-safe.</summary>
+    public AssignedPartition? Find(TopicPartition partition)
+    {
+        lock (gate)
+            return byName.GetValueOrDefault(partition);
+    }
+
+    /// <summary>Marks the records before offsets as finished, so that no automatic commit goes back behind those of the caller.</summary>
+    public void Finish(IEnumerable<CommittedOffset> offsets)
+    {
+        foreach (CommittedOffset offset in offsets)
+        {
+            if (Find(offset.Partition) is { } found && offset.Offset > found.Finished && offset.Offset <= found.Position)
+                found.Finish(offset.Offset, offset.LeaderEpoch);
+        }
     }
 
     public void Remove(TopicPartition partition)
@@ -201,6 +228,7 @@ internal sealed class ConsumerAssignment
             {
                 IsPaused = old.IsPaused,
                 IsBeingRevoked = old.IsBeingRevoked,
+                IsUnsubscribed = old.IsUnsubscribed,
             };
             if (options.OffsetResetOf(old.Partition) != OffsetReset.None)
                 renewed.Reset(OffsetSpec.Earliest);
@@ -211,6 +239,9 @@ internal sealed class ConsumerAssignment
         return replaced;
     }
 
+    private bool IsUnsubscribed(TopicPartition partition) =>
+        subscription is { IsEmpty: false, Pattern: null } && !subscription.Topics.Contains(partition.Topic);
+
     private void ApplySettled()
     {
         while (settled.TryDequeue(out CommittedOffset[]? committed))
@@ -219,7 +250,7 @@ internal sealed class ConsumerAssignment
             {
                 if (!byName.TryGetValue(offset.Partition, out AssignedPartition? found))
                     continue;
-                found.Start = -1;
+                found.ForgetStart();
                 found.Settle(offset.Offset, offset.LeaderEpoch);
             }
         }

@@ -6,8 +6,9 @@ using Moldau.Protocol;
 namespace Moldau.Client.Consuming;
 
 /// <summary>
-/// Defines where a consumer starts in a partition without a committed offset, or with one that is not in the log
-/// (<c>auto.offset.reset</c>).
+/// Defines where a consumer starts in a partition without a committed offset, or with one beyond the end of the log
+/// (<c>auto.offset.reset</c>). A group reads partitions that were created after its start from their beginning. If retention has removed
+/// the records at its position, a consumer continues at the start of the log, except with <see cref="None"/>.
 /// </summary>
 public enum OffsetReset
 {
@@ -68,9 +69,23 @@ public sealed record ConsumerOptions
 
     /// <summary>
     /// Gets whether finished records are committed automatically (<c>enable.auto.commit</c>): with <see cref="Consumer.ReadAsync"/> the
-    /// records before the current one, with <see cref="Consumer.PollAsync(TimeSpan, CancellationToken)"/> the returned ones. Default true.
+    /// records before the current one, with <see cref="Consumer.PollAsync(TimeSpan, CancellationToken)"/> those of the earlier polls.
+    /// Default true.
     /// </summary>
     public bool AutoCommit { get; init; } = true;
+
+    /// <summary>
+    /// Gets whether a member commits the offset at which its group starts, before it returns the first record, also without
+    /// <see cref="AutoCommit"/>. Otherwise a restart before the first commit skips records with <see cref="OffsetReset.Latest"/> and
+    /// <see cref="OffsetReset.ByDuration"/>. Default true; false for a consumer that never commits and starts at the end each time.
+    /// </summary>
+    public bool CommitStart { get; init; } = true;
+
+    /// <summary>
+    /// Gets what a poll calls when retention has removed records that the consumer has not read, before it continues at the start of the
+    /// log. If the call throws, so does the poll, and the position stays. The loss is also logged. Default none.
+    /// </summary>
+    public Action<LostRecords>? OnRecordsLost { get; init; }
 
     /// <summary>Gets the interval of automatic commits (<c>auto.commit.interval.ms</c>). Default 5 s.</summary>
     public TimeSpan AutoCommitInterval
@@ -97,7 +112,9 @@ public sealed record ConsumerOptions
     /// </summary>
     public int FetchBytesMin { get; init; } = 1;
 
-    /// <summary>Gets the size limit of a fetch response (<c>fetch.max.bytes</c>). Default 50 MiB.</summary>
+    /// <summary>
+    /// Gets the size limit of a fetch response, and of the decompressed records of a poll (<c>fetch.max.bytes</c>). Default 50 MiB.
+    /// </summary>
     public int FetchBytesMax { get; init; } = 50 * 1024 * 1024;
 
     /// <summary>Gets the size limit for each partition in a fetch response (<c>max.partition.fetch.bytes</c>). Default 1 MiB.</summary>
@@ -121,7 +138,8 @@ public sealed record ConsumerOptions
 
     /// <summary>
     /// Gets the time without a heartbeat after which the coordinator removes the consumer from the group (<c>session.timeout.ms</c>).
-    /// Default 45 s. With <see cref="GroupProtocol.Consumer"/> the brokers decide on it.
+    /// The consumer returns no records after that time. Default 45 s. With <see cref="GroupProtocol.Consumer"/> the group's
+    /// <c>consumer.session.timeout.ms</c> applies, and this value only if the consumer may not read that.
     /// </summary>
     public TimeSpan SessionTimeout
     {

@@ -47,6 +47,7 @@ internal sealed class ConsumerSubscription(
         if (options.GroupProtocol == GroupProtocol.Consumer)
         {
             Begin(new Subscription(new HashSet<string>(), expression), listener);
+            group!.Start.SubscribePattern();
             return;
         }
 
@@ -54,6 +55,7 @@ internal sealed class ConsumerSubscription(
         Check();
         IsActive = true;
         (pattern, patternListener) = (found, listener);
+        group!.Start.SubscribePattern();
     }
 
     /// <summary>Applies a change of the topics that match the expression.</summary>

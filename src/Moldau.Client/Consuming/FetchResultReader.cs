@@ -33,6 +33,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
         foreach ((AssignedPartition partition, _) in result.Requested.Values)
         {
             (partition.Preferred, partition.HasLostSource) = (null, true);
+            partition.Progress.FailFetch(result.Failure?.Message ?? result.Error.KafkaName());
             metadata.BackOff(partition);
             if (result.Failure is { IsRetriable: false } failure && !partition.HasFetched)
                 failures.Add(partition, failure);
@@ -52,10 +53,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
         Dictionary<Uuid, string> names = [];
         foreach ((TopicPartition partition, FetchPosition position) in result.Positions)
             names[position.TopicId] = partition.Topic;
-        HashSet<AssignedPartition> unchanged =
-        [
-            .. result.Requested.Values.Select(static requested => requested.Partition).Where(static partition => partition.NeedsLeader),
-        ];
+        HashSet<AssignedPartition> unchanged = [.. result.Requested.Values.Select(static requested => requested.Partition)];
         foreach (FetchResponse.FetchableTopicResponse topic in response.Responses)
         {
             string name = topic.Topic.Length > 0 ? topic.Topic : names.GetValueOrDefault(topic.TopicId, "");
@@ -65,6 +63,10 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
                 if (!result.Requested.TryGetValue(named, out (AssignedPartition Partition, int Revision) requested))
                     continue;
                 unchanged.Remove(requested.Partition);
+                if (data.ErrorCode == 0)
+                    requested.Partition.Progress.EndFetch();
+                else
+                    requested.Partition.Progress.FailFetch(((ErrorCode)data.ErrorCode).KafkaName());
                 if (!isAssigned(requested.Partition) || requested.Revision != requested.Partition.Revision)
                     continue;
                 // Damaged records before the requested offset are fetched again.
@@ -78,15 +80,18 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
                 else if (data.ErrorCode != 0)
                     ReadError(requested.Partition, (ErrorCode)data.ErrorCode, failures);
                 else if (data.DivergingEpoch.EndOffset >= 0)
-                    Truncate(requested.Partition, data.DivergingEpoch.EndOffset, failures);
+                    Truncate(requested.Partition, data.DivergingEpoch.EndOffset, data.DivergingEpoch.Epoch, failures);
                 else
                     ReadRecords(result, requested.Partition, data, buffered, filled);
             }
         }
 
-        // The leader has read its own log up to the position, and has nothing new.
+        // The broker has read its own log up to the position, and has nothing new.
         foreach (AssignedPartition partition in unchanged)
+        {
             partition.NeedsLeader = false;
+            partition.Progress.EndFetch();
+        }
     }
 
     // Returns the partitions whose leader has changed, and which can be fetched from the new one at once.
@@ -150,7 +155,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
     }
 
     // The replica's log diverges from the records that were read (KIP-320).
-    private void Truncate(AssignedPartition partition, long end, PollFailures failures)
+    private void Truncate(AssignedPartition partition, long end, int epoch, PollFailures failures)
     {
         // A replica selector that ignores the rack names the follower again. The follower's answer then counts, because there is no other.
         if (partition.Preferred is not null && !partition.NeedsLeader)
@@ -162,7 +167,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
         if (end >= partition.Position)
         {
             // No records before the position are lost. The leader does not know the epoch, because no record was written in it.
-            partition.Rewind(partition.Position, -1);
+            partition.Rewind(partition.Position, epoch < partition.PositionEpoch ? epoch : -1);
             return;
         }
 
@@ -176,7 +181,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
         }
 
         cluster.Logger.PositionTruncated(partition.Partition, partition.Position, end);
-        partition.SeekTo(end);
+        partition.SeekTo(end, epoch);
     }
 
     // A follower that has lost records copies them again, and one that lags behind will get them. Only the leader knows whether they are
@@ -233,17 +238,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
             return;
         }
 
-        cluster.Logger.PositionReset(
-            partition.Partition,
-            partition.Position,
-            options.OffsetResetOf(partition.Partition) switch
-            {
-                OffsetReset.Earliest => "start",
-                OffsetReset.ByDuration => $"records of the last {options.OffsetResetAge}",
-                _ => "end",
-            }
-        );
-        partition.Reset(options.ResetSpec(partition.Partition, cluster.Scheduler.Time));
+        partition.ResetOutOfRange();
         // The current poll has already started its position look-ups.
         metadata.WakeIn(TimeSpan.Zero);
     }

@@ -75,10 +75,13 @@ internal sealed class FetchedPartition
     /// <summary>Gets the exception for damaged records at the position; null if there are none.</summary>
     public CorruptRecordsException? Damage { get; private set; }
 
-    /// <summary>Adds up to <paramref name="count"/> records to <paramref name="target"/> and moves the position behind them.</summary>
+    /// <summary>
+    /// Adds up to <paramref name="count"/> records to <paramref name="target"/>, until their sizes have used up
+    /// <paramref name="bytesLeft"/>, and moves the position behind them.
+    /// </summary>
     /// <returns>Whether there may be more records. False also at damaged records: then <see cref="Damage"/> is set, and the position is
     /// before them.</returns>
-    public bool Take(List<ConsumedRecord> target, int count)
+    public bool Take(List<ConsumedRecord> target, int count, ref long bytesLeft)
     {
         try
         {
@@ -104,7 +107,8 @@ internal sealed class FetchedPartition
                         continue;
                     target.Add(new ConsumedRecord(Partition, revision, record, timestampType, batchEpoch));
                     Partition.HandOut(record.Offset.Value, batchEpoch);
-                    count--;
+                    bytesLeft -= record.SizeInBytes;
+                    count = bytesLeft > 0 ? count - 1 : 0;
                 }
             }
 

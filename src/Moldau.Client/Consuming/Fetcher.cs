@@ -85,6 +85,8 @@ internal sealed class Fetcher(
         while (TakeResult() is { } result)
             reader.Read(result, isAssigned, buffered, failures);
         failures.Throw(isAssigned);
+        // A response can decompress to many times its size.
+        long bytes = Math.Max(options.FetchBytesMax, Limits.PollBytesMin);
         for (int left = buffered.Count; left > 0 && records.Count < options.PollRecordsMax; left--)
         {
             FetchedPartition fetched = buffered.Peek();
@@ -95,7 +97,7 @@ internal sealed class Fetcher(
                 continue;
             }
 
-            if (isWanted && fetched.Take(records, options.PollRecordsMax - records.Count))
+            if (isWanted && fetched.Take(records, options.PollRecordsMax - records.Count, ref bytes))
                 break;
             buffered.Dequeue();
             if (isWanted && fetched is { Damage: null, Following: { } following })

@@ -17,12 +17,14 @@ internal sealed class GroupSubscription : IDisposable
     private readonly Cluster cluster;
     private readonly ConsumerOptions options;
     private readonly int owner;
+    private readonly ConsumerAssignment assigned;
     private readonly IGroupMembership membership;
     private readonly IRebalancer rebalancer;
     private readonly AssignmentChanges changes;
     private readonly OffsetCommitter commits;
     private readonly SlowConsumerDetector slowConsumer;
-    private Subscription subscription = Subscription.None;
+    private readonly LogThrottle expiries;
+    private volatile Subscription subscription = Subscription.None;
 
     public GroupSubscription(
         Cluster cluster,
@@ -37,19 +39,35 @@ internal sealed class GroupSubscription : IDisposable
         this.cluster = cluster;
         this.options = options;
         this.owner = owner;
+        this.assigned = assigned;
+        expiries = new LogThrottle(cluster.Scheduler.Time);
+        Start = new GroupStart(cluster, options);
         membership =
             options.GroupProtocol == GroupProtocol.Consumer
                 ? new ConsumerMembership(cluster, options, owner, work)
                 : new ClassicMembership(cluster, options, owner, work);
         slowConsumer = new SlowConsumerDetector(options);
-        commits = new OffsetCommitter(cluster, options, assigned, membership, slowConsumer, work, meter);
+        commits = new OffsetCommitter(cluster, options, assigned, membership, Start, slowConsumer, work, meter);
         changes = new AssignmentChanges(assigned, commits, calls, AddInterest);
         rebalancer = membership is ConsumerMembership member
             ? new ConsumerRebalancer(cluster, options, assigned, member, changes, owner, work, meter)
             : new ClassicRebalancer(cluster, options, assigned, (ClassicMembership)membership, changes, meter);
+        Lease = membership.Lease;
+        Lease.Changed += work.Set;
+        Lease.Changed += LogExpiry;
     }
 
     public OffsetCommitter Commits => commits;
+
+    public Lease Lease { get; }
+
+    public GroupStart Start { get; }
+
+    /// <summary>Gets what the consumer is subscribed to. Thread-safe.</summary>
+    public Subscription Subscription => subscription;
+
+    /// <summary>Gets whether records may be handed out. Partitions that the caller has assigned need no lease. Called for every record.</summary>
+    public bool MayDispatch => Lease.IsValid || subscription.IsEmpty;
 
     /// <summary>Gets whether <see cref="AdvanceAsync"/> has work to do. Called for every record.</summary>
     public bool NeedsCaller => membership.NeedsCaller || rebalancer.NeedsCaller || commits.IsDue || changes.CanContinue;
@@ -57,7 +75,12 @@ internal sealed class GroupSubscription : IDisposable
     public void Subscribe(Subscription wanted, IRebalanceListener? listener)
     {
         changes.Listener = listener;
+        // The time without a membership counts from here.
+        if (subscription.IsEmpty)
+            Lease.End();
         subscription = wanted;
+        assigned.Fit(wanted);
+        Start.Subscribe(isSubscribed: true);
         commits.IsMember = true;
         foreach (string topic in wanted.Topics)
             AddInterest(topic);
@@ -100,6 +123,7 @@ internal sealed class GroupSubscription : IDisposable
         }
 
         membership.MarkPolled();
+        Start.Observe(subscription);
         MembershipLoss loss = membership.TakeLoss();
         if (loss != MembershipLoss.None)
         {
@@ -128,12 +152,22 @@ internal sealed class GroupSubscription : IDisposable
         {
             subscription = Subscription.None;
             rebalancer.Subscribe(subscription);
+            assigned.Fit(subscription);
+            Start.Subscribe(isSubscribed: false);
             commits.IsMember = false;
             await membership.LeaveAsync(reason, cancellation);
         }
     }
 
     public void Dispose() => commits.Dispose();
+
+    private void LogExpiry()
+    {
+        if (Lease.IsValid)
+            expiries.Reset();
+        else if (Lease.Age is { } age && assigned.Copy().Length > 0 && expiries.ShouldLog())
+            cluster.Logger.LeaseExpired(options.GroupId!, (long)age.TotalSeconds);
+    }
 
     // Topics that match a regular expression exist, or have been deleted since.
     private void AddInterest(string topic) =>

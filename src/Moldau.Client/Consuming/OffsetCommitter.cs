@@ -15,6 +15,7 @@ internal sealed class OffsetCommitter : IDisposable
     private readonly ConsumerOptions options;
     private readonly ConsumerAssignment assigned;
     private readonly IGroupMembership membership;
+    private readonly GroupStart start;
     private readonly SlowConsumerDetector slowConsumer;
     private readonly Signal work;
     private readonly ConsumerMeter meter;
@@ -31,6 +32,7 @@ internal sealed class OffsetCommitter : IDisposable
         ConsumerOptions options,
         ConsumerAssignment assigned,
         IGroupMembership membership,
+        GroupStart start,
         SlowConsumerDetector slowConsumer,
         Signal work,
         ConsumerMeter meter
@@ -40,6 +42,7 @@ internal sealed class OffsetCommitter : IDisposable
         this.options = options;
         this.assigned = assigned;
         this.membership = membership;
+        this.start = start;
         this.slowConsumer = slowConsumer;
         this.work = work;
         this.meter = meter;
@@ -58,14 +61,40 @@ internal sealed class OffsetCommitter : IDisposable
     /// <summary>Gets whether an automatic commit is due.</summary>
     public bool IsDue => isDue && committing.IsCompleted;
 
+    /// <summary>Returns whether a commit was refused because the group has changed. The next poll learns how.</summary>
+    public static bool IsRebalance(ErrorCode code) =>
+        code
+            is ErrorCode.RebalanceInProgress
+                or ErrorCode.IllegalGeneration
+                or ErrorCode.StaleMemberEpoch
+                or ErrorCode.UnknownMemberId
+                or ErrorCode.FencedMemberEpoch;
+
     /// <summary>Commits offsets for the caller.</summary>
     /// <exception cref="KafkaException">The commit has failed, for example because the consumer has lost its partitions.</exception>
     public Task CommitAsync(IReadOnlyCollection<CommittedOffset> offsets, CancellationToken cancellation)
     {
+        offsets = Complete(offsets);
+        assigned.Finish(offsets);
         Task commit = CommitRequestedAsync(offsets, cancellation);
         requested = requested.IsCompleted ? commit : EndOfAsync(requested, commit);
         return commit;
     }
+
+    /// <summary>
+    /// Adds what the progress of each partition knows and the caller has left out: the leader epoch, without which the next reader cannot
+    /// detect a truncation, and the metadata of <see cref="GroupStart"/>.
+    /// </summary>
+    public List<CommittedOffset> Complete(IEnumerable<CommittedOffset> offsets) =>
+        [
+            .. offsets.Select(each =>
+                each with
+                {
+                    LeaderEpoch = each.LeaderEpoch >= 0 ? each.LeaderEpoch : assigned.Find(each.Partition)?.EpochAt(each.Offset) ?? -1,
+                    Metadata = each.Metadata ?? start.MetadataOf(each.Partition.Topic),
+                }
+            ),
+        ];
 
     private async Task CommitRequestedAsync(IReadOnlyCollection<CommittedOffset> offsets, CancellationToken cancellation)
     {
@@ -88,9 +117,14 @@ internal sealed class OffsetCommitter : IDisposable
         CancellationToken cancellation
     ) => CommitAsync(offsets, send, mayRenew: true, cancellation);
 
+    /// <summary>Begins the commit for which partitions wait at the group's start, or else an automatic commit that is due.</summary>
     public void BeginCommitIfDue()
     {
-        if (IsDue)
+        if (!committing.IsCompleted)
+            return;
+        if (start.IsActive && assigned.All.Any(static partition => partition.AwaitsStart))
+            BeginStartCommit();
+        else if (isDue)
             BeginCommit();
     }
 
@@ -103,7 +137,7 @@ internal sealed class OffsetCommitter : IDisposable
         if (!options.AutoCommit || !committing.IsCompleted)
             return;
         isDue = false;
-        List<CommittedOffset> offsets = assigned.Finished;
+        List<CommittedOffset> offsets = Complete(assigned.Finished);
         Dictionary<string, Uuid> ids = assigned.TopicIds();
         assigned.Settle(offsets);
         CancellationToken stopped = stop.Token;
@@ -131,7 +165,7 @@ internal sealed class OffsetCommitter : IDisposable
     {
         var commit = new BackgroundTask(cluster.Scheduler, work);
         HashSet<TopicPartition> revoked = [.. partitions];
-        List<CommittedOffset> offsets = assigned.Finished.FindAll(each => revoked.Contains(each.Partition));
+        List<CommittedOffset> offsets = Complete(assigned.Finished.Where(each => revoked.Contains(each.Partition)));
         if (!options.AutoCommit)
             offsets = [];
         if (offsets.Count == 0 && requested.IsCompleted)
@@ -181,7 +215,7 @@ internal sealed class OffsetCommitter : IDisposable
         await WaitForPendingAsync(cancellation);
         if (!options.AutoCommit)
             return;
-        await TryCommitAsync(assigned.Finished, assigned.TopicIds(), mayRenew: true, cancellation)
+        await TryCommitAsync(Complete(assigned.Finished), assigned.TopicIds(), mayRenew: true, cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
@@ -209,6 +243,44 @@ internal sealed class OffsetCommitter : IDisposable
         const ConfigureAwaitOptions Ended = ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext;
         await one.ConfigureAwait(Ended);
         await other.ConfigureAwait(Ended);
+    }
+
+    private void BeginStartCommit()
+    {
+        List<CommittedOffset> offsets = Complete(assigned.Starts.Where(each => assigned[each.Partition].AwaitsStart));
+        Dictionary<string, Uuid> ids = assigned.TopicIds();
+        CancellationToken stopped = stop.Token;
+        committing = cluster.Scheduler.Start("commit of the start", () => CommitStartAsync(offsets, ids, stopped));
+        // A revocation waits for it, and the poll continues after it.
+        requested = EndOfAsync(requested, committing);
+        Task started = committing;
+        _ = cluster.Scheduler.Start("end of the commit", () => WakeAfterAsync(started));
+    }
+
+    private async Task CommitStartAsync(List<CommittedOffset> offsets, Dictionary<string, Uuid> ids, CancellationToken stopped)
+    {
+        try
+        {
+            await CommitAsync(offsets, SendWith(offsets, ids), mayRenew: false, stopped);
+        }
+        catch (KafkaException e) when (e.IsRetriable || IsRebalance(e.Code))
+        {
+            await cluster.Scheduler.Delay(cluster.Options.RetryBackoff, stopped);
+            return;
+        }
+        catch (KafkaException e)
+        {
+            // Waiting would not help, and would hide the error of the fetch, such as a missing permission.
+            cluster.Logger.AutoCommitFailed(options.GroupId!, e.Message);
+        }
+
+        assigned.Settle(offsets);
+    }
+
+    private async Task WakeAfterAsync(Task commit)
+    {
+        await EndOfAsync(commit, Task.CompletedTask);
+        work.Set();
     }
 
     private void Elapse()
@@ -246,8 +318,32 @@ internal sealed class OffsetCommitter : IDisposable
         CancellationToken cancellation
     )
     {
-        if (offsets.Count == 0)
-            return;
+        PartitionProgress[] waiting = [.. offsets.Select(each => assigned.Find(each.Partition)?.Progress).OfType<PartitionProgress>()];
+        foreach (PartitionProgress progress in waiting)
+            progress.AwaitCommit(cluster.Scheduler.Time.GetTimestamp());
+        try
+        {
+            if (offsets.Count > 0)
+                await SendAsync(offsets, send, mayRenew, cancellation);
+        }
+        catch (KafkaException e)
+        {
+            foreach (PartitionProgress progress in waiting)
+                progress.FailCommit(e.Message);
+            throw;
+        }
+
+        foreach (PartitionProgress progress in waiting)
+            progress.EndCommit();
+    }
+
+    private async Task SendAsync(
+        IReadOnlyCollection<CommittedOffset> offsets,
+        Func<Generation, CancellationToken, Task> send,
+        bool mayRenew,
+        CancellationToken cancellation
+    )
+    {
         while (true)
         {
             Generation generation = IsMember ? membership.CommitGeneration() : Generation.None;
@@ -259,16 +355,7 @@ internal sealed class OffsetCommitter : IDisposable
                 slowConsumer.OffsetsCommitted(offsets);
                 return;
             }
-            catch (KafkaException e)
-                when (IsMember
-                    && e.Code
-                        is ErrorCode.RebalanceInProgress
-                            or ErrorCode.IllegalGeneration
-                            or ErrorCode.StaleMemberEpoch
-                            or ErrorCode.UnknownMemberId
-                            or ErrorCode.FencedMemberEpoch
-                            or ErrorCode.FencedInstanceId
-                )
+            catch (KafkaException e) when (IsMember && (IsRebalance(e.Code) || e.Code == ErrorCode.FencedInstanceId))
             {
                 if (!await membership.RenewAsync(generation, e, mayRenew, cancellation))
                     throw;

@@ -1,6 +1,8 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Connections;
+using Moldau.Client.Telemetry;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -12,7 +14,7 @@ namespace Moldau.Client.Consuming;
 /// run in the background, one for each broker, so that a slow broker does not delay the partitions of another. The caller's poll applies
 /// the results.
 /// </summary>
-internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, ConsumerMetadata metadata)
+internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, ConsumerMetadata metadata, GroupStart? start)
 {
     private readonly GroupOffsets offsets = new(new AdminRequests(cluster));
     private readonly Backoff committedPauses = cluster.Retries.NewBackoff();
@@ -49,6 +51,7 @@ internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, C
         AssignedPartition partition = result.Lookup.Partition;
         if (result.Failure is { } failure)
         {
+            partition.Progress.FailFetch(failure.Message);
             // Look-ups of committed offsets have their own backoff, for all partitions together.
             if (partition.ResetTo is not null || !failure.IsRetriable)
                 metadata.BackOff(partition);
@@ -57,20 +60,18 @@ internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, C
             if (partition.ResetTo is not null || failure.Code == ErrorCode.UnknownTopicId)
                 metadata.RequestRefresh();
         }
+        else if (result.Offset >= 0 && partition.OutOfRange >= 0)
+        {
+            Continue(partition, logStart: result.Offset);
+        }
         else if (result.Offset >= 0)
         {
-            bool beginsGroup = partition.BeginsGroup,
-                isCommitted = partition.ResetTo is null;
-            partition.SeekTo(result.Offset, result.Epoch);
-            if (isCommitted)
-                partition.Settle(result.Offset, result.Epoch);
-            if (beginsGroup)
-                partition.Start = result.Offset;
+            Seek(partition, result.Offset, result.Epoch);
         }
         else if (partition.ResetTo is not null)
         {
             // All records are older than the requested time: start at the end.
-            partition.Reset(OffsetSpec.Latest);
+            partition.Reset(OffsetSpec.Latest, partition.BeginsGroup);
         }
         else if (!partition.TryRestart())
         {
@@ -78,6 +79,60 @@ internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, C
         }
 
         return null;
+    }
+
+    private void Seek(AssignedPartition partition, long offset, int epoch)
+    {
+        (bool beginsGroup, OffsetSpec? spec) = (partition.BeginsGroup, partition.ResetTo);
+        // A listed epoch may have no records, so that followers and the next leader do not know it, which costs requests. At the end of
+        // the log it is all that tells a group that an unclean election has put new records before its start.
+        partition.SeekTo(offset, spec is null || (beginsGroup && spec == OffsetSpec.Latest) ? epoch : -1);
+        if (spec is null)
+            partition.Settle(offset, epoch);
+        if (beginsGroup)
+            partition.BeginGroup(awaitsCommit: options.CommitStart && start is { IsActive: true } && spec != OffsetSpec.Earliest);
+        if (partition.AwaitsStart)
+            metadata.Wake();
+    }
+
+    // Continues after a position that was not in the log.
+    private void Continue(AssignedPartition partition, long logStart)
+    {
+        long position = partition.OutOfRange;
+        if (position < logStart)
+        {
+            // The position stays if the application throws.
+            partition.SeekTo(position);
+            Report(new LostRecords(partition.Partition, position, logStart));
+            partition.SeekTo(logStart);
+            return;
+        }
+
+        OffsetReset reset = options.OffsetResetOf(partition.Partition);
+        string place = reset switch
+        {
+            OffsetReset.Earliest => "start",
+            OffsetReset.ByDuration => $"records of the last {options.OffsetResetAge}",
+            _ => "end",
+        };
+        cluster.Logger.PositionReset(partition.Partition, position, place);
+        if (reset == OffsetReset.Earliest)
+            partition.SeekTo(logStart);
+        else
+            partition.Reset(options.ResetSpec(partition.Partition, cluster.Scheduler.Time));
+    }
+
+    private void Report(LostRecords lost)
+    {
+        options.OnRecordsLost?.Invoke(lost);
+        cluster.Logger.RecordsLost(lost.Partition, lost.Offset, lost.NextOffset);
+        ClientGauges.Lost(lost.NextOffset - lost.Offset, options.GroupId);
+        // The group is about to commit past the records, and the application has no other way to learn of it.
+        if (options is { GroupId: { } group, OnRecordsLost: null } && cluster.Options.LoggerFactory is NullLoggerFactory)
+            Console.Error.WriteLine(
+                $"Moldau.Client: group '{group}' has lost the records of {lost.Partition} from offset {lost.Offset} to before {lost.NextOffset}, "
+                    + "which were removed before they were read. Set ClientOptions.LoggerFactory or ConsumerOptions.OnRecordsLost to receive such reports"
+            );
     }
 
     private KafkaException? Begin(IReadOnlyCollection<AssignedPartition> assigned)
@@ -128,7 +183,12 @@ internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, C
             );
         }
 
-        partition.Reset(options.ResetSpec(partition.Partition, cluster.Scheduler.Time), beginsGroup: options.GroupId is not null);
+        partition.Reset(
+            start?.IsAdded(partition.Partition) == true
+                ? OffsetSpec.Earliest
+                : options.ResetSpec(partition.Partition, cluster.Scheduler.Time),
+            beginsGroup: options.GroupId is not null
+        );
         return null;
     }
 
@@ -178,6 +238,7 @@ internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, C
             requireStable: true,
             options.GroupProtocol == GroupProtocol.Consumer ? TopicIdsOf(lookups) : null
         );
+        await start!.LearnAsync(committed, offsets);
         Dictionary<TopicPartition, CommittedOffset> byPartition = committed.ToDictionary(static each => each.Partition);
         return
         [
@@ -219,13 +280,12 @@ internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, C
             cluster.Options.RequestTimeout,
             CancellationToken.None
         );
-        // The epoch in the response is not used, because it is not that of the record before the offset. At the end of the log it may be an
-        // epoch without records, which the next leader does not know.
+
         return
         [
             .. lookups.Select(lookup =>
                 offsetsFound.GetValueOrDefault(lookup.Partition.Partition) is { } found
-                    ? ToResult(lookup, found.Offset, -1, found.Error, "offset")
+                    ? ToResult(lookup, found.Offset, found.LeaderEpoch, found.Error, "offset")
                     : ToResult(lookup, -1, -1, ErrorCode.UnknownServerError, "offset")
             ),
         ];

@@ -23,7 +23,7 @@ internal sealed class RecordPoll(
     Signal work
 )
 {
-    private readonly PositionFinder positions = new(cluster, options, metadata);
+    private readonly PositionFinder positions = new(cluster, options, metadata, group?.Start);
     private volatile bool isWoken;
 
     private TimeSpan PollCheck =>
@@ -45,6 +45,9 @@ internal sealed class RecordPoll(
     {
         long began = cluster.Scheduler.Time.GetTimestamp();
         var deadline = new Deadline(cluster.Scheduler.Time, timeout);
+        // The caller asks for further records, and so has finished those of its last poll.
+        if (finishesAll)
+            assigned.FinishAll();
         using CancellationTokenRegistration registration = cancellation.UnsafeRegister(static signal => ((Signal)signal!).Set(), work);
         while (true)
         {
@@ -58,9 +61,13 @@ internal sealed class RecordPoll(
             foreach (AssignedPartition old in assigned.UpdateTopicIds(cluster.Snapshot, options))
                 HandleRecreated(old);
             records.Clear();
-            fetcher.Collect(assigned.Has, records);
+            if (group is { MayDispatch: false })
+                metadata.ThrowFailure();
+            else
+                fetcher.Collect(assigned.Has, records);
             // Fetch the next records while the caller handles these.
             fetcher.Send(assigned.All);
+            NoteProgress();
             if (records.Count > 0 && await CanReturnAsync(records, cancellation))
             {
                 meter.Polled(began, assigned.All.Count);
@@ -82,6 +89,18 @@ internal sealed class RecordPoll(
 
             // A member of a group also wakes up regularly for automatic commits and to report that its caller polls.
             await work.WaitAsync(subscription.IsActive ? deadline.AtMost(PollCheck) : deadline.Remaining);
+        }
+    }
+
+    private void NoteProgress()
+    {
+        long now = cluster.Scheduler.Time.GetTimestamp();
+        foreach (AssignedPartition partition in assigned.All)
+        {
+            if (partition.IsHeld || partition.HasFetched)
+                partition.Progress.EndFetch();
+            else
+                partition.Progress.AwaitFetch(now);
         }
     }
 
@@ -107,7 +126,7 @@ internal sealed class RecordPoll(
         bool isMember = false;
         try
         {
-            isMember = group is not { IsUnconfirmed: true } || await group.ConfirmAsync(cancellation);
+            isMember = group is null || ((!group.IsUnconfirmed || await group.ConfirmAsync(cancellation)) && group.MayDispatch);
         }
         finally
         {

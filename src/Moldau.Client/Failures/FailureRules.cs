@@ -46,6 +46,9 @@ internal sealed class FailureRules
     public FailureKind KindOf(Exception failure) =>
         failure is IOutage || IsOwnOutage(failure) ? FailureKind.Outage : Match(failure) ?? FailureKind.Retriable;
 
+    /// <summary>Returns whether an exception is an outage only because the application has named it, which may cover bad records too.</summary>
+    public bool IsNamedOutage(Exception failure) => failure is not IOutage && !IsOwnOutage(failure) && Match(failure) == FailureKind.Outage;
+
     private static IEnumerable<Exception> CausesOf(Exception failure) =>
         failure is AggregateException several ? several.InnerExceptions
         : failure.InnerException is { } inner ? [inner]

@@ -1,5 +1,6 @@
 using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
+using Moldau.Client.Groups.Standby;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -27,6 +28,7 @@ internal sealed class ClassicMembership : IGroupMembership
     private readonly ReplacementCheck replacement;
     private readonly GroupLeave leave;
     private readonly PollClock polls;
+    private readonly StandbyHeartbeats standby;
     private readonly Lock gate = new();
     private CancellationTokenSource stopHeartbeats = new();
     private Rebalance? rebalance;
@@ -45,9 +47,11 @@ internal sealed class ClassicMembership : IGroupMembership
         this.options = options;
         this.work = work;
         polls = new PollClock(cluster.Scheduler.Time);
+        Lease = new Lease(cluster);
+        standby = new StandbyHeartbeats(cluster, options.GroupId!, Lease, BeatAsync);
         var connection = new GroupConnection(cluster, options.GroupId!, owner);
-        join = new GroupJoin(cluster, connection, options, options.GroupId!, EndHeartbeats, BeginHeartbeats);
-        heartbeats = new HeartbeatLoop(cluster, connection, options, options.GroupId!, polls.SincePoll, HandleHeartbeat);
+        join = new GroupJoin(cluster, connection, options, options.GroupId!, KeepLease, BeginHeartbeats);
+        heartbeats = new HeartbeatLoop(cluster, connection, options, options.GroupId!, polls.SincePoll, HandleAccepted, HandleHeartbeat);
         replacement = new ReplacementCheck(cluster, options, heartbeats);
         leave = new GroupLeave(connection, options);
         Commits = new OffsetCommits(cluster, connection, options);
@@ -55,6 +59,9 @@ internal sealed class ClassicMembership : IGroupMembership
 
     /// <inheritdoc/>
     public OffsetCommits Commits { get; }
+
+    /// <inheritdoc/>
+    public Lease Lease { get; }
 
     /// <inheritdoc/>
     public Generation CommitGeneration()
@@ -169,6 +176,7 @@ internal sealed class ClassicMembership : IGroupMembership
             rebalance = started;
         }
 
+        standby.Start();
         started.Running = cluster.Scheduler.Start("group join", () => JoinAsync(started, was, offer, reason));
     }
 
@@ -234,6 +242,7 @@ internal sealed class ClassicMembership : IGroupMembership
         lock (gate)
         {
             StopHeartbeats();
+            Lease.End();
             open = rebalance;
             rebalance = null;
             was = current;
@@ -244,6 +253,7 @@ internal sealed class ClassicMembership : IGroupMembership
             rejoinReason = "the consumer has subscribed";
         }
 
+        standby.Stop();
         string memberId = was.MemberId;
         if (open is not null)
         {
@@ -283,6 +293,7 @@ internal sealed class ClassicMembership : IGroupMembership
         {
             current = result.Generation;
             lossReason = null;
+            RenewLease(result.SyncedAt);
             return;
         }
 
@@ -322,10 +333,59 @@ internal sealed class ClassicMembership : IGroupMembership
         _ = cluster.Scheduler.Start("heartbeats", () => heartbeats.RunAsync(generation, token));
     }
 
-    private void EndHeartbeats()
+    // A rebalance can take longer than a session. A member that keeps partitions meanwhile renews its lease with heartbeats of its last
+    // generation, whose other results the join reports. They end if the consumer joins under another id: the coordinator would wait for
+    // the former member.
+    private void KeepLease(string memberId)
+    {
+        Generation kept;
+        CancellationToken token;
+        lock (gate)
+        {
+            StopHeartbeats();
+            if (!IsCooperative || rebalance is null || current.Id < 0 || current.MemberId != memberId)
+                return;
+            (kept, token) = (current, stopHeartbeats.Token);
+        }
+
+        _ = cluster.Scheduler.Start("heartbeats", () => heartbeats.RunAsync(kept, token));
+    }
+
+    // The regular heartbeats get the same answers, and act on them.
+    private Task BeatAsync(Cluster other, CancellationToken cancellation)
+    {
+        Generation member;
+        lock (gate)
+            member = heartbeatGeneration ?? current;
+        if (member.Id < 0 || polls.SincePoll() > options.PollIntervalMax)
+            return Task.CompletedTask;
+        var connection = new GroupConnection(other, options.GroupId!, owner: 0);
+        var once = new HeartbeatLoop(
+            other,
+            connection,
+            options,
+            options.GroupId!,
+            polls.SincePoll,
+            HandleAccepted,
+            static (_, _, _) => { }
+        );
+        return once.SendAsync(member, cancellation);
+    }
+
+    private void HandleAccepted(Generation of, long sentAt)
     {
         lock (gate)
-            StopHeartbeats();
+        {
+            if (of == heartbeatGeneration || of == current)
+                RenewLease(sentAt);
+        }
+    }
+
+    // The caller holds the lock.
+    private void RenewLease(long sentAt)
+    {
+        if (fenced is null)
+            Lease.Renew(sentAt, Lease.LengthOf(options.SessionTimeout, options.PollIntervalMax, options.HeartbeatInterval));
     }
 
     // The caller holds the lock.
@@ -395,6 +455,7 @@ internal sealed class ClassicMembership : IGroupMembership
         current = code == ErrorCode.IllegalGeneration ? Generation.None with { MemberId = current.MemberId } : Generation.None;
         if (rebalance is { Ended: not null })
             rebalance = null;
+        Lease.End();
         StopHeartbeats();
     }
 
@@ -404,6 +465,7 @@ internal sealed class ClassicMembership : IGroupMembership
     {
         if (fenced is not null)
             return;
+        Lease.End();
         cluster.Logger.InstanceFenced(options.GroupId!, options.GroupInstanceId);
         fenced = new KafkaException(
             cause.Code,

@@ -32,6 +32,9 @@ internal sealed class ConsumerMembership : IGroupMembership
     public OffsetCommits Commits { get; }
 
     /// <inheritdoc/>
+    public Lease Lease => member.Lease;
+
+    /// <inheritdoc/>
     public bool NeedsCaller => member.NeedsCaller;
 
     /// <inheritdoc/>

@@ -32,4 +32,11 @@ internal sealed record JoinOffer(
 /// <param name="Assignment">The assigned partitions, and the data of the assignor.</param>
 /// <param name="PartitionCounts">The partition counts on which the assignment is based, if the member is the leader; otherwise null.
 /// Includes the topics of all members, with 0 for a topic that does not exist.</param>
-internal sealed record JoinResult(Generation Generation, MemberAssignment Assignment, IReadOnlyDictionary<string, int>? PartitionCounts);
+internal sealed record JoinResult(Generation Generation, MemberAssignment Assignment, IReadOnlyDictionary<string, int>? PartitionCounts)
+{
+    /// <summary>Gets when SyncGroup was sent, which renews the session, as a timestamp of the clock.</summary>
+    public long SyncedAt { get; init; }
+
+    /// <summary>Gets whether this member has computed the assignment.</summary>
+    public bool IsComputed { get; init; }
+}

@@ -1,3 +1,4 @@
+using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Client.Waiting;
@@ -15,8 +16,7 @@ namespace Moldau.Client.Groups;
 /// <param name="connection">The connection to the coordinator.</param>
 /// <param name="options">The options of the consumer.</param>
 /// <param name="group">The name of the group.</param>
-/// <param name="joining">Called before each JoinGroup. Heartbeats of an earlier generation have to end: they would keep its member alive,
-/// and the coordinator would wait for it, if this consumer gets another id.</param>
+/// <param name="joining">Called with the member id before each JoinGroup.</param>
 /// <param name="joined">Called with each new generation after the response to JoinGroup, so that heartbeats begin before the assignment
 /// arrives.</param>
 internal sealed class GroupJoin(
@@ -24,7 +24,7 @@ internal sealed class GroupJoin(
     GroupConnection connection,
     ConsumerOptions options,
     string group,
-    Action joining,
+    Action<string> joining,
     Action<Generation> joined
 )
 {
@@ -63,11 +63,16 @@ internal sealed class GroupJoin(
         Backoff backoff = cluster.Retries.NewBackoff();
         ErrorCode last = ErrorCode.None;
         bool mayRenewId = true;
+        bool mayBeInherited = options.GroupInstanceId is not null && was.MemberId.Length == 0;
         for (int attempts = 1; ; attempts++)
         {
             try
             {
-                return await TryAsync(offer, reason, cancellation);
+                JoinResult result = await TryAsync(offer, reason, cancellation);
+                if (!mayBeInherited || result.IsComputed || await FitsAsync(offer, result.Assignment, cancellation))
+                    return result;
+                // The subscription of the next JoinGroup has a generation. That is a change, for which every coordinator rebalances.
+                (mayBeInherited, reason) = (false, "the assignment of the static member does not fit its subscription");
             }
             catch (KafkaException e) when (e.Code == ErrorCode.FencedInstanceId && mayRenewId && IsNew(memberId, was))
             {
@@ -116,6 +121,35 @@ internal sealed class GroupJoin(
     /// <summary>Releases the topics of the other members, which only the leader needs.</summary>
     public void ReleaseTopics() => cluster.Release(leaderOwner);
 
+    // Apache Kafka gives a static member the assignment of its predecessor, whatever it subscribes to (KAFKA-12759), and also if
+    // partitions were added while the leader was away.
+    private async Task<bool> FitsAsync(JoinOffer offer, MemberAssignment assignment, CancellationToken cancellation)
+    {
+        if (!assignment.Partitions.All(partition => offer.Topics.Contains(partition.Topic)))
+            return false;
+        await cluster.RefreshAsync(cancellation);
+        HashSet<TopicPartition> unassigned =
+        [
+            .. from topic in PartitionCounts(offer.Topics)
+            from number in Enumerable.Range(0, topic.Value)
+            select new TopicPartition(topic.Key, number),
+        ];
+        unassigned.ExceptWith(assignment.Partitions);
+        if (unassigned.Count == 0)
+            return true;
+        try
+        {
+            GroupDescription described = await new GroupAdmin(cluster, new AdminRequests(cluster)).DescribeAsync(group, cancellation);
+            // A rebalance in progress uses the new subscription.
+            return described.State != "Stable" || unassigned.IsSubsetOf(described.Members.SelectMany(static member => member.Assignment));
+        }
+        catch (KafkaException)
+        {
+            // Unknown: a rebalance makes sure.
+            return false;
+        }
+    }
+
     private bool CanRetry(KafkaException e)
     {
         if (e.Code is ErrorCode.UnknownMemberId or ErrorCode.IllegalGeneration)
@@ -132,7 +166,7 @@ internal sealed class GroupJoin(
 
     private async Task<JoinResult> TryAsync(JoinOffer offer, string reason, CancellationToken cancellation)
     {
-        joining();
+        joining(memberId);
         JoinGroupResponse response = await SendJoinAsync(offer, reason, cancellation);
         memberId = response.MemberId;
         generation = response.GenerationId;
@@ -160,6 +194,7 @@ internal sealed class GroupJoin(
             ReleaseTopics();
         }
 
+        long syncedAt = cluster.Scheduler.Time.GetTimestamp();
         SyncGroupResponse synced = await connection.SendAsync(
             _ => sync,
             ApiKey.SyncGroup,
@@ -169,7 +204,7 @@ internal sealed class GroupJoin(
             cancellation
         );
         return ConsumerProtocol.TryReadAssignment(synced.Assignment, out MemberAssignment? share)
-            ? new JoinResult(joinedAs, share, partitionCounts)
+            ? new JoinResult(joinedAs, share, partitionCounts) { SyncedAt = syncedAt, IsComputed = sync.Assignments.Count > 0 }
             : throw new KafkaException(
                 ErrorCode.InconsistentGroupProtocol,
                 $"group '{group}': the assignment from the group leader cannot be decoded"

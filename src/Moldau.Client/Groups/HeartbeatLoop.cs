@@ -23,13 +23,14 @@ internal enum HeartbeatResult
     Idle,
 }
 
-/// <summary>Sends the heartbeats of a member from the response to JoinGroup until the next JoinGroup.</summary>
+/// <summary>Sends the heartbeats of a member in one generation.</summary>
 internal sealed class HeartbeatLoop(
     Cluster cluster,
     GroupConnection connection,
     ConsumerOptions options,
     string group,
     Func<TimeSpan> sincePoll,
+    Action<Generation, long> accepted,
     Action<Generation, HeartbeatResult, KafkaException?> report
 )
 {
@@ -96,6 +97,8 @@ internal sealed class HeartbeatLoop(
         HeartbeatResult? result = Read(failure);
         if ((failure is null || result is not null) && start > AnsweredAt)
             Volatile.Write(ref answeredAt, start);
+        if (failure is null || result == HeartbeatResult.Rebalance)
+            accepted(generation, start);
         if (result is not null)
             report(generation, result.Value, failure);
         return (failure, result);

@@ -9,6 +9,9 @@ internal interface IGroupMembership
     /// <summary>Gets the commits of the member.</summary>
     OffsetCommits Commits { get; }
 
+    /// <summary>Gets the lease, which accepted heartbeats renew.</summary>
+    Lease Lease { get; }
+
     /// <summary>Gets whether an event requires a poll. Called for every record.</summary>
     bool NeedsCaller { get; }
 

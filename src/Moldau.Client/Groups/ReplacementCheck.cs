@@ -19,9 +19,8 @@ internal sealed class ReplacementCheck(Cluster cluster, ConsumerOptions options,
     private long? unansweredSince;
 
     /// <summary>
-    /// Gets whether records have to wait for a check. After a check without a response they do not wait until the session would have
-    /// expired: a coordinator that is down cannot replace the member, and the heartbeats in the background detect when the coordinator is
-    /// back.
+    /// Gets whether records have to wait for a check. After a check without a response they do not wait, for as long as the lease lasts: a
+    /// coordinator that is down cannot replace the member, and the heartbeats in the background detect when the coordinator is back.
     /// </summary>
     public bool IsDue
     {
@@ -30,7 +29,7 @@ internal sealed class ReplacementCheck(Cluster cluster, ConsumerOptions options,
             if (options.GroupInstanceId is null)
                 return false;
             TimeProvider time = cluster.Scheduler.Time;
-            bool isSilent = unansweredSince > heartbeats.AnsweredAt && time.GetElapsedTime(heartbeats.AnsweredAt) < options.SessionTimeout;
+            bool isSilent = unansweredSince > heartbeats.AnsweredAt;
             return !isSilent && time.GetElapsedTime(checkedAt) > Interval;
         }
     }

@@ -55,6 +55,16 @@ internal sealed class AcquiredPartition(TopicIdPartition id, TopicPartition name
     /// <summary>Returns whether the records are still locked for the consumer. Otherwise they are delivered again.</summary>
     public bool IsLocked(long now) => !IsSessionLost && now < LockedUntil;
 
+    /// <summary>Returns whether a record that the caller has got is locked, and its lock is renewed.</summary>
+    public bool Holds(long offset, long now) => IsLocked(now) && open.GetValueOrDefault(offset) is not null;
+
+    /// <summary>Calls <see cref="Touch"/> for all records that the caller has got.</summary>
+    public void TouchAll(long now)
+    {
+        foreach (long offset in open.Keys.ToArray())
+            Touch(offset, now);
+    }
+
     /// <summary>Adds a record of the response.</summary>
     public void Add(in SharedRecord record) => waiting.Enqueue(record);
 

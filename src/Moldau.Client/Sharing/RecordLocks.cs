@@ -34,6 +34,9 @@ internal sealed class RecordLocks(Cluster cluster, ShareConsumerOptions options)
 
     public void Add(AcquiredPartition acquired) => held.Add(acquired);
 
+    /// <inheritdoc cref="AcquiredPartition.TouchAll"/>
+    public void TouchAll(long now) => held.ForEach(partition => partition.TouchAll(now));
+
     /// <summary>Forgets all records, which the end of the sessions releases.</summary>
     public void Clear()
     {

@@ -43,7 +43,7 @@ public sealed class ShareConsumer : IAsyncDisposable
     private readonly CallGuard calls = new();
     private readonly HashSet<AcquiredPartition> delivered = [];
     private volatile bool isWoken;
-    private bool isSubscribed;
+    private volatile Subscription subscription = Subscription.None;
     private bool closed;
 
     /// <summary>Initializes a consumer that shares the connections and metadata of a client.</summary>
@@ -80,6 +80,12 @@ public sealed class ShareConsumer : IAsyncDisposable
     /// </summary>
     public TimeSpan? LockDuration => fetcher.LockDuration;
 
+    /// <inheritdoc cref="Consumer.Stall"/>
+    public string? Stall => PartitionProgress.StallOf(cluster, subscription, membership.Lease, fetcher.Progress, options.FetchWaitMax);
+
+    /// <summary>Gets whether the coordinator has accepted a heartbeat within the session timeout. Thread-safe.</summary>
+    internal bool IsMember => membership.Lease.IsValid;
+
     /// <summary>Subscribes to topics. Replaces an earlier subscription.</summary>
     /// <exception cref="ArgumentException"><paramref name="topics"/> is empty.</exception>
     public void Subscribe(IEnumerable<string> topics)
@@ -92,9 +98,12 @@ public sealed class ShareConsumer : IAsyncDisposable
         foreach (string topic in wanted)
             cluster.AddInterest(topic, options.AllowTopicCreation, owner);
         metadata.KeepTopics(wanted.Concat(membership.Assigned.Values.Select(static partition => partition.Topic)));
-        membership.Subscribe(new Subscription(wanted));
+        // The time without a membership counts from here.
+        if (subscription.IsEmpty)
+            membership.Lease.End();
+        subscription = new Subscription(wanted);
+        membership.Subscribe(subscription);
         upkeep.Start();
-        isSubscribed = true;
     }
 
     /// <summary>
@@ -163,6 +172,12 @@ public sealed class ShareConsumer : IAsyncDisposable
     /// <summary>Acknowledges a record, as <see cref="Acknowledge"/> does. Thread-safe, also during another call.</summary>
     internal void AcknowledgeConcurrently(in SharedRecord record, Acknowledgement acknowledgement) =>
         fetcher.TryAcknowledge(record, acknowledgement);
+
+    /// <summary>Returns whether a record is still locked for the consumer, which is its lease. Thread-safe.</summary>
+    internal bool Holds(in SharedRecord record) => fetcher.Holds(record);
+
+    /// <summary>Renews the locks of all unacknowledged records for another <see cref="ShareConsumerOptions.PollIntervalMax"/>.</summary>
+    internal void KeepLocks() => fetcher.TouchAll();
 
     /// <summary>Ends the current <see cref="PollAsync"/> or <see cref="IdleAsync"/>, or the next one if there is none. Thread-safe.</summary>
     internal void Wake()
@@ -277,7 +292,7 @@ public sealed class ShareConsumer : IAsyncDisposable
     private async Task<bool> WaitAsync(Deadline deadline, CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(closed, this);
-        if (!isSubscribed)
+        if (subscription.IsEmpty)
             throw new InvalidOperationException("the consumer is not subscribed: call Subscribe first");
         cancellation.ThrowIfCancellationRequested();
         using CancellationTokenRegistration registration = WakeAt(cancellation);
@@ -323,7 +338,7 @@ public sealed class ShareConsumer : IAsyncDisposable
 
     private async Task StopAsync(CancellationToken cancellation)
     {
-        isSubscribed = false;
+        subscription = Subscription.None;
         upkeep.Stop();
         delivered.Clear();
         using var over = new CancellationTokenSource(options.CloseTimeout, cluster.Scheduler.Time);

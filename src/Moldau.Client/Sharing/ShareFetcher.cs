@@ -28,6 +28,7 @@ internal sealed class ShareFetcher(
     private static readonly Dictionary<TopicIdPartition, TopicPartition> NoPartitions = [];
     private readonly Dictionary<int, ShareLeader> leaders = [];
     private readonly Dictionary<Uuid, string> topics = [];
+    private readonly Dictionary<TopicIdPartition, PartitionProgress> progress = [];
     private readonly RecordLocks locks = new(cluster, options);
     private readonly ConcurrentQueue<ShareResult> results = new();
     private readonly Lock gate = new();
@@ -45,6 +46,30 @@ internal sealed class ShareFetcher(
             lock (gate)
                 return locks.Duration;
         }
+    }
+
+    /// <summary>Gets the progress of the assigned partitions.</summary>
+    public PartitionProgress[] Progress
+    {
+        get
+        {
+            lock (gate)
+                return [.. progress.Values];
+        }
+    }
+
+    /// <inheritdoc cref="AcquiredPartition.Holds"/>
+    public bool Holds(in SharedRecord record)
+    {
+        lock (gate)
+            return record.Source.Holds(record.Offset, cluster.Scheduler.Time.GetTimestamp());
+    }
+
+    /// <inheritdoc cref="AcquiredPartition.TouchAll"/>
+    public void TouchAll()
+    {
+        lock (gate)
+            locks.TouchAll(cluster.Scheduler.Time.GetTimestamp());
     }
 
     /// <summary>
@@ -73,7 +98,10 @@ internal sealed class ShareFetcher(
     public void Send(IReadOnlyDictionary<TopicIdPartition, TopicPartition> assigned)
     {
         lock (gate)
+        {
             SendAll(assigned);
+            NoteProgress(assigned);
+        }
     }
 
     /// <summary>
@@ -228,6 +256,40 @@ internal sealed class ShareFetcher(
         }
     }
 
+    // A partition waits unless its leader is ready for the next fetch, and only waits for its turn.
+    private void NoteProgress(IReadOnlyDictionary<TopicIdPartition, TopicPartition> assigned)
+    {
+        foreach (TopicIdPartition id in progress.Keys.Where(id => !assigned.ContainsKey(id)).ToArray())
+            progress.Remove(id);
+        long now = cluster.Scheduler.Time.GetTimestamp();
+        foreach ((TopicIdPartition id, TopicPartition name) in assigned)
+        {
+            if (!progress.TryGetValue(id, out PartitionProgress? partition))
+                progress[id] = partition = new PartitionProgress(name);
+            if (LeaderOf(name) is not { IsBusy: false } leader || leader.NotBefore > now)
+                partition.AwaitFetch(now);
+        }
+    }
+
+    private void NoteProgress(ShareResult result)
+    {
+        Dictionary<TopicIdPartition, ErrorCode> errors = [];
+        foreach ((TopicIdPartition id, ErrorCode reason) in RefusalsIn(result).Concat(ErrorsIn(result)))
+            errors[id] = reason;
+        foreach ((TopicIdPartition id, PartitionProgress partition) in progress)
+        {
+            if (LeaderOf(NameOf(id)) != result.Leader)
+                continue;
+            if (errors.GetValueOrDefault(id, result.Error) is not ErrorCode.None and var error)
+                partition.FailFetch(result.Failure?.Message ?? error.KafkaName());
+            else
+                partition.EndFetch();
+        }
+    }
+
+    private ShareLeader? LeaderOf(TopicPartition partition) =>
+        cluster.Snapshot.LeaderOf(partition) is { } broker ? leaders.GetValueOrDefault(broker.Id) : null;
+
     private bool IsFlushed()
     {
         lock (gate)
@@ -257,13 +319,19 @@ internal sealed class ShareFetcher(
             ? leader.RenewAsync(due)
             : leader.Send(wanted, locks.FetchWaitAt(leader));
 
-    private void Start(Task<ShareResult> request) => cluster.Scheduler.Start("share request", async () =>
+    private void Start(Task<ShareResult> request)
+    {
+        TimeProvider time = cluster.Scheduler.Time;
+        long waitEnd = time.GetTimestamp() + (long)(options.FetchWaitMax.TotalSeconds * time.TimestampFrequency);
+        _ = cluster.Scheduler.Start("share request", async () =>
         {
             ShareResult result = await request;
-            result.ReceivedAt = cluster.Scheduler.Time.GetTimestamp();
+            // The response may have waited for a process that was frozen.
+            result.AcquiredAt = Math.Min(time.GetTimestamp(), waitEnd);
             results.Enqueue(result);
             work.Set();
         });
+    }
 
     private void ReadResults()
     {
@@ -297,7 +365,8 @@ internal sealed class ShareFetcher(
             result.IsLast
             || result.Failure is not null
             || result.Error is ErrorCode.ShareSessionNotFound or ErrorCode.InvalidShareSessionEpoch or ErrorCode.ShareSessionLimitReached;
-        bool isFailed = result.Error != ErrorCode.None || HasFailedPartition(result);
+        bool isFailed = result.Error != ErrorCode.None || ErrorsIn(result).Any();
+        NoteProgress(result);
         (TopicIdPartition Partition, ErrorCode Reason)[] refusals = [.. RefusalsIn(result)];
         if (result.Renewed is { } renewed)
         {
@@ -357,8 +426,11 @@ internal sealed class ShareFetcher(
         needsMetadata = true;
     }
 
-    private static bool HasFailedPartition(ShareResult result) =>
-        result.Fetched?.Responses.Any(static topic => topic.Partitions.Any(static partition => partition.ErrorCode != 0)) == true;
+    private static IEnumerable<(TopicIdPartition Partition, ErrorCode Reason)> ErrorsIn(ShareResult result) =>
+        from topic in result.Fetched?.Responses ?? []
+        from partition in topic.Partitions
+        where partition.ErrorCode != 0
+        select (new TopicIdPartition(topic.TopicId, partition.PartitionIndex), (ErrorCode)partition.ErrorCode);
 
     // Returns the partitions whose acknowledgements have an error.
     private static IEnumerable<(TopicIdPartition Partition, ErrorCode Reason)> RefusalsIn(ShareResult result)
@@ -395,7 +467,7 @@ internal sealed class ShareFetcher(
     {
         if (response.AcquisitionLockTimeoutMs > 0)
             locks.Duration = TimeSpan.FromMilliseconds(response.AcquisitionLockTimeoutMs);
-        long lockedUntil = locks.EndOf(result.ReceivedAt);
+        long lockedUntil = locks.EndOf(result.AcquiredAt);
         foreach (ShareFetchResponse.ShareFetchableTopicResponse topic in response.Responses)
         {
             foreach (ShareFetchResponse.PartitionData data in topic.Partitions)

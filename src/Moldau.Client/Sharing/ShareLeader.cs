@@ -243,6 +243,6 @@ internal sealed record ShareResult(ShareLeader Leader, PendingAcknowledgements S
     /// <summary>Gets when locks were renewed, as a timestamp of the clock.</summary>
     public long SentAt { get; init; }
 
-    /// <summary>Gets or sets when the response has arrived, as a timestamp of the clock.</summary>
-    public long ReceivedAt { get; set; }
+    /// <summary>Gets or sets when the locks of fetched records have begun, as a timestamp of the clock.</summary>
+    public long AcquiredAt { get; set; }
 }

@@ -32,6 +32,9 @@ internal sealed class ShareMembership
     /// <summary>Gets the id under which the leaders know the consumer.</summary>
     public string MemberId => member.Id;
 
+    /// <inheritdoc cref="HeartbeatMembership.Lease"/>
+    public Lease Lease => member.Lease;
+
     /// <summary>Gets the partitions from which the consumer acquires records.</summary>
     public IReadOnlyDictionary<TopicIdPartition, TopicPartition> Assigned { get; private set; } = Nothing;
 

@@ -55,6 +55,9 @@ public readonly struct SharedRecord
     /// <summary>Gets the delivery that contained the record.</summary>
     internal AcquiredPartition Source { get; }
 
+    /// <inheritdoc cref="ConsumedRecord.Bytes"/>
+    internal int Bytes => record.SizeInBytes;
+
     /// <summary>Gets what metrics and traces need.</summary>
     internal TracedRecord Traced => new(Partition, Offset, Headers);
 }

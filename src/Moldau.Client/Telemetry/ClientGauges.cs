@@ -14,6 +14,11 @@ internal static class ClientGauges
         "Number of assignments that the consumer got from its group."
     );
 
+    private static readonly Counter<long> LostOffsets = ClientTelemetry.Meter.CreateCounter<long>(
+        "kafka.consumer.lost.messages",
+        "{message}",
+        "Number of offsets that retention has removed before the consumer read them."
+    );
     private static long connections;
 
     static ClientGauges()
@@ -50,15 +55,20 @@ internal static class ClientGauges
     }
 
     /// <summary>Counts an assignment of a group.</summary>
-    public static void Rebalanced(string? group)
+    public static void Rebalanced(string? group) => Count(Rebalances, 1, group);
+
+    /// <summary>Counts offsets that were removed before they were read.</summary>
+    public static void Lost(long offsets, string? group) => Count(LostOffsets, offsets, group);
+
+    private static void Count(Counter<long> counter, long count, string? group)
     {
         try
         {
-            Rebalances.Add(1, new KeyValuePair<string, object?>(MessagingTags.Group, group));
+            counter.Add(count, new KeyValuePair<string, object?>(MessagingTags.Group, group));
         }
         catch (Exception)
         {
-            // A listener of the application has thrown. The assignment does not depend on it.
+            // A listener of the application has thrown. The consumer does not depend on it.
         }
     }
 

@@ -94,8 +94,23 @@ public sealed class HostTests
         string address = $"{deaf.LocalEndPoint}";
         using IHost host = Build(new() { ["ConnectionStrings:kafka"] = address });
         HealthReport report = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancellation);
-        Assert.Equal(HealthStatus.Unhealthy, report.Entries["kafka"].Status);
+        Assert.Equal(HealthStatus.Degraded, report.Entries["kafka"].Status);
         Assert.Contains(address, report.Entries["kafka"].Description, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_readiness_check_is_unhealthy_without_a_broker_and_has_a_tag()
+    {
+        using var deaf = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        deaf.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration["ConnectionStrings:kafka"] = $"{deaf.LocalEndPoint}";
+        builder.AddKafka("kafka").AddReadinessCheck();
+        using IHost host = builder.Build();
+        HealthReport report = await host
+            .Services.GetRequiredService<HealthCheckService>()
+            .CheckHealthAsync(static check => check.Tags.Contains("ready"), Cancellation);
+        Assert.Equal(("kafka-ready", HealthStatus.Unhealthy), (Assert.Single(report.Entries).Key, report.Status));
     }
 
     [Fact]

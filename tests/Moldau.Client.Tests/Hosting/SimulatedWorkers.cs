@@ -30,9 +30,9 @@ internal sealed class SimulatedWorkers(SimulatedCluster cluster, ILoggerFactory?
     public bool AreShared { get; init; }
 
     /// <summary>Returns the result of the health check of the first worker's client.</summary>
-    public Task<HealthCheckResult> HealthAsync()
+    public Task<HealthCheckResult> HealthAsync(bool isReadiness = false)
     {
-        var check = new KafkaHealthCheck(sources[0]);
+        var check = new KafkaHealthCheck(sources[0], isReadiness);
         return check.CheckHealthAsync(
             new HealthCheckContext { Registration = new HealthCheckRegistration("simulated", check, null, null) }
         );

@@ -10,14 +10,15 @@ namespace Moldau.Client.Tests.Hosting;
 public sealed class WorkDispatcherTests
 {
     private static readonly TopicPartition Later = new("orders.later", 0);
-    private static readonly TimeSpan Delay = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Delay = TimeSpan.FromMinutes(1),
+        Age = TimeSpan.FromSeconds(1);
 
     [Fact]
     public void A_record_that_is_due_does_not_hide_the_time_of_the_next_one()
     {
         var time = new FakeTimeProvider();
         WorkDispatcher dispatcher = Waiting(time, 0, 100);
-        time.Advance(Delay);
+        time.Advance(Delay - Age);
         Assert.Equal(TimeSpan.FromMilliseconds(100), dispatcher.TimeToNext());
     }
 
@@ -27,12 +28,16 @@ public sealed class WorkDispatcherTests
     {
         var time = new FakeTimeProvider();
         WorkDispatcher dispatcher = Waiting(time, 1);
-        time.Advance(Delay);
+        time.Advance(Delay - Age);
         time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(2);
         Assert.Equal(TimeSpan.FromMilliseconds(1), dispatcher.TimeToNext());
     }
 
-    // Returns a dispatcher with records of a retry topic, whose timestamps are some milliseconds from now.
+    [Fact]
+    public void A_record_from_a_clock_that_is_ahead_waits_for_the_time_of_its_stage_only() =>
+        Assert.Equal(Delay, Waiting(new FakeTimeProvider(), 3_600_000).TimeToNext());
+
+    // Returns a dispatcher with records of a retry topic, whose age is some milliseconds less than Age.
     private static WorkDispatcher Waiting(FakeTimeProvider time, params int[] laterMs)
     {
         var settings = new WorkerSettings("orders", "billing") { RetryTopics = [new RetryStage(Later.Topic, Delay)] };
@@ -42,6 +47,7 @@ public sealed class WorkDispatcherTests
         List<ConsumedRecord> records = [];
         foreach (int each in laterMs)
             records.Add(new ConsumedRecord(Later, records.Count, default, default, timestamp: time.GetUtcNow().AddMilliseconds(each)));
+        time.Advance(Age);
         dispatcher.Add(records);
         return dispatcher;
     }

@@ -53,7 +53,7 @@ public sealed class WorkerFailureTests
             Assert.InRange(log.Lines.Count, 2, 6);
             Assert.All(log.Lines, static line => Assert.Contains("paused at orders-0, offset 0", line, StringComparison.Ordinal));
             // After 1, 2, 4, 8 and 16 s, and then every 30 s.
-            Assert.InRange(worker.Attempts.Count, 9, 13);
+            Assert.InRange(worker.Attempts.Count(static attempt => attempt.Number == 0), 9, 13);
             Assert.Single((await client.Admin.Groups.DescribeAsync("billing")).Members);
             outage = null;
             await workers.UntilAsync(() => worker.Done.Count == 20);

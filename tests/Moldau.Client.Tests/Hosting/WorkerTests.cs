@@ -215,7 +215,7 @@ public sealed class WorkerTests
         });
 
     [Fact]
-    public void A_handler_that_succeeds_in_spite_of_its_cancellation_is_committed() =>
+    public void A_handler_that_returns_after_its_cancellation_is_not_committed() =>
         SimulatedCluster.Run(async cluster =>
         {
             await using KafkaClient client = cluster.Client();
@@ -234,7 +234,7 @@ public sealed class WorkerTests
                 stopping.Token,
                 worker => worker.DrainWithin(TimeSpan.FromSeconds(4.5))
             );
-            Assert.Equal(1, await SimulatedCluster.CommittedAsync(client, "billing", "orders"));
+            Assert.Equal(-1, await SimulatedCluster.CommittedAsync(client, "billing", "orders"));
         });
 
     /// <summary>The host stops its services one after the other, but tells all of them before.</summary>

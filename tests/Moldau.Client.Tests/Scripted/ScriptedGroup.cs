@@ -24,6 +24,7 @@ internal sealed class ScriptedGroup(ScriptedBroker first)
             },
             HeartbeatRequest => new HeartbeatResponse(),
             LeaveGroupRequest => new LeaveGroupResponse(),
+            DescribeConfigsRequest => new DescribeConfigsResponse(),
             OffsetFetchRequest fetch => Fetch(fetch),
             OffsetCommitRequest commit => Commit(commit),
             _ => throw new NotSupportedException($"{request.Key} has no script"),

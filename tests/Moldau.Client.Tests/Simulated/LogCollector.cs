@@ -10,6 +10,9 @@ internal sealed class LogCollector : ILoggerFactory, ILogger
     /// <summary>Gets or sets what is called before each message is added.</summary>
     public Action Logging { get; set; } = static () => { };
 
+    /// <summary>Gets what is called with each line that is collected.</summary>
+    public Action<string>? Written { get; init; }
+
     /// <summary>Gets the lowest level that is collected.</summary>
     public LogLevel Level { get; init; } = LogLevel.Warning;
 
@@ -31,8 +34,10 @@ internal sealed class LogCollector : ILoggerFactory, ILogger
     )
     {
         Logging();
-        if (IsEnabled(logLevel))
-            Lines.Add(formatter(state, exception));
+        if (!IsEnabled(logLevel))
+            return;
+        Lines.Add(formatter(state, exception));
+        Written?.Invoke(Lines[^1]);
     }
 
     public void Dispose() { }

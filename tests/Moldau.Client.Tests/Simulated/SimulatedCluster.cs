@@ -35,15 +35,18 @@ internal sealed class SimulatedCluster
     public TimeProvider Time => world.Driver.Scheduler.Time;
 
     /// <summary>Starts a node and runs a scenario on it.</summary>
-    public static void Run(Func<SimulatedCluster, Task> scenario, ulong seed = 1)
+    public static void Run(Func<SimulatedCluster, Task> scenario, ulong seed = 1, TimeSpan? limit = null)
     {
         using var world = new SimulatedWorld(seed);
         var cluster = new SimulatedCluster(world);
-        world.Run(async () =>
-        {
-            await cluster.StartAsync();
-            await scenario(cluster);
-        });
+        world.Run(
+            async () =>
+            {
+                await cluster.StartAsync();
+                await scenario(cluster);
+            },
+            limit
+        );
     }
 
     /// <summary>Creates a client that connects to the relay.</summary>
@@ -80,6 +83,9 @@ internal sealed class SimulatedCluster
         world.Weather.LatencyMax = world.Weather.FlushMax = TimeSpan.FromMicroseconds(200);
         world.Weather.SpikePermille = 0;
     }
+
+    /// <summary>Sets the wall clock of the clients, but not their monotonic one.</summary>
+    public void MoveClock(TimeSpan by) => world.Driver.Host.MoveClock(by);
 
     /// <summary>Turns the relay off without closing its connections.</summary>
     public void PowerCut() => front.PowerCut();

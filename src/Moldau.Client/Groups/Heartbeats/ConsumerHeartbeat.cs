@@ -19,6 +19,8 @@ internal sealed class ConsumerHeartbeat(Cluster cluster, GroupConnection connect
     /// <summary>The first version with regular expressions.</summary>
     private const short FirstVersionWithPattern = 1;
 
+    private readonly GroupSession session = new(cluster, connection, options);
+
     public async Task<HeartbeatAnswer> SendAsync(MemberReport report, MemberReport? last, CancellationToken cancellation)
     {
         ConsumerGroupHeartbeatResponse response;
@@ -38,6 +40,7 @@ internal sealed class ConsumerHeartbeat(Cluster cluster, GroupConnection connect
         return new HeartbeatAnswer(
             response.MemberEpoch,
             TimeSpan.FromMilliseconds(response.HeartbeatIntervalMs),
+            await session.GetAsync(cancellation),
             response.Assignment is { } assignment
                 ? assignment
                     .TopicPartitions.SelectMany(static topic =>
@@ -47,6 +50,9 @@ internal sealed class ConsumerHeartbeat(Cluster cluster, GroupConnection connect
                 : null
         );
     }
+
+    public IMemberHeartbeat Through(Cluster other) =>
+        new ConsumerHeartbeat(other, new GroupConnection(other, options.GroupId!, owner: 0), options);
 
     public async Task LeaveAsync(string memberId, CancellationToken cancellation)
     {

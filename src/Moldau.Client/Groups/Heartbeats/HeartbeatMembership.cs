@@ -1,4 +1,5 @@
 using Moldau.Client.Clusters;
+using Moldau.Client.Groups.Standby;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -16,6 +17,7 @@ internal sealed class HeartbeatMembership(Cluster cluster, MemberSettings settin
     private readonly PollClock polls = new(cluster.Scheduler.Time);
     private readonly Lock gate = new();
     private MemberLife? life;
+    private StandbyHeartbeats? standby;
     private Subscription subscription = Subscription.None;
     private IReadOnlySet<TopicIdPartition> owned = Nothing;
     private IReadOnlySet<TopicIdPartition>? received;
@@ -29,6 +31,9 @@ internal sealed class HeartbeatMembership(Cluster cluster, MemberSettings settin
 
     /// <summary>Gets the member id, which stays the same when the consumer joins again.</summary>
     public string Id { get; } = NewId(cluster.Scheduler);
+
+    /// <summary>Gets the lease, which accepted heartbeats renew.</summary>
+    public Lease Lease { get; } = new(cluster);
 
     /// <summary>Gets whether an event requires a poll. Called for every record.</summary>
     public bool NeedsCaller => needsCaller;
@@ -93,6 +98,7 @@ internal sealed class HeartbeatMembership(Cluster cluster, MemberSettings settin
             life = started = new MemberLife(cluster.Scheduler.Time);
         }
 
+        (standby ??= new StandbyHeartbeats(cluster, settings.Group, Lease, BeatAsync)).Start();
         _ = cluster.Scheduler.Start("member heartbeats", () => RunAsync(started));
     }
 
@@ -199,6 +205,7 @@ internal sealed class HeartbeatMembership(Cluster cluster, MemberSettings settin
             fenced = null;
         }
 
+        standby?.Stop();
         if (isMember)
             await heartbeat.LeaveAsync(Id, cancellation);
     }
@@ -243,33 +250,58 @@ internal sealed class HeartbeatMembership(Cluster cluster, MemberSettings settin
         MemberReport? last = started.Reported;
         started.Reported = null;
 
+        long sentAt = cluster.Scheduler.Time.GetTimestamp();
         HeartbeatAnswer answer;
         try
         {
             answer = await heartbeat.SendAsync(report, last, started.Stop.Token);
-            started.Reported = report;
         }
         catch (KafkaException e)
         {
             return HandleFailure(started, e) ? pauses.AfterFailure(e) : null;
         }
 
-        bool isNew;
+        if (Accept(started, answer, sentAt))
+            started.Reported = report;
+        return pauses.AfterAnswer(answer.Interval < LengthOf(answer) / 2 ? answer.Interval : LengthOf(answer) / 2);
+    }
+
+    // Sends a complete heartbeat beside the regular ones, which wait for the thread pool.
+    private async Task BeatAsync(Cluster other, CancellationToken cancellation)
+    {
+        MemberLife started;
+        MemberReport report;
         lock (gate)
         {
-            if (life != started)
-                return null;
-            started.Answer(answer.Epoch);
-            lossReason = null;
-            isNew = answer.Assignment is { } latest && received?.SetEquals(latest) != true;
-            if (isNew)
-                assignment = received = answer.Assignment;
+            if (life is not { Epoch: > 0 } || polls.SincePoll() > settings.PollIntervalMax)
+                return;
+            (started, report) = (life, new MemberReport(Id, life.Epoch, subscription, owned));
         }
 
-        if (isNew)
-            Wake();
-        return pauses.AfterAnswer(answer.Interval);
+        long sentAt = cluster.Scheduler.Time.GetTimestamp();
+        Accept(started, await heartbeat.Through(other).SendAsync(report, last: null, cancellation), sentAt);
     }
+
+    // Returns false for a response that a later one has overtaken. The next heartbeat then asks for the whole assignment.
+    private bool Accept(MemberLife of, HeartbeatAnswer answer, long sentAt)
+    {
+        lock (gate)
+        {
+            if (life != of || sentAt < of.SentAt)
+                return false;
+            of.Answer(answer.Epoch, sentAt);
+            Lease.Renew(sentAt, LengthOf(answer));
+            lossReason = null;
+            if (answer.Assignment is not { } latest || received?.SetEquals(latest) == true)
+                return true;
+            assignment = received = latest;
+        }
+
+        Wake();
+        return true;
+    }
+
+    private TimeSpan LengthOf(HeartbeatAnswer answer) => Lease.LengthOf(answer.Session, settings.PollIntervalMax, answer.Interval);
 
     // Returns whether the member sends further heartbeats.
     private bool HandleFailure(MemberLife of, KafkaException reason)
@@ -360,6 +392,8 @@ internal sealed class HeartbeatMembership(Cluster cluster, MemberSettings settin
     // The caller holds the lock.
     private void End()
     {
+        if (life is { Epoch: > 0 })
+            Lease.End();
         life?.End();
         life = null;
         received = null;

@@ -1,3 +1,5 @@
+using Moldau.Client.Clusters;
+
 namespace Moldau.Client.Groups.Heartbeats;
 
 /// <summary>Sends the heartbeats of a member in the protocol of its group, one at a time.</summary>
@@ -12,6 +14,9 @@ internal interface IMemberHeartbeat
 
     /// <summary>Sends the last heartbeat, with which the member leaves. Does not throw.</summary>
     Task LeaveAsync(string memberId, CancellationToken cancellation);
+
+    /// <summary>Returns a sender with the connections of another cluster.</summary>
+    IMemberHeartbeat Through(Cluster other);
 }
 
 /// <summary>Represents what a member tells the coordinator.</summary>
@@ -24,5 +29,6 @@ internal sealed record MemberReport(string MemberId, int Epoch, Subscription Sub
 /// <summary>Represents the response to a heartbeat.</summary>
 /// <param name="Epoch">The member epoch.</param>
 /// <param name="Interval">The time until the next heartbeat.</param>
+/// <param name="Session">The time without a heartbeat after which the coordinator removes the member.</param>
 /// <param name="Assignment">The partitions that the member shall have; null if that has not changed.</param>
-internal sealed record HeartbeatAnswer(int Epoch, TimeSpan Interval, IReadOnlySet<TopicIdPartition>? Assignment);
+internal sealed record HeartbeatAnswer(int Epoch, TimeSpan Interval, TimeSpan Session, IReadOnlySet<TopicIdPartition>? Assignment);

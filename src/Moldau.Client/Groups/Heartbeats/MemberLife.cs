@@ -26,10 +26,13 @@ internal sealed class MemberLife(TimeProvider time)
     /// <summary>Gets a task that ends with the next response, or at the end.</summary>
     public Task Answered => answered.Task;
 
+    /// <summary>Gets when the last answered heartbeat was sent, as a timestamp of the clock.</summary>
+    public long SentAt { get; private set; } = long.MinValue;
+
     /// <summary>Notes a response.</summary>
-    public void Answer(int epoch)
+    public void Answer(int epoch, long sentAt)
     {
-        Epoch = epoch;
+        (Epoch, SentAt) = (epoch, sentAt);
         TaskCompletionSource waiting = answered;
         answered = NewAnswer();
         waiting.SetResult();

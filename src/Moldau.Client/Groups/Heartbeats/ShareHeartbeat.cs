@@ -13,6 +13,9 @@ internal sealed class ShareHeartbeat(Cluster cluster, GroupConnection connection
 {
     private const int LeaveEpoch = -1;
 
+    /// <summary>The default of the brokers. It matters for health only: records are guarded by their locks.</summary>
+    private static readonly TimeSpan Session = TimeSpan.FromSeconds(45);
+
     public async Task<HeartbeatAnswer> SendAsync(MemberReport report, MemberReport? last, CancellationToken cancellation)
     {
         var request = new ShareGroupHeartbeatRequest
@@ -41,6 +44,7 @@ internal sealed class ShareHeartbeat(Cluster cluster, GroupConnection connection
         return new HeartbeatAnswer(
             response.MemberEpoch,
             TimeSpan.FromMilliseconds(response.HeartbeatIntervalMs),
+            Session,
             response.Assignment is { } assignment
                 ? assignment
                     .TopicPartitions.SelectMany(static topic =>
@@ -50,6 +54,9 @@ internal sealed class ShareHeartbeat(Cluster cluster, GroupConnection connection
                 : null
         );
     }
+
+    public IMemberHeartbeat Through(Cluster other) =>
+        new ShareHeartbeat(other, new GroupConnection(other, options.GroupId, owner: 0), options);
 
     public async Task LeaveAsync(string memberId, CancellationToken cancellation)
     {

@@ -125,7 +125,7 @@ internal static class ConsumeCommand
         if (from?.Offset is { } offset)
             await topics.ThrowIfAllEndBeforeAsync(session, "--from", offset);
         ConsumerOptions options = OptionsOf(session, group, from);
-        await using var consumer = new Consumer(session.Client, options with { AutoCommit = false });
+        await using var consumer = new Consumer(session.Client, options with { AutoCommit = false, CommitStart = options.AutoCommit });
         bool exitsAtEnd = parsed.GetValue(ExitAtEnd) || to is not null;
         PartitionEnds? ends =
             exitsAtEnd || parsed.GetValue(Last) is not null
