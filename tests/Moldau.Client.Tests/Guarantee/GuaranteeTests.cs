@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using System.Globalization;
+using Moldau.Client.Consuming;
+using Moldau.Testing;
+
+namespace Moldau.Client.Tests.Guarantee;
+
+/// <summary>
+/// Tests the guarantee of ADR 0043 with generated applications and histories. <c>MOLDAU_MINUTES</c> runs further seeds, from
+/// <c>MOLDAU_FIRST_SEED</c> on.
+/// </summary>
+public sealed class GuaranteeTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task Nothing_is_committed_unhandled_or_dispatched_without_a_lease_and_healthy_means_progress()
+    {
+        var limit = TimeSpan.FromMinutes(Setting("MOLDAU_MINUTES"));
+        long began = Stopwatch.GetTimestamp();
+        int first = (int)Setting("MOLDAU_FIRST_SEED"),
+            seed = first;
+        for (; seed < first + 4 || Stopwatch.GetElapsedTime(began) < limit; seed++)
+            await SimulatedKafka.RunAsync(seed, GenerateAsync, Trial.Options);
+        output.WriteLine($"seeds {first} to {seed - 1}");
+
+        static Task GenerateAsync(SimulatedKafka kafka)
+        {
+            Application application = Application.Generate(kafka.Random);
+            return new Trial(kafka, application).RunAsync(Trial.Generate(kafka.Random, application));
+        }
+    }
+
+    [Theory]
+    [InlineData(PlantedBug.CommitsFirst, Reader.CommitLoop, Step.Kill, "committed without being handled")]
+    [InlineData(PlantedBug.CommitsNoStart, Reader.CommitLoop, Step.Kill, "committed without being handled|has waited")]
+    [InlineData(PlantedBug.HidesLosses, Reader.ReadLoop, Step.Retention, "committed without being handled")]
+    [InlineData(PlantedBug.KeepsItsQueue, Reader.PollLoop, Step.Freeze, "after its lease")]
+    [InlineData(PlantedBug.IsAlwaysHealthy, Reader.Worker, Step.NoLeader, "all instances are healthy")]
+    public async Task A_planted_bug_is_found(PlantedBug bug, Reader reader, Step step, string finding)
+    {
+        var application = new Application(reader)
+        {
+            Bug = bug,
+            Reset = OffsetReset.Latest,
+            Instances = 1,
+            FailurePercent = reader == Reader.CommitLoop ? 50 : 0,
+        };
+        SeedFailedException found = await Assert.ThrowsAsync<SeedFailedException>(async () =>
+        {
+            for (int seed = 0; seed < 30; seed++)
+                await RunAsync(seed, application, step, step);
+        });
+        Assert.Matches(finding, found.Message);
+    }
+
+    [Theory]
+    [InlineData(Reader.Worker, GroupProtocol.Classic), InlineData(Reader.BatchWorker, GroupProtocol.Consumer)]
+    [InlineData(Reader.ShareWorker, GroupProtocol.Classic), InlineData(Reader.ReadLoop, GroupProtocol.Classic)]
+    public Task An_instance_that_is_cut_off_or_frozen_stops_with_its_lease(Reader reader, GroupProtocol protocol) =>
+        RunAsync(1, new Application(reader, protocol), Step.Freeze, Step.Cut, Step.Freeze, Step.Cut);
+
+    [Theory, InlineData(GroupProtocol.Classic), InlineData(GroupProtocol.Consumer)]
+    public Task Static_workers_get_a_new_retry_topic_and_then_another_topic(GroupProtocol protocol) =>
+        RunAsync(1, new Application(Reader.Worker, protocol) { IsStatic = true }, Step.Deployment, Step.Deployment);
+
+    [Fact]
+    public Task An_unclean_election_after_an_idle_restart_skips_no_records() =>
+        RunAsync(1, new Application(Reader.Worker) { Handlers = 8 }, Step.UncleanElection);
+
+    private static Task RunAsync(int seed, Application application, params Step[] history) =>
+        SimulatedKafka.RunAsync(seed, kafka => new Trial(kafka, application).RunAsync(history), Trial.Options);
+
+    private static double Setting(string name) =>
+        double.Parse(Environment.GetEnvironmentVariable(name) ?? "0", CultureInfo.InvariantCulture);
+}
