@@ -40,7 +40,7 @@ public sealed class BrokerNode
     {
         this.options = options;
         this.transport = transport;
-        this.scheduler = scheduler;
+        this.scheduler = new GuardedScheduler(scheduler, Fail);
         logger = new NodeLogger(loggers.CreateLogger(NodeLogger.Name), options.LogLevel) { Failures = new FailureLog(scheduler.Time) };
         Memory = MemoryOptions.BudgetOf(options.Values);
         this.files = ReopeningFileSystem.Over(files, scheduler, logger);
@@ -204,8 +204,13 @@ public sealed class BrokerNode
         }
         catch (Exception e)
         {
+            // First, because the stop releases the state.
+            var shortage = (Failure ?? e) as OutOfMemoryException;
+            string? need = shortage is null ? null : Memory.State.DescribeNeed();
             await running.StopAsync(clean: false);
             completion.TrySetResult(NodeExit.Failed);
+            if (shortage is not null)
+                throw new NodeStartException($"the node has run out of memory while it started. {need}", shortage);
             ThrowExplained(e);
             throw;
         }
@@ -235,9 +240,19 @@ public sealed class BrokerNode
     {
         if (Interlocked.CompareExchange(ref failure, cause, null) is not null)
             return;
-        // The message of a disk failure says what to do; a stack trace would only hide it.
-        logger.NodeFailed(options.NodeId, cause.Message, cause is IOException ? null : cause);
+        LogFailure(cause);
         _ = scheduler.Start("stop after failure", StopAfterFailureAsync);
+    }
+
+    /// <summary>Logs the error because of which the node stops.</summary>
+    internal void LogFailure(Exception cause)
+    {
+        string reason =
+            cause is OutOfMemoryException
+                ? $"it has run out of memory while it changed or loaded its state. {Memory.State.DescribeNeed()}"
+                : cause.Message;
+        // The message of a disk failure says what to do; a stack trace would only hide it.
+        logger.NodeFailed(options.NodeId, reason, cause is IOException ? null : cause);
     }
 
     // Cancels a start that is in progress, because it may wait for the part that has failed.

@@ -36,4 +36,14 @@ internal static partial class MemoryMessages
         "moldau.memory.bytes={Value} is more than the heap of {Bytes} bytes that the process may use. The node can run out of memory"
     )]
     public static partial void BudgetExceedsHeap(this ILogger logger, long value, long bytes);
+
+    [LoggerMessage(
+        9105,
+        LogLevel.Warning,
+        "No memory for more state of {Kind}: refused {Times} times, with an error that clients retry. State takes {Used} of {Limit} bytes, {Held} of them for {Kind}; new clients are refused from {NewLimit} on. Existing ones are served. Give the node more memory, or have unused state expire sooner"
+    )]
+    public static partial void StateRefused(this ILogger logger, string kind, int times, long used, long limit, long held, long newLimit);
+
+    [LoggerMessage(9106, LogLevel.Warning, "State that cannot be refused exceeds its share, and the node may run out of memory. {Need}")]
+    public static partial void StateExceedsShare(this ILogger logger, string need);
 }

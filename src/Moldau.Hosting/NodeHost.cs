@@ -25,7 +25,11 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
     /// default the node stops, and the process goes on.
     /// </summary>
     public Action<BrokerNode, string, Exception> LoopFailed { get; init; } =
-        static (node, loop, failure) => node.Fail(new InvalidOperationException($"{loop}: {failure.Message}", failure));
+        static (node, loop, failure) =>
+            node.Fail(failure as OutOfMemoryException ?? (Exception)new InvalidOperationException($"{loop}: {failure.Message}", failure));
+
+    /// <summary>Gets what is called with each new node; null for nothing.</summary>
+    public Action<BrokerNode>? Created { get; init; }
 
     /// <summary>Gets the disks; null for those of the machine.</summary>
     public IFileSystem? Files { get; init; }
@@ -47,7 +51,7 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
         BrokerNode? node = null;
         var scheduler = new ThreadPoolScheduler(time, (loop, failure) => LoopFailed(node!, loop, failure));
         MemoryBudget memory = MemoryOptions.BudgetOf(options.Values, MemoryOptions.ProcessBytes / nodes);
-        return node = new BrokerNode(
+        node = new BrokerNode(
             options,
             NewTransport(options, descriptors, scheduler, memory.Buffers),
             Files ?? new PhysicalFileSystem(),
@@ -61,6 +65,8 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
             Store = Store,
             SupplementOf = SupplementOf,
         };
+        Created?.Invoke(node);
+        return node;
     }
 
     /// <summary>Creates the sockets of a node with the options that its configuration gives them.</summary>

@@ -41,7 +41,8 @@ public sealed class LogStore
         ThreadsPerDirectory = options.ThreadsPerDirectory;
         var retrying = new RetryingFileSystem(ReopeningFileSystem.Over(files, scheduler, logger), scheduler);
         Files = retrying;
-        Scheduler = scheduler;
+        Scheduler = GuardedScheduler.Over(scheduler);
+        Scheduler.Watch(new GuardedStore(this));
         Logger = logger;
         Handles = new FileHandleCache(Files, options.CachedFilesMax) { ChecksClosedFiles = options.FlushPolicy == FlushPolicy.Fsync };
         Handles.RunRead = (path, read) => DirectoryOf(path)?.RunColdRead(read);
@@ -52,6 +53,7 @@ public sealed class LogStore
         cleanerOptions = options.Cleaner;
         Scrubber = new Scrubber(this);
         Vanished = new VanishedLogs(this);
+        NewProducers = new Producers.NewProducers(options.Memory.State.Producers, scheduler.Time);
     }
 
     /// <summary>Gets the log directories for partitions in the order of the configuration, including offline ones.</summary>
@@ -164,6 +166,8 @@ public sealed class LogStore
     /// <summary>Gets the incomplete copies of interrupted moves whose logs were not found, until they are settled.</summary>
     internal List<FoundLog> AbandonedCopies { get; } = [];
 
+    internal Producers.NewProducers NewProducers { get; }
+
     internal LogCleaner LogCleaner => cleaner;
 
     internal LogStoreOptions Options { get; }
@@ -179,7 +183,7 @@ public sealed class LogStore
     /// </summary>
     public IFileSystem Files { get; }
 
-    internal IScheduler Scheduler { get; }
+    internal GuardedScheduler Scheduler { get; }
 
     internal ILogger Logger { get; }
 

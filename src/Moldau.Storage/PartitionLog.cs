@@ -30,6 +30,7 @@ public sealed class PartitionLog
         SpaceUse = WellKnown.SpaceUseOf(log.Partition);
         log.Flush.IsOnAppend = log.Directory.FlushPolicy == FlushPolicy.Fsync;
         log.Ticket = new FlushTicket(log, this);
+        log.CountProducers();
     }
 
     /// <summary>Gets topic and partition.</summary>
@@ -377,9 +378,16 @@ public sealed class PartitionLog
             return ErrorCode.OffsetOutOfRange;
         if (before <= held.State.LogStartOffset)
             return ErrorCode.None;
-        held.State.Retention.RaiseStart(before);
-        held.State.Directory.LogStartsChanged = true;
-        return ErrorCode.None;
+        try
+        {
+            held.State.Retention.RaiseStart(before);
+            held.State.Directory.LogStartsChanged = true;
+            return ErrorCode.None;
+        }
+        catch (Exception failure) when (Directory.Scheduler.HaltsOn(failure))
+        {
+            throw;
+        }
     }
 
     /// <summary>
@@ -478,11 +486,16 @@ public sealed class PartitionLog
     /// <param name="sequence">The first sequence number of the batch.</param>
     /// <param name="hasOwnEpoch">Whether each transaction of the producer has an epoch of its own (<c>transaction.version</c> 2).</param>
     /// <param name="guard">The guard.</param>
-    /// <returns>NONE, or INVALID_PRODUCER_EPOCH if the producer has been replaced.</returns>
+    /// <returns>NONE; INVALID_PRODUCER_EPOCH if the producer has been replaced; KAFKA_STORAGE_ERROR if there is no memory for it.</returns>
     public ErrorCode BeginVerification(ProducerId producer, short epoch, int sequence, bool hasOwnEpoch, out VerificationGuard guard)
     {
         using HeldLog held = Hold();
-        return held.State.Producers.Verify(producer, epoch, sequence, hasOwnEpoch, held.State.Directory.NowMs, out guard);
+        guard = VerificationGuard.None;
+        if (!held.State.Producers.Knows(producer) && !Directory.NewProducers.Admit(Partition, producer, epoch, sequence))
+            return ErrorCode.KafkaStorageError;
+        ErrorCode error = held.State.Producers.Verify(producer, epoch, sequence, hasOwnEpoch, held.State.Directory.NowMs, out guard);
+        held.State.CountProducers();
+        return error;
     }
 
     public override string ToString() => log.Partition.ToString();
@@ -542,6 +555,7 @@ public sealed class PartitionLog
         next.Fence = log.Fence;
         next.Ticket = new FlushTicket(next, this);
         log = next;
+        next.CountProducers();
     }
 
     internal ProduceValidationOptions RulesOf(LogConfig config)

@@ -364,7 +364,7 @@ internal sealed class ControllerLoop
                 controller.ReplayBatch(batch, baseOffset);
             return log.TryAppend(prepared);
         }
-        catch (Exception e) when (e is not InvariantViolationException)
+        catch (Exception e) when (LoopEvent.IsContained(e))
         {
             controller.RevertTo(before);
             throw;

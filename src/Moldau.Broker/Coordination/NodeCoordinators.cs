@@ -36,14 +36,21 @@ internal sealed class NodeCoordinators
         IScheduler scheduler,
         Purgatory purgatory,
         NodeLogger logger,
-        EventLog events
+        EventLog events,
+        MemoryBudget memory
     )
     {
         var self = new BrokerId(options.NodeId);
         var refused = new RefusedRequests(scheduler.Time, logger);
         var requestTimeout = TimeSpan.FromMilliseconds(options.Values.Get(ListenerKeys.RequestTimeoutMs));
+        var sharing = ShareCoordinatorOptions.From(options.Values, () => config.Current.Values);
+        var groups = GroupCoordinatorOptions.From(options.Values, () => config.Current.Values, new GroupSettings(config, metadata));
+        var transactions = TransactionCoordinatorOptions.From(options.Values);
         Sharing = new ShareCoordinator(
-            ShareCoordinatorOptions.From(options.Values, () => config.Current.Values),
+            sharing with
+            {
+                Runtime = sharing.Runtime with { Memory = memory },
+            },
             partitions,
             scheduler,
             purgatory,
@@ -51,7 +58,10 @@ internal sealed class NodeCoordinators
         );
         ShareStates = new ShareStateClient(Sharing, metadata, topics, self, shareCoordinators, purgatory, scheduler);
         Groups = new GroupCoordinator(
-            GroupCoordinatorOptions.From(options.Values, () => config.Current.Values, new GroupSettings(config, metadata)),
+            groups with
+            {
+                Runtime = groups.Runtime with { Memory = memory },
+            },
             scheduler,
             purgatory,
             logger,
@@ -61,7 +71,10 @@ internal sealed class NodeCoordinators
         ShareOffsets = new ShareOffsetEditor(Groups, ShareStates, scheduler);
         Markers = new MarkerWriter(new PartitionFinder(partitions, metadata, options.NodeId), Groups, purgatory, scheduler, requestTimeout);
         Transactions = new TransactionCoordinator(
-            TransactionCoordinatorOptions.From(options.Values),
+            transactions with
+            {
+                Runtime = transactions.Runtime with { Memory = memory },
+            },
             producerIds,
             new MarkerSender(self, Markers, metadata, channels.ForMarkers, refused),
             scheduler,

@@ -42,7 +42,7 @@ internal sealed class FailureLog(TimeProvider time)
         new("The backup", [4709, 4720, 9200]) { IsLoss = true },
         new("A refill from the backup", [9206, 9209, 9210]) { IsLoss = true },
         new("Allocating memory", [9100]) { MustLast = true },
-        new("Allocating memory", [9101, 9102]),
+        new("Allocating memory", [9101, 9102, 9106]),
     ];
 
     private static readonly FrozenDictionary<int, Kind> KindsById = Kinds

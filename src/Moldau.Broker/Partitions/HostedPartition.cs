@@ -102,6 +102,8 @@ internal sealed class HostedPartition : IPartition
 
     public long LogStartOffset => Log.LogStartOffset;
 
+    public long SizeInBytes => Log.SizeInBytes;
+
     public long LogEndOffset => Log.LogEndOffset;
 
     /// <summary>Gets or sets <c>min.insync.replicas</c> of the topic.</summary>
@@ -161,19 +163,28 @@ internal sealed class HostedPartition : IPartition
 
     public ErrorCode FollowerFetched(in FollowerFetch fetch, LeaderEpoch leaderEpoch)
     {
-        FollowerFetchResult result;
-        lock (gate)
+        try
         {
-            result = state.FollowerFetched(fetch, leaderEpoch, NowMs);
-            if (result.HasAdvanced || result.Change is not null)
-                Publish();
-        }
+            FollowerFetchResult result;
+            lock (gate)
+            {
+                result = state.FollowerFetched(fetch, leaderEpoch, NowMs);
+                if (result.HasAdvanced || result.Change is not null)
+                    Publish();
+            }
 
-        if (result.HasAdvanced || result.HasNewLogStart)
-            Watchers.Wake();
-        if (result.Change is { } change)
-            replication.RequestIsr(this, change);
-        return result.Error;
+            if (result.HasAdvanced || result.HasNewLogStart)
+                Watchers.Wake();
+            if (result.Change is { } change)
+                replication.RequestIsr(this, change);
+            return result.Error;
+        }
+        catch (OutOfMemoryException failure)
+        {
+            // A change of the ISR may be pending without a request, which blocks all later ones.
+            Log.Directory.Halt(failure);
+            throw;
+        }
     }
 
     /// <summary>

@@ -123,6 +123,9 @@ internal interface IPartition
     /// <summary>Gets the first offset that can be read, from this node or from the tier.</summary>
     long LogStartOffset { get; }
 
+    /// <summary>Gets the size of the log on the disk.</summary>
+    long SizeInBytes { get; }
+
     /// <summary>Gets the offset of the next record.</summary>
     long LogEndOffset { get; }
 

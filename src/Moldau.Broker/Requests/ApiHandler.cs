@@ -25,7 +25,9 @@ internal enum ListenerKind
 /// </summary>
 internal abstract class ApiHandler(ApiKey key, short minVersion, short maxVersion, ListenerKind listeners)
 {
-    private static readonly string[] ReadingVerbs = ["Fetch", "List", "Describe"];
+    private static readonly string[] ReadingVerbs = ["List", "Describe"];
+
+    private readonly bool fetches = key.ToString().Contains("Fetch", StringComparison.Ordinal);
 
     public ApiKey Key { get; } = key;
 
@@ -47,9 +49,12 @@ internal abstract class ApiHandler(ApiKey key, short minVersion, short maxVersio
     /// </summary>
     public virtual short AdvertisedMinVersion => MinVersion;
 
-    /// <summary>Gets whether a small request can have a large response: that of a fetch, or of an API that lists or describes.</summary>
-    public bool HasLargeResponses { get; } =
-        key == ApiKey.Metadata || ReadingVerbs.Any(verb => key.ToString().Contains(verb, StringComparison.Ordinal));
+    /// <summary>Gets whether the API lists or describes, so that its responses can grow with the cluster or its state.</summary>
+    public bool Describes { get; } =
+        key is ApiKey.Metadata or ApiKey.OffsetFetch || ReadingVerbs.Any(verb => key.ToString().Contains(verb, StringComparison.Ordinal));
+
+    /// <summary>Gets whether a small request can have a large response: that of a fetch, or of an API that <see cref="Describes"/>.</summary>
+    public bool HasLargeResponses => Describes || fetches;
 
     /// <summary>Gets whether requests contain <see cref="RecordBytes"/>, which are slices of the received frame.</summary>
     public virtual bool HoldsFrame => false;

@@ -72,6 +72,9 @@ internal abstract class RequestContext : IMeasuredRequest
     /// <summary>Gets or sets the bytes of the response without file regions; 0 before it is encoded.</summary>
     internal long ResponseBytes { get; set; }
 
+    /// <summary>Gets or sets the memory that was taken before the response was built; null if none was.</summary>
+    internal Transfer? Reserved { get; set; }
+
     /// <summary>Gets or sets the time at which the handler began; 0 unless a quota limits the time of requests.</summary>
     internal long TookThread { get; set; }
 
@@ -185,6 +188,9 @@ internal sealed class RequestContext<TRequest, TResponse>(ApiHandler<TRequest, T
     /// </summary>
     private const int RecycledMessageBytes = 256 * 1024;
 
+    /// <summary>The same for the many APIs that list or describe, which are not on the data path.</summary>
+    private const int RecycledDescriptionBytes = 4 * 1024;
+
     public TRequest Request { get; } = new();
 
     /// <summary>Gets the response; its fields have their defaults until the handler sets them.</summary>
@@ -203,8 +209,11 @@ internal sealed class RequestContext<TRequest, TResponse>(ApiHandler<TRequest, T
 
     internal override void Release()
     {
+        Reserved?.Dispose();
+        Reserved = null;
         // A large message without records has many array elements, which a recycled one would keep.
-        if ((FrameBytes > RecycledMessageBytes && !handler.HoldsFrame) || ResponseBytes > RecycledMessageBytes)
+        int recycledBytes = handler.Describes ? RecycledDescriptionBytes : RecycledMessageBytes;
+        if ((FrameBytes > recycledBytes && !handler.HoldsFrame) || ResponseBytes > recycledBytes)
             return;
         Response.Reset();
         handler.Recycle(this);

@@ -5,7 +5,8 @@ namespace Moldau.Broker.Scheduling;
 
 /// <summary>
 /// Represents a queue of events that are handled one after the other. A pure core, which is not thread-safe, is used by one event loop
-/// only. An exception fails the request that it comes from; a violated invariant ends the node.
+/// only. An exception fails the request that it comes from; a violated invariant ends the node, and so does a failed allocation
+/// unless the loop can <see cref="Discard"/> its state.
 /// </summary>
 /// <remarks>
 /// Timers run before events that were posted after their deadline, and after those that were posted before it. Load therefore does not
@@ -53,6 +54,9 @@ internal sealed class EventLoop
 
     /// <summary>Gets the monotonic time in milliseconds.</summary>
     public long NowMs => scheduler.Time.MonotonicMs;
+
+    /// <summary>Gets what discards the state of the loop after a failed allocation. Called on the loop, which then goes on.</summary>
+    public Action? Discard { get; init; }
 
     /// <summary>Starts the loop, which first handles the events that have been posted.</summary>
     public void Start() => loop = scheduler.Start(name, RunAsync);
@@ -107,14 +111,21 @@ internal sealed class EventLoop
     {
         for (int handled = 1; ; handled++)
         {
-            if (AreTimersNext(out long dueMs))
-                timers!.Run(dueMs, NowMs);
-            if (TakeNext(out LoopEvent next, out Waiter? wait, out bool isDone))
-                next.Run();
-            else if (isDone)
-                return;
-            else
-                await WaitAsync(wait!);
+            try
+            {
+                if (AreTimersNext(out long dueMs))
+                    timers!.Run(dueMs, NowMs);
+                if (TakeNext(out LoopEvent next, out Waiter? wait, out bool isDone))
+                    next.Run();
+                else if (isDone)
+                    return;
+                else
+                    await WaitAsync(wait!);
+            }
+            catch (OutOfMemoryException) when (Discard is not null)
+            {
+                Discard();
+            }
 
             // Continues where the empty task has ended: on the scheduler.
             if (handled % EventsPerTurn == 0)

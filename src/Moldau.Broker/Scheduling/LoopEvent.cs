@@ -10,14 +10,20 @@ namespace Moldau.Broker.Scheduling;
 /// </param>
 internal readonly record struct LoopEvent(Action Work, Action<Exception>? Failed)
 {
-    /// <summary>Handles the event. Throws only if an invariant is violated, or if <see cref="Failed"/> is null.</summary>
+    /// <summary>
+    /// Returns whether an exception concerns only the event that has thrown it. A failed allocation does not: it can interrupt a change
+    /// anywhere, also between a step and the record of how to undo it.
+    /// </summary>
+    public static bool IsContained(Exception failure) => failure is not (InvariantViolationException or OutOfMemoryException);
+
+    /// <summary>Handles the event. Throws unless the exception <see cref="IsContained"/>, and <see cref="Failed"/> is set.</summary>
     public void Run()
     {
         try
         {
             Work();
         }
-        catch (Exception e) when (Failed is not null && e is not InvariantViolationException)
+        catch (Exception e) when (Failed is not null && IsContained(e))
         {
             Failed(e);
         }

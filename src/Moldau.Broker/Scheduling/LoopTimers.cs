@@ -1,5 +1,3 @@
-using Moldau.Protocol;
-
 namespace Moldau.Broker.Scheduling;
 
 /// <summary>
@@ -30,7 +28,7 @@ internal sealed class LoopTimers(Func<long> nextDeadlineMs, Action<long> run, Ac
         {
             run(dueMs);
         }
-        catch (Exception e) when (e is not InvariantViolationException)
+        catch (Exception e) when (LoopEvent.IsContained(e))
         {
             // The timer that failed may still be due: without a pause the loop would handle nothing else.
             pausedUntilMs = nowMs + (long)TimerRetry.TotalMilliseconds;

@@ -67,6 +67,12 @@ internal sealed class DeadLetterQueue(
         {
             reason = await CopyAllAsync(source, dead, group, cancellation);
         }
+        catch (OutOfMemoryException)
+        {
+            // The records stay in the state of the coordinator, and are copied after the next load.
+            source.End();
+            throw;
+        }
         catch (Exception e) when (e is not InvariantViolationException)
         {
             reason = e.Message;

@@ -84,7 +84,7 @@ internal sealed class HostedSharePartition(
         LoadedSharePartition loaded = await loader.LoadAsync(key, log, leaderEpoch);
         IReadOnlyList<DeliveryBatch> dead = [];
         IReadOnlyList<DeliveryBatch> deleted = [];
-        lock (gate)
+        Change(() =>
         {
             LoadError = loaded.Error;
             // It may have ended during the load, and stays so.
@@ -96,8 +96,7 @@ internal sealed class HostedSharePartition(
                 deleted = partition!.LogStartMoved(log.LogStartOffset);
                 dead = partition.TakeDeadLetters();
             }
-        }
-
+        });
         ReportDeleted(deleted);
         // The start may be later than in the state, from which the lag is computed.
         Changed();
@@ -174,7 +173,7 @@ internal sealed class HostedSharePartition(
     public async Task<ErrorCode> AcknowledgeAsync(string member, IReadOnlyList<Acknowledgement> acknowledgements)
     {
         var written = new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (gate)
+        ErrorCode? outcome = Change<ErrorCode?>(() =>
         {
             if (partition is null || hasEnded)
                 return ErrorCode.NotLeaderOrFollower;
@@ -184,8 +183,10 @@ internal sealed class HostedSharePartition(
             if (!awaitingWrite.TryGetValue(write, out List<TaskCompletionSource<ErrorCode>>? waiting))
                 awaitingWrite.Add(write, waiting = []);
             waiting.Add(written);
-        }
-
+            return null;
+        });
+        if (outcome is { } known)
+            return known;
         Save();
         return await written.Task;
     }
@@ -193,24 +194,22 @@ internal sealed class HostedSharePartition(
     /// <summary>Frees the records that a member has locked.</summary>
     public void Release(string member)
     {
-        lock (gate)
-            partition?.Release(member, Limits);
+        Change(() => partition?.Release(member, Limits));
         Changed();
     }
 
     /// <summary>Begins to write what has changed, if anything has.</summary>
     public void Save()
     {
-        ShareWrite? next;
-        (long Records, long LastOffset)? discarded;
-        lock (gate)
+        ShareWrite? next = null;
+        (long Records, long LastOffset)? discarded = null;
+        Change(() =>
         {
             discarded = partition?.TakeDiscarded();
             next = hasEnded ? null : partition?.TakeWrite();
             if (next is not null)
                 work.Begin();
-        }
-
+        });
         if (discarded is (> 0 and long records, long lastOffset))
             deadLetters.ReportDiscarded(this, records, lastOffset, Limits.DeliveryLimit);
         if (next is not null)
@@ -244,9 +243,8 @@ internal sealed class HostedSharePartition(
         ShareFetchWindow window,
         FetchedBatches batches,
         ShareSettings group
-    )
-    {
-        lock (gate)
+    ) =>
+        Change(() =>
         {
             // Another leader may have given the records to somebody else meanwhile.
             if (HasEnded)
@@ -254,8 +252,31 @@ internal sealed class HostedSharePartition(
             long nowMs = NowMs;
             ExpireAt(nowMs + group.Limits.LockDurationMs);
             return partition!.Acquire(nowMs, demand, window.First, batches.All, group.Limits);
+        });
+
+    // A state whose change was interrupted is never written or used again. The next fetch loads it from the coordinator.
+    private T Change<T>(Func<T> change)
+    {
+        lock (gate)
+        {
+            try
+            {
+                return change();
+            }
+            catch
+            {
+                hasEnded = true;
+                throw;
+            }
         }
     }
+
+    private void Change(Action change) =>
+        Change(() =>
+        {
+            change();
+            return true;
+        });
 
     // Wakes fetches that have found the partition in use. If the read has only passed over aborted records, its own fetch is one of them.
     private void ReadEnded(in ShareRead read, in ShareFetchWindow window)
@@ -272,13 +293,7 @@ internal sealed class HostedSharePartition(
             Watchers.Wake();
     }
 
-    private void LogStartMoved(long logStart)
-    {
-        IReadOnlyList<DeliveryBatch> deleted;
-        lock (gate)
-            deleted = partition!.LogStartMoved(logStart);
-        ReportDeleted(deleted);
-    }
+    private void LogStartMoved(long logStart) => ReportDeleted(Change(() => partition!.LogStartMoved(logStart)));
 
     private void ReportDeleted(IReadOnlyList<DeliveryBatch> dead)
     {
@@ -408,10 +423,9 @@ internal sealed class HostedSharePartition(
     {
         ErrorCode error = await WriteAsync(write);
         bool goesOn = GoesOnAfter(error);
-        List<TaskCompletionSource<ErrorCode>>? waiting;
-        IReadOnlyList<DeliveryBatch> dead;
-        ShareWrite? next;
-        lock (gate)
+        List<TaskCompletionSource<ErrorCode>>? waiting = null;
+        IReadOnlyList<DeliveryBatch> dead = [];
+        ShareWrite? next = Change(() =>
         {
             hasEnded |= !goesOn;
             partition!.WriteEnded(error == ErrorCode.None);
@@ -419,9 +433,8 @@ internal sealed class HostedSharePartition(
             ExpireDue();
             awaitingWrite.Remove(write.Number, out waiting);
             dead = hasEnded ? [] : partition.TakeDeadLetters();
-            next = hasEnded ? null : partition.TakeWrite();
-        }
-
+            return hasEnded ? null : partition.TakeWrite();
+        });
         foreach (TaskCompletionSource<ErrorCode> each in waiting ?? [])
             each.TrySetResult(error);
         CopyDeadLetters(dead);
@@ -485,8 +498,7 @@ internal sealed class HostedSharePartition(
         }
         finally
         {
-            lock (gate)
-                partition!.DeadLettersCopied(batch);
+            Change(() => partition!.DeadLettersCopied(batch));
             Changed();
             work.End();
         }

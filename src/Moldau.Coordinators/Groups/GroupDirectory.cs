@@ -7,7 +7,7 @@ namespace Moldau.Coordinators.Groups;
 /// Finds the groups of a shard by id, whatever their protocol. An id belongs to the protocol of its last record: when a group changes its
 /// protocol, records of the former one may still be in the log.
 /// </summary>
-internal sealed class GroupDirectory(OffsetStore offsets, UndoLog undo)
+internal sealed class GroupDirectory(OffsetStore offsets, IShardContext context, UndoLog undo)
 {
     /// <summary>Gets the number of members whose heartbeat interval the coordinator decides.</summary>
     public MemberCensus Members { get; } = new(undo);
@@ -26,6 +26,12 @@ internal sealed class GroupDirectory(OffsetStore offsets, UndoLog undo)
 
         return null;
     }
+
+    /// <summary>Returns the refusal of a group that does not exist, if the node has no memory for it; otherwise null.</summary>
+    public Refusal? RefuseNew(string groupId) =>
+        Find(groupId) is not null || context.AdmitsNew()
+            ? null
+            : new Refusal(CoordinatorErrors.NoMemory, CoordinatorErrors.NoMemoryMessage);
 
     /// <summary>Returns whether a protocol other than the last one has a group.</summary>
     public bool HasOtherType(string groupId)

@@ -37,6 +37,8 @@ internal abstract class GroupRegistry<TGroup, TActivity>(GroupDirectory director
     /// <returns>Why it is refused; null if it is not.</returns>
     public Refusal? Execute(string groupId, CoordinatorResult result, Func<RecordDraft, Refusal?> operation)
     {
+        if (Find(groupId) is null && directory.RefuseNew(groupId) is { } noMemory)
+            return noMemory;
         Refusal? refusal;
         using (RecordDraft draft = Draft(result))
         {
@@ -91,13 +93,14 @@ internal abstract class GroupRegistry<TGroup, TActivity>(GroupDirectory director
         }
 
         TGroup? group = Find(groupId);
+        long bytes = group?.Bytes ?? 0;
         if (group is null && record.Value is not null)
             groups.Set(groupId, group = Create(groupId, undo));
         if (group is null)
             return groupId;
         int members = group.MemberCount;
         group.Replay(record);
-        directory.Members.Add(group.MemberCount - members);
+        directory.Members.Add(group.MemberCount - members, group.Bytes - bytes);
         // Not reverted if the write fails: offsets are then kept a little longer.
         group.ChangedMs = Math.Max(group.ChangedMs, record.TimestampMs);
         return groupId;
@@ -107,7 +110,7 @@ internal abstract class GroupRegistry<TGroup, TActivity>(GroupDirectory director
     {
         if (Find(groupId) is not { } group)
             return;
-        directory.Members.Add(-group.MemberCount);
+        directory.Members.Add(-group.MemberCount, -group.Bytes);
         groups.Remove(groupId);
 
         // What is being computed for the group must not apply to a later one with the same id.

@@ -30,13 +30,13 @@ public sealed class GroupShard : ICoordinatorShard
     {
         this.config = config;
         OffsetStore = new OffsetStore(Undo);
-        directory = new GroupDirectory(OffsetStore, Undo);
+        directory = new GroupDirectory(OffsetStore, context, Undo);
         Classic = new ClassicProtocol(config, directory, OffsetStore, Undo);
         Consumer = new ConsumerProtocol(config, context, directory, Classic, Undo);
         Classic.ConsumerGroups = Consumer.ClassicProtocolAdapter;
         Share = new ShareProtocol(config, directory, new SimpleAssignor(), context, Undo);
         Streams = new StreamsProtocol(config, context, directory, Undo);
-        Offsets = new OffsetRequests(config, directory, OffsetStore);
+        Offsets = new OffsetRequests(config, directory, OffsetStore, context);
         directory.Protocols = [Consumer, Share, Streams, Classic];
         list = new ListGroupsOperation(directory);
         delete = new DeleteGroupsOperation(directory, OffsetStore);
@@ -46,6 +46,9 @@ public sealed class GroupShard : ICoordinatorShard
 
     /// <inheritdoc/>
     public UndoLog Undo { get; } = new();
+
+    /// <inheritdoc/>
+    public long StateBytes => OffsetStore.Bytes + directory.Members.Bytes + Classic.Groups.Bytes;
 
     /// <summary>Gets the requests of the classic protocol.</summary>
     public ClassicProtocol Classic { get; }

@@ -15,6 +15,9 @@ internal interface IAssignedGroup : IGroup
 
     int MemberCount { get; }
 
+    /// <summary>Gets an estimate of the memory that the group takes. Takes constant time.</summary>
+    long Bytes { get; }
+
     bool HasMember(string memberId);
 
     /// <summary>Called after a load. If the records have no time, or one that is yet to come, the retention of offsets begins now.</summary>

@@ -2,17 +2,19 @@ using Moldau.Coordinators.Runtime;
 
 namespace Moldau.Coordinators.Groups;
 
-/// <summary>Counts the members of all consumer, share and streams groups of a shard. Only replayed records change the count.</summary>
+/// <summary>Counts the members and the memory of the consumer, share and streams groups of a shard. Only replayed records change them.</summary>
 internal sealed class MemberCensus(UndoLog undo)
 {
     public int Count { get; private set; }
 
-    /// <summary>Counts members that have joined, or with a negative number those that have left.</summary>
-    public void Add(int members)
+    public long Bytes { get; private set; }
+
+    /// <summary>Counts members that have joined and bytes that were added, or with negative numbers the reverse.</summary>
+    public void Add(int members, long bytes = 0)
     {
-        if (members == 0)
+        if (members == 0 && bytes == 0)
             return;
-        Count += members;
-        undo.Add(() => Count -= members);
+        (Count, Bytes) = (Count + members, Bytes + bytes);
+        undo.Add(() => (Count, Bytes) = (Count - members, Bytes - bytes));
     }
 }

@@ -15,6 +15,9 @@ public interface ICoordinatorShard
     /// <summary>Gets the undo log that covers everything <see cref="Replay"/> changes.</summary>
     UndoLog Undo { get; }
 
+    /// <summary>Gets an estimate of the memory that the durable state takes, in bytes. Takes constant time.</summary>
+    long StateBytes => 0;
+
     /// <summary>Applies a record to the durable state: while the partition is loaded, and before a new record is appended.</summary>
     /// <param name="offset">The record's offset.</param>
     /// <param name="producer">The producer of the transaction that the record is part of, or <see cref="ProducerId.None"/>.</param>

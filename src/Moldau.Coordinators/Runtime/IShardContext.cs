@@ -17,4 +17,13 @@ public interface IShardContext
 
     /// <summary>Gets the current metadata.</summary>
     IClusterView Cluster { get; }
+
+    /// <summary>
+    /// Returns whether the node has memory for a new group or transactional id. If not, the runtime reports that, and the operation answers
+    /// with <see cref="CoordinatorErrors.NoMemory"/>. Never asked while records are replayed.
+    /// </summary>
+    bool AdmitsNew() => true;
+
+    /// <summary>As <see cref="AdmitsNew"/>, for more state of a group that exists. That is admitted for longer.</summary>
+    bool AdmitsMore() => true;
 }

@@ -48,7 +48,7 @@ internal sealed class ProducerInitialization(
         if (Refuse(request) is not ErrorCode.None and var refused)
             return refused;
         if (table.Find(request.TransactionalId!) is not { } current)
-            return TryCreate(request, result, out next);
+            return context.AdmitsNew() ? TryCreate(request, result, out next) : CoordinatorErrors.NoMemory;
         if (table.IsPending(current) || writing.Contains(current.Id))
             return table.PendingError;
         if (current.IsPrepared)

@@ -43,6 +43,9 @@ public sealed class TransactionShard : ICoordinatorShard
     /// <summary>Gets the number of transactions whose completion could not be written and is repeated. Any thread may read it.</summary>
     public int UnwrittenCompletions => markers.Uncompleted;
 
+    /// <inheritdoc/>
+    public long StateBytes => table.Bytes;
+
     internal TransactionTable Table => table;
 
     /// <inheritdoc/>

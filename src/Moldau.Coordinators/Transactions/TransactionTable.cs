@@ -20,7 +20,9 @@ internal sealed class TransactionTable
     {
         this.undo = undo;
         this.context = context;
-        transactions = new ReplayedDictionary<string, Transaction>(undo, StringComparer.Ordinal);
+        transactions = new ReplayedDictionary<string, Transaction>(undo, StringComparer.Ordinal, static (id, transaction) =>
+            StateSizes.Entry + StateSizes.Of(id) + (long)StateSizes.Element * transaction.Partitions.Count
+        );
     }
 
     /// <summary>Gets the transactional ids in no particular order.</summary>
@@ -29,6 +31,9 @@ internal sealed class TransactionTable
     /// <summary>Gets the transactional ids in ordinal order.</summary>
     public IEnumerable<Transaction> Ordered =>
         transactions.Entries.OrderBy(static entry => entry.Key, StringComparer.Ordinal).Select(static entry => entry.Value);
+
+    /// <summary>Gets an estimate of the memory that the transactional ids take.</summary>
+    public long Bytes => transactions.Bytes;
 
     public Transaction? Find(string id) => transactions.Entries.GetValueOrDefault(id);
 

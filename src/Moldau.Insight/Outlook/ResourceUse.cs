@@ -10,13 +10,14 @@ public sealed record ResourceUse(string Resource, long Used = 0, long? Limit = n
         Connections = "connections",
         AddressConnections = "connections from one address",
         ProducerIds = "producer ids of one partition",
+        StateBytes = "bytes of memory for state",
         FetchSessions = "fetch sessions",
         ShareSessions = "share sessions";
 
     /// <summary>Gets or sets the configuration key of the limit; null if it has none.</summary>
     public string? Setting { get; set; }
 
-    /// <summary>Gets or sets the address or partition that uses most; null if that is unknown.</summary>
+    /// <summary>Gets or sets the address, partition or kind of state that uses most; null if that is unknown.</summary>
     public string? Holder { get; set; }
 
     /// <summary>Gets or sets the amount that <see cref="Holder"/> uses.</summary>

@@ -3,11 +3,12 @@ using System.Numerics;
 namespace Moldau.Protocol.Transport;
 
 /// <summary>
-/// Divides the heap of a node among everything that grows with the load (docs/adr/0034). The shares are three quarters of it. The rest is
-/// for metadata, the state of logs and coordinators, connections and garbage. Thread-safe.
+/// Divides the heap of a node among everything that grows with the load (docs/adr/0034). Three quarters of it are for work, and the
+/// last one for <see cref="State"/>. Metadata, connections and garbage take what the shares leave unused. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Only the owners of <see cref="Produce"/> wait for another share, which is <see cref="Decompression"/>. There is no cycle.
+/// Only the owners of <see cref="Produce"/> and <see cref="Requests"/> wait for another share: for <see cref="Decompression"/> and
+/// <see cref="Responses"/>. There is no cycle.
 /// </remarks>
 public sealed class MemoryBudget
 {
@@ -37,6 +38,7 @@ public sealed class MemoryBudget
         ClientMetrics = Add("client-metrics", percent: 2);
         Http = Add("http", percent: 3);
         Tables = Add("tables", percent: 7);
+        State = new StateMemory(Add("state", percent: 25), bytes);
         buffers = new Lazy<BufferPool>(() => new BufferPool(SocketBuffers));
     }
 
@@ -99,6 +101,9 @@ public sealed class MemoryBudget
 
     /// <summary>Gets the share for the rows of tables.</summary>
     public MemoryShare Tables { get; }
+
+    /// <summary>Gets the share for producers, groups, committed offsets, transactional ids and share partitions.</summary>
+    public StateMemory State { get; }
 
     /// <summary>Gets the size of the largest Produce request of a client.</summary>
     public long ProduceBytesMax => Bytes / 4;

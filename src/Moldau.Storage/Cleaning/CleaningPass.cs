@@ -173,12 +173,8 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             swap = null;
             swapped = true;
         }
-        catch (OutOfMemoryException failure) when (swap is not null)
-        {
-            // Only a start can tell which of the files count.
-            throw new IOException($"out of memory while the segments of {log.Partition} were being replaced", failure);
-        }
-        catch (Exception failure) when (EndsBeforeSwap(failure) && !log.Closed)
+        // An interrupted swap has taken the directory offline. Only a start can tell which of the files count.
+        catch (Exception failure) when (EndsBeforeSwap(failure) && !log.Closed && !log.Directory.IsOffline)
         {
             // With these files left, the next start would take the completed swap of a later cleaning for an unfinished one.
             if (target is not null)

@@ -178,7 +178,7 @@ internal sealed class Housekeeping : BackgroundLoop
         {
             OffsetCheckpoints.WriteHighWatermarks(directory, store);
         }
-        catch (IOException)
+        catch
         {
             directory.HighWatermarksChanged = true;
             throw;
@@ -227,6 +227,7 @@ internal sealed class Housekeeping : BackgroundLoop
             using HeldLog held = log.Hold();
             if (!held.State.Closed)
                 held.State.Producers.Expire(new Producers.ProducerExpiry(held.State, Now()));
+            held.State.CountProducers();
         }
     }
 

@@ -117,11 +117,13 @@ public sealed class LogDirectory
 
     internal Cleaning.LogCleaner Cleaner => store.LogCleaner;
 
+    internal Producers.NewProducers NewProducers => store.NewProducers;
+
     internal IFileSystem Files => store.Files;
 
     internal FileHandleCache Handles => store.Handles;
 
-    internal IScheduler Scheduler => store.Scheduler;
+    internal GuardedScheduler Scheduler => store.Scheduler;
 
     internal ILogger Logger => store.Logger;
 
@@ -152,6 +154,9 @@ public sealed class LogDirectory
 
     /// <summary>Held while a checkpoint file is written. Taken by blocking work only.</summary>
     internal Lock CheckpointGate { get; } = new();
+
+    /// <summary>Gets whether this thread is changing the checkpoints or the journal.</summary>
+    internal bool IsHeldByThisThread => CheckpointGate.IsHeldByCurrentThread || Journal.IsHeldByThisThread;
 
     /// <summary>Gets or sets the lock on the folder, released when the store closes.</summary>
     internal IDisposable? FolderLock { get; set; }
@@ -252,6 +257,12 @@ public sealed class LogDirectory
         FailedFlushFile.Write(Files, Path);
         Listener.Failed(this, cause);
     }
+
+    /// <inheritdoc cref="GuardedScheduler.Halt"/>
+    public void Halt(Exception cause) => Scheduler.Halt(cause);
+
+    /// <summary>Takes the directory offline although its disk works, and tells nobody: the node is about to stop.</summary>
+    internal void Freeze(Exception cause) => Interlocked.CompareExchange(ref failure, cause, null);
 
     /// <summary>
     /// Returns whether the directory stays online after a failure: only space, descriptors or memory were missing, so the operation had no

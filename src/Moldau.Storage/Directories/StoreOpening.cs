@@ -49,6 +49,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         new InterruptedMoves(store).Resolve(work);
         LeaveTieredLogs();
         RewriteClosedLogs();
+        store.Memory.State.Producers.Expect(work.Count);
         await Task.WhenAll(Directories.Select(OpenAllAsync));
         NoteOffline();
         DoubtCleanStop();
@@ -269,6 +270,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             for (int i = Interlocked.Increment(ref next); i < own.Length; i = Interlocked.Increment(ref next))
             {
                 Open(own[i]);
+                store.Memory.State.Producers.Loaded(1);
                 progress?.Report(new RecoveryProgress(Interlocked.Increment(ref opened), work.Count, own[i].Partition));
             }
         }

@@ -51,6 +51,9 @@ internal sealed class Journal
     /// <summary>Gets or sets how the marks of the journal begin that this start has replayed and deleted; null if there was none.</summary>
     public string? ReplayedMarks { get; set; }
 
+    /// <summary>Gets whether this thread is changing the journal.</summary>
+    public bool IsHeldByThisThread => writeGate.IsHeldByCurrentThread || logsGate.IsHeldByCurrentThread;
+
     /// <summary>Gets whether a round would find space. Only a hint without the lock.</summary>
     public bool HasRoom => configuredBytes > 0 && directory.Space.HasAmpleRoom && !IsFull;
 

@@ -32,7 +32,7 @@ internal sealed class JournalRounds
         createdAt = directory.Scheduler.Time.GetTimestamp();
         // Its own thread, so that it does not wait behind the flushes in place.
         thread = $"journal of {directory.Path}";
-        commit = () => directory.Journal.Commit(round);
+        commit = directory.Scheduler.Guard(() => directory.Journal.Commit(round));
     }
 
     /// <summary>Gets the timestamp at which the round in progress began; 0 if there is none.</summary>

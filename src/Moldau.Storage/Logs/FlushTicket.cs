@@ -42,7 +42,7 @@ internal sealed class FlushTicket
     }
 
     /// <summary>Gets the action that flushes <see cref="Covered"/>. Blocking.</summary>
-    public Action Run => field ??= Flush;
+    public Action Run => field ??= Log.Directory.Scheduler.Guard(Flush);
 
     private void Flush()
     {

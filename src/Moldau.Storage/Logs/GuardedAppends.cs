@@ -77,11 +77,20 @@ internal static class GuardedAppends
     private static void AfterAppend(PartitionLog log, bool rolled)
     {
         LogState now = log.State;
-        if (now.Flush.IsOnAppend || now.End.Offset - now.Flush.InPlace.Offset >= now.Config.FlushMessages)
-            LogFlush.Request(now, FlushScope.All);
-        else if (rolled)
-            LogFlush.Request(now, FlushScope.Rolled);
-        log.Directory.Listener.Appended(log);
+        try
+        {
+            if (now.Flush.IsOnAppend || now.End.Offset - now.Flush.InPlace.Offset >= now.Config.FlushMessages)
+                LogFlush.Request(now, FlushScope.All);
+            else if (rolled)
+                LogFlush.Request(now, FlushScope.Rolled);
+            log.Directory.Listener.Appended(log);
+        }
+        catch (Exception unexpected) when (unexpected is not IOException)
+        {
+            // A flush that counts as requested may never run, and a retry of the batch would wait for it.
+            now.Directory.Halt(unexpected);
+            throw;
+        }
     }
 
     // A thread that writes to a disk that hangs cannot be freed. The node cannot do without its metadata log.

@@ -68,10 +68,25 @@ internal static class LeaderAppend
                     return AppendResult.Fail(verdict.Error, verdict.Message!, start);
                 if (verdict.Duplicate is { } duplicate)
                     return Duplicate(duplicate, context, start);
+                if (verdict.IsFirst && !TryAddProducer(log, header, context))
+                    return AppendResult.Fail(ErrorCode.KafkaStorageError, NewProducers.Refusal, start);
             }
 
             return Write(log, batch, context, marker, out rolled);
         }
+    }
+
+    // Coordinators are never refused: their batches belong to transactions that have begun.
+    private static bool TryAddProducer(LogState log, in RecordBatchHeader batch, in AppendContext context)
+    {
+        if (
+            context.Origin == AppendOrigin.Client
+            && !log.Producers.Knows(batch.ProducerId)
+            && !log.Directory.NewProducers.Admit(log.Partition, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence)
+        )
+            return false;
+        log.Producers.Reserve();
+        return true;
     }
 
     private static AppendResult Write(

@@ -9,9 +9,29 @@ namespace Moldau.Storage.Logs;
 internal static class LogAppend
 {
     /// <summary>
-    /// Appends checked batches. Called with the lock held. <paramref name="markers"/> has an entry for each control batch.
+    /// Appends checked batches. Called with the lock held. <paramref name="markers"/> has an entry for each control batch. Any exception
+    /// but a failure of the disk stops the node: the batches may be written, and their offsets would be assigned again.
     /// </summary>
     public static void Write(
+        LogState log,
+        ReadOnlySpan<byte> batches,
+        in AppendShape shape,
+        ReadOnlySpan<TransactionMarker?> markers,
+        long nowMs
+    )
+    {
+        try
+        {
+            WriteAndApply(log, batches, shape, markers, nowMs);
+        }
+        catch (Exception unexpected) when (unexpected is not IOException)
+        {
+            log.Directory.Halt(unexpected);
+            throw;
+        }
+    }
+
+    private static void WriteAndApply(
         LogState log,
         ReadOnlySpan<byte> batches,
         in AppendShape shape,
@@ -75,6 +95,7 @@ internal static class LogAppend
                 active.Transactions.Append(aborted);
         }
 
+        log.CountProducers();
         if (log.Producers.TakeForgotten() is > 0 and var forgotten)
             log.Directory.ProducersForgotten(log.Partition, forgotten);
     }

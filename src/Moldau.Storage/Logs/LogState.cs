@@ -24,6 +24,7 @@ internal sealed class LogState
         lastStableOffset,
         cleanedTo = -1;
     private int truncations;
+    private long producerBytes;
 
     public LogState(LogDirectory directory, TopicPartition partition, Uuid topicId, string folder, LogConfig config)
     {
@@ -63,6 +64,10 @@ internal sealed class LogState
     /// Taken by blocking work only.
     /// </summary>
     public Lock SwapGate { get; } = new();
+
+    /// <summary>Gets whether this thread holds any lock of the log.</summary>
+    public bool IsHeldByThisThread =>
+        Gate.IsHeldByCurrentThread || Flush.Gate.IsHeldByCurrentThread || SwapGate.IsHeldByCurrentThread || IndexGate.IsHeldByCurrentThread;
 
     public LogDirectory Directory { get; }
 
@@ -107,7 +112,15 @@ internal sealed class LogState
 
     public EpochTable Epochs { get; set; } = new([]);
 
-    public ProducerStateTable Producers { get; set; } = new();
+    public ProducerStateTable Producers
+    {
+        get;
+        set
+        {
+            field = value;
+            CountProducers();
+        }
+    } = new();
 
     /// <summary>Gets or sets the next offset and the position of its batch.</summary>
     public LogMark End
@@ -181,7 +194,15 @@ internal sealed class LogState
     public FlushTicket Ticket { get; set; } = null!;
 
     /// <summary>Gets or sets whether the log is closed or deleted.</summary>
-    public bool Closed { get; set; }
+    public bool Closed
+    {
+        get;
+        set
+        {
+            field = value;
+            CountProducers();
+        }
+    }
 
     /// <summary>Returns the index of the last segment whose base offset is at or below an offset; 0 if there is none.</summary>
     public static int Floor(LogSegment[] segments, long offset)
@@ -232,6 +253,18 @@ internal sealed class LogState
             watermark = HighWatermark;
         // The start of a transaction may be deleted before its end arrives.
         LastStableOffset = unstable >= 0 && unstable < watermark ? Math.Max(unstable, LogStartOffset) : watermark;
+    }
+
+    /// <summary>
+    /// Brings the node's account of producers up to date. Called with the lock held. A log counts once a <see cref="PartitionLog"/> has it.
+    /// </summary>
+    public void CountProducers()
+    {
+        long change = (Closed || Ticket is null ? 0 : Producers.Bytes) - producerBytes;
+        if (change == 0)
+            return;
+        producerBytes += change;
+        Directory.Memory.State.Producers.Add(change);
     }
 
     /// <summary>Sets the high watermark, limited to the offsets of the log. Called with the lock held.</summary>

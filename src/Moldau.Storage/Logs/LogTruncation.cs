@@ -112,6 +112,7 @@ internal static class LogTruncation
         log.Retention.TieredEnd = 0;
         log.Epochs.Clear();
         log.Producers.Clear(offset);
+        log.CountProducers();
         log.UpdateLastStableOffset();
         log.Touched = true;
         log.Verify();

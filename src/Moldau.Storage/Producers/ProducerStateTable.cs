@@ -11,6 +11,9 @@ namespace Moldau.Storage.Producers;
 /// </summary>
 internal sealed class ProducerStateTable
 {
+    // A ProducerState or a verification, with its entry in a dictionary that is half full.
+    private const int ProducerBytes = 256;
+
     private Dictionary<long, ProducerState>? producers;
     private UnstableOffsets? transactions;
     private TransactionVerifications? verifications;
@@ -21,6 +24,9 @@ internal sealed class ProducerStateTable
 
     /// <summary>Gets the number of producers.</summary>
     public int Count => producers?.Count ?? 0;
+
+    /// <summary>Gets an estimate of the memory that the table takes.</summary>
+    public long Bytes => (long)ProducerBytes * (Count + (verifications?.Count ?? 0));
 
     /// <summary>Gets the start of the first transaction that holds back the last stable offset; -1 if there is none.</summary>
     public long FirstUnstableOffset => transactions?.FirstUnstableOffset ?? -1;
@@ -56,6 +62,16 @@ internal sealed class ProducerStateTable
 
     /// <summary>Returns a producer, or null.</summary>
     public ProducerState? Find(ProducerId id) => producers is null ? null : producers.GetValueOrDefault(id.Value);
+
+    /// <summary>Returns whether a producer has state, or is being verified.</summary>
+    public bool Knows(ProducerId id) => Find(id) is not null || verifications?.Contains(id) == true;
+
+    /// <summary>Makes the large allocation that another producer may need, so that it can fail before the batch is written.</summary>
+    public void Reserve()
+    {
+        if (producers is not null && producers.Count == producers.Capacity)
+            producers.EnsureCapacity(2 * producers.Count);
+    }
 
     /// <summary>Returns the producers, ordered by id.</summary>
     public ProducerState[] Ordered()
@@ -105,11 +121,14 @@ internal sealed class ProducerStateTable
         verifications?.Expire(expiry.NowMs, expiry.ExpirationMs);
         if (producers is null)
             return;
-        foreach (ProducerState producer in Ordered())
+        foreach (ProducerState producer in producers.Values)
         {
             if (expiry.HasExpired(producer))
                 producers.Remove(producer.Id.Value);
         }
+
+        if (producers.Count < producers.Capacity / 4)
+            producers.TrimExcess();
     }
 
     /// <summary>Returns how many producers were forgotten at the limit since the last call.</summary>

@@ -7,7 +7,11 @@ namespace Moldau.Storage.Producers;
 /// <param name="Error">The error; none if the batch may be appended or is a duplicate.</param>
 /// <param name="Message">The error message.</param>
 /// <param name="Duplicate">The earlier batch if this one is a duplicate.</param>
-internal readonly record struct SequenceVerdict(ErrorCode Error, string? Message, ProducedBatch? Duplicate);
+internal readonly record struct SequenceVerdict(ErrorCode Error, string? Message, ProducedBatch? Duplicate)
+{
+    /// <summary>Gets whether the batch may be appended, and is the first one of its producer that the log knows.</summary>
+    public bool IsFirst { get; init; }
+}
 
 /// <summary>
 /// Checks a batch against the state of its producer before a leader's append (KIP-98, KIP-360, KIP-890), in this order: whether it is a
@@ -62,7 +66,7 @@ internal static class SequenceCheck
         if (isFromClient && states.Verifications?.CheckSequence(batch, isKnown: producer is { Count: > 0 }) is { } early)
             return Refuse(ErrorCode.OutOfOrderSequenceNumber, early);
         if (producer is null)
-            return default;
+            return new SequenceVerdict { IsFirst = true };
         if (isFromClient && !IsNext(producer, batch))
             return Refuse(
                 ErrorCode.OutOfOrderSequenceNumber,

@@ -16,6 +16,12 @@ internal sealed class TransactionVerifications
     private readonly Dictionary<long, Verification> pending = [];
     private long lastGuard;
 
+    /// <summary>Gets the number of verifications.</summary>
+    public int Count => pending.Count;
+
+    /// <summary>Returns whether a producer is being verified.</summary>
+    public bool Contains(ProducerId producer) => pending.ContainsKey(producer);
+
     /// <summary>Begins or repeats a verification, and returns its guard.</summary>
     /// <param name="producer">The producer.</param>
     /// <param name="epoch">The epoch of the producer.</param>

@@ -81,8 +81,14 @@ internal static class IndexRebuild
         segment.IsRebuilding = true;
         _ = log.Directory.RunBlocking(() =>
         {
-            TryRebuild(log, segment, isForced);
-            segment.IsRebuilding = false;
+            try
+            {
+                TryRebuild(log, segment, isForced);
+            }
+            finally
+            {
+                segment.IsRebuilding = false;
+            }
         });
     }
 

@@ -12,6 +12,7 @@ internal sealed class ServerProcess : IDisposable
 {
     private readonly NativeMemoryTrimmer memory;
     private readonly LineLogger loggers;
+    private readonly OutOfMemoryExit outOfMemory = new();
     private readonly TelemetryExport? telemetry;
 
     /// <summary>Initializes the process.</summary>
@@ -30,7 +31,12 @@ internal sealed class ServerProcess : IDisposable
             StoreProviders = ProgramStores.Providers,
             SupplementOf = static topic => SchemaIdSupplement.For(topic, laterHistories: 0),
             // Fail fast: this process has nothing but nodes.
-            LoopFailed = static (_, loop, e) => Environment.FailFast($"{loop}: {e.Message}", e),
+            LoopFailed = (node, loop, e) =>
+            {
+                outOfMemory.Check(node, e);
+                Environment.FailFast($"{loop}: {e.Message}", e);
+            },
+            Created = node => outOfMemory.Node = node,
         };
         memory = new NativeMemoryTrimmer(Time);
         telemetry = TelemetryExport.IsWanted && !isDrill ? new TelemetryExport() : null;
@@ -51,6 +57,7 @@ internal sealed class ServerProcess : IDisposable
     public void Dispose()
     {
         memory.Dispose();
+        outOfMemory.Dispose();
         telemetry?.Dispose();
         loggers.Dispose();
     }

@@ -74,9 +74,9 @@ public sealed class CleanerBudgetTests
         );
 
     [Fact]
-    public void Retention_that_runs_out_of_memory_is_repeated_and_never_ends_the_node() =>
+    public void Retention_that_runs_out_of_memory_while_it_removes_a_segment_stops_the_node_and_is_repeated_after_the_start() =>
         SmallNode.Run(
-            static async (world, lines) =>
+            static async (world, _) =>
             {
                 int failures = 1;
                 await WriteAsync(world, [Keyed(world.Now() - HourMs, [1])], ("cleanup.policy", "delete"), ("retention.ms", "1800000"));
@@ -86,10 +86,12 @@ public sealed class CleanerBudgetTests
                     && failures-- > 0
                         ? throw new OutOfMemoryException()
                         : null;
+                Assert.Equal(NodeExit.Failed, await world.Node.Completion);
+                Assert.IsType<OutOfMemoryException>(world.Node.Failure);
+                await world.StartNodeAsync();
                 await world.PassAsync(400);
                 PartitionLog log = world.Node.Services.Store.Find(new TopicPartition("t", 0))!;
                 Assert.Equal((1L, 1), (log.LogStartOffset.Value, log.SegmentCount));
-                Assert.Contains("log-housekeeping", Assert.Single(lines.Of(SmallNode.OutOfMemory)), StringComparison.Ordinal);
                 Assert.Null(world.Node.Failure);
             }
         );

@@ -71,7 +71,19 @@ internal sealed class NodeWorld : IDisposable
     }
 
     /// <summary>Starts a node, and its machine if necessary.</summary>
-    public async Task StartNodeAsync(params (string Key, string Value)[] settings)
+    public Task StartNodeAsync(params (string Key, string Value)[] settings) =>
+        Create(settings).Scheduler.Start("start", () => Node.StartAsync());
+
+    /// <summary>Returns why a node does not start.</summary>
+    public async Task<NodeStartException> RefusedStartAsync(params (string Key, string Value)[] settings)
+    {
+        NodeStartException? refusal = null;
+        await Create(settings)
+            .Scheduler.Start("start", async () => refusal = await Assert.ThrowsAsync<NodeStartException>(() => Node.StartAsync()));
+        return refusal!;
+    }
+
+    private SimulatedProcess Create((string Key, string Value)[] settings)
     {
         SimulatedProcess process = Machine.Process ?? Machine.Start();
         var given = new Dictionary<string, string>
@@ -90,7 +102,7 @@ internal sealed class NodeWorld : IDisposable
             ServeMonitor = ServeMonitor,
             Store = (ObjectStores.IObjectStore?)Store ?? StoreOf(given, process),
         };
-        await process.Scheduler.Start("start", () => Node.StartAsync());
+        return process;
     }
 
     /// <summary>Returns an empty store for a node that has tiered storage.</summary>

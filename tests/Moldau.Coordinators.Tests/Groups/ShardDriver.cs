@@ -179,7 +179,14 @@ internal sealed class ShardDriver : IShardServices
     /// <summary>Returns a driver whose shard has loaded the log of this one.</summary>
     /// <param name="committed">The number of records below the high watermark; null for all. If there are others, <see cref="Commit"/>
     /// commits them.</param>
-    public ShardDriver Reload(int? committed = null) => new(this, Log, committed ?? Log.Count);
+    public ShardDriver Reload(int? committed = null)
+    {
+        var loaded = new ShardDriver(this, Log, committed ?? Log.Count);
+        // An estimate that drifts with drafts and failed writes would refuse groups in the end. A load may write records of its own.
+        if (loaded.Log.Count == Log.Count)
+            Assert.Equal(Shard.StateBytes, loaded.Shard.StateBytes);
+        return loaded;
+    }
 
     /// <summary>Returns a driver whose shard has loaded only the committed records, as after a crash.</summary>
     public ShardDriver Crash() => new(this, [.. Log.Take(committed)], committed);

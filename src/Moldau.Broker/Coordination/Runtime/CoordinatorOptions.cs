@@ -3,6 +3,7 @@ using Moldau.Coordinators.Runtime;
 using Moldau.Insight;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Coordination.Runtime;
 
@@ -29,6 +30,9 @@ internal sealed record CoordinatorOptions
 
     /// <summary>Gets the number of bytes that are read at a time while a partition is loaded.</summary>
     public required int LoadBufferBytes { get; init; }
+
+    /// <summary>Gets the memory budget of the node.</summary>
+    public MemoryBudget Memory { get; init; } = new();
 
     /// <summary>Gets the codec of the batches that the coordinator writes.</summary>
     public CompressionType Compression { get; init; } = CompressionType.None;

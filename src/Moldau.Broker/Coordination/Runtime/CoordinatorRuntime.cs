@@ -199,15 +199,15 @@ internal sealed class CoordinatorRuntime<TShard>(CoordinatorServices<TShard> ser
         }
     }
 
-    private void Reload(ShardLoop<TShard> shard)
+    private bool Reload(ShardLoop<TShard> shard)
     {
         lock (gate)
         {
             if (shards.GetValueOrDefault(shard.Leadership.Partition) != shard)
-                return;
-            services.Logger.CoordinatorOutOfSync(shard.Name);
+                return false;
             Unload(shard.Leadership.Partition);
             Load(shard.Leadership);
+            return true;
         }
     }
 }

@@ -19,6 +19,12 @@ internal interface ICoordinatorLog
     /// <summary>Gets the size of the largest batch that the topic accepts.</summary>
     int BatchBytesMax { get; }
 
+    /// <summary>Gets whether the partition has replicas on other brokers.</summary>
+    bool HasOtherReplicas => false;
+
+    /// <summary>Gets the size of the log.</summary>
+    long SizeInBytes => 0;
+
     /// <summary>Gets the offset of the next record.</summary>
     long EndOffset { get; }
 

@@ -21,6 +21,10 @@ internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpo
 
     public int BatchBytesMax => partition.Config.MaxMessageBytes;
 
+    public bool HasOtherReplicas => partition.HasOtherReplicas;
+
+    public long SizeInBytes => partition.SizeInBytes;
+
     public long EndOffset => partition.LogEndOffset;
 
     public long HighWatermark

@@ -15,8 +15,16 @@ internal sealed class PendingRequestTable
     public ReplyToken Add(PendingRequest request)
     {
         var token = new ReplyToken(++lastToken);
-        pending.Add(token, request);
-        return token;
+        try
+        {
+            pending.Add(token, request);
+            return token;
+        }
+        catch (OutOfMemoryException)
+        {
+            request.Fail(ErrorCode.NotCoordinator);
+            throw;
+        }
     }
 
     public void Answer(Reply reply)
@@ -34,6 +42,14 @@ internal sealed class PendingRequestTable
         lastFailed = Math.Max(lastFailed, token.Value);
         if (pending.Remove(token, out PendingRequest? request))
             request.Fail(error);
+    }
+
+    /// <summary>Answers all requests with an error.</summary>
+    public void FailAll(ErrorCode error)
+    {
+        foreach (PendingRequest request in pending.Values)
+            request.Fail(error);
+        pending.Clear();
     }
 }
 

@@ -61,6 +61,13 @@ internal sealed class ShardCommits(
             complete(first.Result, error);
     }
 
+    /// <summary>Drops all results, and ends.</summary>
+    public void Forget()
+    {
+        waiting.Clear();
+        ended.Cancel();
+    }
+
     private void Watch()
     {
         bool isPending = waiting.Count > 0 || (!isOver && log.HighWatermark < written);

@@ -11,6 +11,9 @@ internal sealed class ShardLoader(ICoordinatorShard shard, ICoordinatorLog log, 
     private readonly CoordinatorRecordCodec codec = new(options.Kind);
     private long next;
 
+    /// <summary>Gets what counts the state while it grows; null if nothing does.</summary>
+    public ShardMemory? Memory { get; init; }
+
     /// <summary>Gets the offset up to which all records have been replayed.</summary>
     public long End { get; private set; }
 
@@ -68,6 +71,8 @@ internal sealed class ShardLoader(ICoordinatorShard shard, ICoordinatorLog log, 
         {
             RecordBatchHeader header = walk.Current;
             ReplayBatch(header, batches.Slice(walk.Position, header.SizeInBytes));
+            Memory?.Loaded(header.SizeInBytes);
+            Memory?.Count(shard.StateBytes);
             next = header.LastOffset + 1;
             End = Math.Max(End, next);
         }

@@ -13,7 +13,8 @@ namespace Moldau.Broker.Coordination.Runtime;
 /// <remarks>
 /// Failures: a log that cannot be read is read again after a pause until the leadership ends; an invalid record leaves the shard out of service
 /// (NOT_COORDINATOR) until the next leader epoch. The shard answers requests whose records cannot be appended or committed. An operation
-/// that throws is answered with UNKNOWN_SERVER_ERROR; only a violated invariant ends the node.
+/// that throws is answered with UNKNOWN_SERVER_ERROR; only a violated invariant ends the node. After a failed allocation the
+/// shard is discarded and loaded again; one during the load ends the node.
 /// </remarks>
 internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
     where TShard : class, ICoordinatorShard
@@ -29,28 +30,30 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
 
     private readonly TShard shard;
     private readonly CoordinatorServices<TShard> services;
-    private readonly Action<ShardLoop<TShard>> reload;
+    private readonly Func<ShardLoop<TShard>, bool> reload;
     private readonly EventLoop loop;
     private readonly TimerQueue timers = new();
     private readonly PendingRequestTable requests = new();
     private readonly ShardCommits commits;
+    private readonly ShardMemory memory;
     private readonly CancellationTokenSource ended = new();
     private ShardWriter? writer;
     private Task loading = Task.CompletedTask;
     private volatile ShardState state = ShardState.Loading;
     private int leaderEpoch;
+    private bool isDiscarded;
     private IClusterView cluster;
 
     /// <summary>Initializes a loop that has yet to be started.</summary>
     /// <param name="leadership">The partition to load.</param>
     /// <param name="services">What the shards of the coordinator share.</param>
     /// <param name="cluster">The current metadata.</param>
-    /// <param name="reload">Replaces this loop by a new one, called when the log has records that the shard has not replayed.</param>
+    /// <param name="reload">Replaces this loop by a new one, which replays the log. Returns false if it was replaced before.</param>
     public ShardLoop(
         PartitionLeadership leadership,
         CoordinatorServices<TShard> services,
         IClusterView cluster,
-        Action<ShardLoop<TShard>> reload
+        Func<ShardLoop<TShard>, bool> reload
     )
     {
         Leadership = leadership;
@@ -64,8 +67,12 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
             services.Scheduler,
             services.Purgatory,
             new LoopTimers(() => timers.NextDeadlineMs ?? long.MaxValue, FireTimers, Report)
-        );
+        )
+        {
+            Discard = Discard,
+        };
         commits = new ShardCommits(leadership.Log, services.Options.WriteTimeout, work => loop.Post(work), ReportCommits, Complete);
+        memory = new ShardMemory(services.Options, leadership.Log);
         shard = services.NewShard(this);
     }
 
@@ -122,6 +129,10 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
 
     IClusterView IShardContext.Cluster => cluster;
 
+    bool IShardContext.AdmitsNew() => memory.AdmitsNew();
+
+    bool IShardContext.AdmitsMore() => memory.AdmitsMore();
+
     /// <summary>Shows the shard new metadata.</summary>
     public void ClusterChanged(IClusterView changed, ClusterChange change) =>
         loop.Post(
@@ -142,6 +153,7 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
         loop.Post(Unload);
         await loop.StopAsync();
         writer?.Dispose();
+        memory.Count(0);
     }
 
     /// <summary>Runs an operation of the shard and completes with its answer.</summary>
@@ -216,7 +228,8 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
     private async Task LoadAsync(Task former)
     {
         await former;
-        var loader = new ShardLoader(shard, Leadership.Log, services.Options, services.LoadTurns);
+        var loader = new ShardLoader(shard, Leadership.Log, services.Options, services.LoadTurns) { Memory = memory };
+        memory.BeginLoad();
         ShardState loaded = ShardState.Ended;
         try
         {
@@ -225,7 +238,7 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
                 services.Logger.UnknownCoordinatorRecords(Name, loader.UnknownRecords);
             if (!IsOver)
             {
-                writer = new ShardWriter(shard, Leadership.Log, services.Options, loader.End, Report);
+                writer = new ShardWriter(shard, Leadership.Log, services.Options, loader.End, Report) { Memory = memory };
                 CarryOut(shard.OnLoaded(NowMs));
                 // Records of the former leader may not be committed yet.
                 commits.Watch(writer.End);
@@ -233,11 +246,12 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
                 loaded = ShardState.Active;
             }
         }
-        catch (Exception corruption) when (corruption is not (InvariantViolationException or OperationCanceledException))
+        catch (Exception corruption) when (LoopEvent.IsContained(corruption) && corruption is not OperationCanceledException)
         {
             services.Logger.CoordinatorCorrupt(Name, corruption);
         }
 
+        memory.EndLoad();
         state = loaded;
         loop.Start();
     }
@@ -266,13 +280,13 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
             return;
         }
 
-        ReportCommits();
         ReplyToken token = requests.Add(request);
         try
         {
+            ReportCommits();
             CarryOut(operation(shard, NowMs, token));
         }
-        catch (Exception e) when (e is not InvariantViolationException)
+        catch (Exception e) when (LoopEvent.IsContained(e))
         {
             requests.Fail(token, ErrorCode.UnknownServerError);
             throw;
@@ -301,8 +315,8 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
             commits.Await(result, writer!.End);
         else if (result.HasWrites)
             commits.Watch(writer!.End);
-        if (writer!.IsOutOfSync)
-            reload(this);
+        if (writer!.IsOutOfSync && reload(this))
+            services.Logger.CoordinatorOutOfSync(Name);
     }
 
     private ErrorCode Write(CoordinatorResult result)
@@ -320,7 +334,7 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
         {
             CarryOut(result.Complete(NowMs, outcome));
         }
-        catch (Exception e) when (e is not InvariantViolationException)
+        catch (Exception e) when (LoopEvent.IsContained(e))
         {
             // The results after this one must still be completed.
             Report(e);
@@ -341,7 +355,7 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
             {
                 CarryOut(shard.OnTimer(NowMs, timer));
             }
-            catch (Exception e) when (e is not InvariantViolationException)
+            catch (Exception e) when (LoopEvent.IsContained(e))
             {
                 Report(e);
                 timers.Apply(new TimerCommand(timer, dueMs + (long)CoordinatorTimerRetry.TotalMilliseconds));
@@ -351,7 +365,7 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
 
     private void ReportCommits()
     {
-        if (shard.OnCommitted(NowMs, Leadership.Log.HighWatermark) is { } result)
+        if (!isDiscarded && shard.OnCommitted(NowMs, Leadership.Log.HighWatermark) is { } result)
             CarryOut(result);
     }
 
@@ -360,6 +374,17 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
     // Shards use wall-clock time, which their records contain and which may jump. Timers run on the loop's monotonic clock.
     private TimerCommand OnLoopClock(TimerCommand command, long nowMs) =>
         command.DeadlineMs is { } deadlineMs ? command with { DeadlineMs = loop.NowMs + deadlineMs - nowMs } : command;
+
+    // The shard may be half changed, and is not called again.
+    private void Discard()
+    {
+        (state, isDiscarded) = (ShardState.Ended, true);
+        timers.Clear();
+        commits.Forget();
+        requests.FailAll(ErrorCode.NotCoordinator);
+        services.Options.Memory.ReportOutOfMemory($"the coordinator of {Name}, which is loaded again");
+        reload(this);
+    }
 
     private void Unload()
     {

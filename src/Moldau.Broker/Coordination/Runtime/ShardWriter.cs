@@ -1,3 +1,4 @@
+using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Runtime;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
@@ -28,6 +29,9 @@ internal sealed class ShardWriter(
     private readonly RecordBatchBuilder builder = new(BatchOptions(options, null));
     private readonly List<CoordinatorRecord> inBatch = [];
     private TransactionalWrite? transaction;
+
+    /// <summary>Gets what counts the state; null if nothing does.</summary>
+    public ShardMemory? Memory { get; init; }
 
     /// <summary>Gets the offset after the last record that the shard has replayed.</summary>
     public long End { get; private set; } = end;
@@ -159,9 +163,10 @@ internal sealed class ShardWriter(
                 shard.ReplayEndTransaction(End, marker.Producer, marker.IsCommitted);
             else
                 ReplayBatch();
+            Memory?.Count(shard.StateBytes);
             error = Append(batch, records, guard, end?.Version ?? 0);
         }
-        catch (Exception e) when (e is not InvariantViolationException)
+        catch (Exception e) when (LoopEvent.IsContained(e))
         {
             report(e);
         }
@@ -170,6 +175,7 @@ internal sealed class ShardWriter(
             shard.Undo.Commit();
         else
             shard.Undo.Revert();
+        Memory?.Count(shard.StateBytes);
         return error;
     }
 

@@ -43,6 +43,8 @@ internal sealed class OffsetVerification(
             return (ErrorCode.NotCoordinator, default);
         // Coordinators write without sequence numbers.
         ErrorCode error = hosted!.BeginVerification(claim.Producer, claim.Epoch, sequence: -1, adds, out VerificationGuard guard);
+        if (error == ErrorCode.KafkaStorageError)
+            error = CoordinatorErrors.NoMemory;
         if (error == ErrorCode.None && guard != VerificationGuard.None)
             error = ToClient((await verifier.VerifyAsync(claim, [offsets], adds))[0], version);
         return (error, new TransactionalWrite(claim.Producer, claim.Epoch, guard));

@@ -3,6 +3,7 @@ using Moldau.Broker.Coordination.Transactions;
 using Moldau.Broker.Requests;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
 using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
@@ -15,11 +16,15 @@ namespace Moldau.Broker.Handlers;
 /// v3 continues a producer (KIP-360), v4 PRODUCER_FENCED, v6 two-phase commit (KIP-939). v6 may still change in Kafka and is served only with
 /// <c>unstable.api.versions.enable</c>. Errors: INVALID_REQUEST (an empty transactional id, or half of an id and epoch),
 /// INVALID_TRANSACTION_TIMEOUT, CONCURRENT_TRANSACTIONS, PRODUCER_FENCED (before v4 INVALID_PRODUCER_EPOCH), NOT_COORDINATOR,
-/// COORDINATOR_LOAD_IN_PROGRESS (also if the controller has not assigned a block of ids), COORDINATOR_NOT_AVAILABLE,
-/// TRANSACTIONAL_ID_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED.
+/// COORDINATOR_LOAD_IN_PROGRESS (also if the controller has not assigned a block of ids, or the node has no memory for another producer),
+/// COORDINATOR_NOT_AVAILABLE, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED.
 /// </remarks>
-internal sealed class InitProducerIdHandler(ProducerIdAllocator producerIds, TransactionCoordinator transactions, bool servesUnstable)
-    : ApiHandler<InitProducerIdRequest, InitProducerIdResponse>(ApiKey.InitProducerId, 0, servesUnstable ? HighestUnstable : HighestStable)
+internal sealed class InitProducerIdHandler(
+    ProducerIdAllocator producerIds,
+    TransactionCoordinator transactions,
+    StateAccount memory,
+    bool servesUnstable
+) : ApiHandler<InitProducerIdRequest, InitProducerIdResponse>(ApiKey.InitProducerId, 0, servesUnstable ? HighestUnstable : HighestStable)
 {
     private const short HighestStable = 5,
         HighestUnstable = 6;
@@ -49,7 +54,7 @@ internal sealed class InitProducerIdHandler(ProducerIdAllocator producerIds, Tra
             return;
         }
 
-        if (await producerIds.NextAsync() is not { } id)
+        if (!(request.ProducerId < 0 ? memory.AdmitsNew() : memory.AdmitsMore()) || await producerIds.NextAsync() is not { } id)
         {
             response.ErrorCode = (short)ErrorCode.CoordinatorLoadInProgress;
             return;

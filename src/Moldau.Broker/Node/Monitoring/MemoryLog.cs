@@ -10,6 +10,10 @@ internal sealed class MemoryLog(MemoryBudget memory, TimeProvider time, ILogger 
         static share => share,
         _ => new WarningLimiter(time, Limits.RepeatedWarning)
     );
+    private readonly Dictionary<StateAccount, WarningLimiter> refusals = memory.State.Accounts.ToDictionary(
+        static account => account,
+        _ => new WarningLimiter(time, Limits.RepeatedWarning)
+    );
     private readonly WarningLimiter failures = new(time, Limits.RepeatedWarning, burst: 3);
 
     /// <summary>Begins to log.</summary>
@@ -17,6 +21,8 @@ internal sealed class MemoryLog(MemoryBudget memory, TimeProvider time, ILogger 
     {
         memory.Exhausted += Exhausted;
         memory.OutOfMemory += OutOfMemory;
+        memory.State.Refused += Refused;
+        memory.State.Exceeded += () => logger.StateExceedsShare(memory.State.DescribeNeed(isExhausted: false));
     }
 
     private static bool ShouldLog(WarningLimiter limiter, out int times)
@@ -29,6 +35,20 @@ internal sealed class MemoryLog(MemoryBudget memory, TimeProvider time, ILogger 
     {
         if (ShouldLog(shortages[share], out int times))
             logger.MemoryShort(share.Name, share.Used, share.Limit, share.Waiting, times);
+    }
+
+    private void Refused(StateAccount account)
+    {
+        StateMemory state = memory.State;
+        if (ShouldLog(refusals[account], out int times))
+            logger.StateRefused(
+                account.Name,
+                times,
+                state.Share.Used,
+                state.Share.Limit,
+                account.Bytes + account.Headroom,
+                state.NewClientsLimit
+            );
     }
 
     private void OutOfMemory(string work)

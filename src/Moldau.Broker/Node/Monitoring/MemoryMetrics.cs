@@ -26,6 +26,10 @@ internal sealed class MemoryMetrics(MemoryBudget memory, NetworkServer network)
             OfShares("shortages", MetricKind.Counter, "{operation}", "How often work has waited or done with less.", static share =>
                 share.Shortages
             ),
+            OfState("state_bytes", MetricKind.Gauge, "By", "The estimated size of each kind of state.", static account => account.Bytes),
+            OfState("state_refusals", MetricKind.Counter, "{refusal}", "How often state was refused for lack of memory.", static account =>
+                account.Refusals
+            ),
             new(
                 $"{Prefix}client_bytes",
                 MetricKind.Gauge,
@@ -44,7 +48,7 @@ internal sealed class MemoryMetrics(MemoryBudget memory, NetworkServer network)
                 $"{Prefix}allocation_failures",
                 MetricKind.Counter,
                 "{failure}",
-                "How often background work has run out of memory, and was repeated.",
+                "How often a request or background work has run out of memory, and the node went on.",
                 () => memory.OutOfMemoryCount
             ),
         ];
@@ -54,6 +58,13 @@ internal sealed class MemoryMetrics(MemoryBudget memory, NetworkServer network)
         {
             foreach (MemoryShare share in memory.Shares)
                 sink.Add(value(share), "share", share.Name);
+        });
+
+    private MetricFamily OfState(string name, MetricKind kind, string unit, string help, Func<StateAccount, long> value) =>
+        new(Prefix + name, kind, unit, help, sink =>
+        {
+            foreach (StateAccount account in memory.State.Accounts)
+                sink.Add(value(account), "kind", account.Name);
         });
 
     private void AddClients(MetricSink sink)

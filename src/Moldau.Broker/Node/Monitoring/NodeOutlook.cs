@@ -2,6 +2,7 @@ using Moldau.Broker.Insight;
 using Moldau.Broker.Node.Parts;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Node.Monitoring;
@@ -20,9 +21,19 @@ internal sealed class NodeOutlook(NodeContext node, StoragePart storage, IReadOn
         return new OutlookReport
         {
             Version = ProcessMetrics.Version,
-            Resources = [.. parts.SelectMany(static part => part.Resources), .. ProducerIds(logs)],
+            Resources = [.. parts.SelectMany(static part => part.Resources), .. ProducerIds(logs), State(node.Memory.State)],
             Obstacles = obstacles.Of(logs),
             Failures = node.Logger.Failures?.Read() ?? [],
+        };
+    }
+
+    private static ResourceUse State(StateMemory state)
+    {
+        StateAccount most = state.Accounts.MaxBy(static account => account.Bytes + account.Headroom)!;
+        return new ResourceUse(ResourceUse.StateBytes, state.Share.Used, state.NewClientsLimit)
+        {
+            Holder = most.Name,
+            Held = most.Bytes + most.Headroom,
         };
     }
 

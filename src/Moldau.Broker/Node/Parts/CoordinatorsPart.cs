@@ -47,7 +47,12 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
                 .. GroupHandlerList.All(groups, known, protocols, Coordinators.ShareOffsets, finder, node.Leadership, tables),
                 .. GroupHandlerList.Share(groups, protocols, Coordinators.ShareOffsets, latest, node.Metadata),
                 .. GroupHandlerList.Streams(groups, protocols, topics.ApplicationCreation),
-                new InitProducerIdHandler(producerIds!, transactions, node.Options.Values.Get(NodeKeys.UnstableApiVersionsEnable)),
+                new InitProducerIdHandler(
+                    producerIds!,
+                    transactions,
+                    node.Memory.State.Producers,
+                    node.Options.Values.Get(NodeKeys.UnstableApiVersionsEnable)
+                ),
                 new AddPartitionsToTxnHandler(transactions, node.Metadata, node.Scheduler),
                 new AddOffsetsToTxnHandler(transactions, groups, creation),
                 new TxnOffsetCommitHandler(groups, known, new OffsetVerification(groups, finder, Coordinators.Verifier, AreVerified)),
@@ -90,7 +95,8 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             node.Scheduler,
             node.Purgatory,
             node.Logger,
-            node.Events
+            node.Events,
+            node.Memory
         );
         topics.AutoCreation.InternalTopics = [.. topics.AutoCreation.InternalTopics, .. Coordinators.Topics];
         return Task.CompletedTask;

@@ -78,6 +78,7 @@ internal sealed class ListenersPart(
             AddressRates = node.AddressRates,
             Metrics = node.Requests,
             Budget = node.Memory,
+            Sizes = new ResponseSizes(node.Metadata, node.Memory.State),
             Gate = gate,
             Filter = node.RequestFilter,
             Outcomes = node.Outcomes,

@@ -78,6 +78,12 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         {
             account.Judge(long.MinValue, long.MaxValue, DamageState.Waiting, (failure.InnerException ?? failure).Message.TrimEnd('.'));
         }
+        catch (OutOfMemoryException)
+        {
+            // The loop repeats its turn, with the repairs that are due.
+            DueMs = NowMs;
+            throw;
+        }
 
         Notice();
         DueMs = Math.Min(DueMs, NowMs + (long)Backoff.WithoutJitter(FirstRetry, LongestRetry, attempts - 1).TotalMilliseconds);

@@ -219,6 +219,7 @@ internal sealed class ClientConnection : IResponseOwner
             if (!IsClosed)
                 await responses.WaitUntilDrainedAsync();
             Accounting?.End();
+            Leases.DropReserved();
             // Not aborted, so that the last answers arrive.
             if (!IsClosed)
                 await connection.DisposeAsync();
@@ -459,7 +460,8 @@ internal sealed class ClientConnection : IResponseOwner
             parts.Fatal(e);
             return;
         }
-        catch (Exception e) when (e is IOException or OperationCanceledException)
+        // Clients retry after a lost connection, but not after UNKNOWN_SERVER_ERROR. Interrupted changes are handled by their owners.
+        catch (Exception e) when (e is IOException or OperationCanceledException or OutOfMemoryException)
         {
             context.SendsNoAnswer = true;
             Fail(e);
@@ -513,6 +515,8 @@ internal sealed class ClientConnection : IResponseOwner
             );
         else if (Listener.Tls is { } tls && TlsHandshakes.ExplainAlert(cause, tls) is { } refusal)
             ReportMismatch(refusal);
+        else if (cause is OutOfMemoryException)
+            parts.Budget.ReportOutOfMemory("a request, whose connection is closed");
         else if (cause is not (IOException or OperationCanceledException))
             parts.Logger.ConnectionFailed(Remote, cause);
         else if (!IsClosed)

@@ -6,23 +6,24 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Broker.Requests.Connections;
 
 /// <summary>
-/// Takes the memory of one connection from the budget: for a request that outgrows the receive buffer, and for responses that the socket
-/// does not take at once. The connections of nodes are counted, but wait only with the largest requests.
+/// Takes the memory of one connection from the budget: for a request that outgrows the receive buffer, for a response that is expected
+/// to be large, and for others that the socket does not take at once. The connections of nodes are counted, but wait only with the largest requests.
 /// </summary>
 internal sealed class ConnectionLeases(ClientConnection connection, ServerParts parts)
 {
     // A response is held as objects too, which take about seven times its encoded size.
     private const int ResponseWeight = 8;
 
-    // Responses up to this size, without the records in files, are never refused.
-    private const int SmallResponseBytes = 64 * 1024;
+    /// <summary>Responses up to this size, without the records in files, never wait and are never refused.</summary>
+    public const int SmallResponseBytes = 64 * 1024;
 
     // The smallest buffers of a send that waits. TLS has those of SslStream in addition.
     private const int PlainSendBytes = 8 * 1024,
         EncryptedSendBytes = 32 * 1024;
 
     private volatile Transfer? request,
-        response;
+        response,
+        reserved;
     private volatile bool isWaiting;
 
     /// <summary>Gets the last request that has taken memory.</summary>
@@ -31,8 +32,11 @@ internal sealed class ConnectionLeases(ClientConnection connection, ServerParts 
     /// <summary>Gets the last send that has taken memory.</summary>
     public Transfer? Response => response;
 
+    /// <summary>Gets the memory of a response that is being built, or waits for earlier ones to be sent; null if it is being sent.</summary>
+    public Transfer? Reserved => reserved == response ? null : reserved;
+
     /// <summary>Gets the memory that the connection holds.</summary>
-    public long Bytes => (request?.Bytes ?? 0) + (response?.Bytes ?? 0);
+    public long Bytes => (request?.Bytes ?? 0) + (response?.Bytes ?? 0) + (Reserved?.Bytes ?? 0);
 
     /// <summary>Gets whether a request waits for memory.</summary>
     public bool IsWaiting => isWaiting;
@@ -69,19 +73,43 @@ internal sealed class ConnectionLeases(ClientConnection connection, ServerParts 
         return request = new Transfer(share, lease, size);
     }
 
+    /// <summary>Takes the memory of a response before it is built. Returns null for a node, which does not wait.</summary>
+    /// <exception cref="OperationCanceledException">The connection was closed.</exception>
+    public async ValueTask<Transfer?> ReserveResponseAsync(long bytes)
+    {
+        if (IsNode)
+            return null;
+        MemoryShare share = parts.Budget.Responses;
+        MemoryLease lease = await share.TakeAsync(Math.Min(bytes, share.Limit), Client.Responses, connection.Closed);
+        return reserved = new Transfer(share, lease, lease.Bytes / ResponseWeight);
+    }
+
+    /// <summary>Returns the memory of a response that will never be sent, because the connection has ended.</summary>
+    public void DropReserved() => reserved?.Dispose();
+
     /// <summary>
     /// Takes the memory of responses whose send has to wait. They exist already, so that waiting would free nothing: if large ones find no
     /// room, the connection is closed, and the client asks again. Returns null if nothing is taken.
     /// </summary>
-    public Transfer? TakeForResponses(WireWriter writer)
+    /// <param name="writer">The responses.</param>
+    /// <param name="own">The memory that was reserved for one of them; null if none was.</param>
+    public Transfer? TakeForResponses(WireWriter writer, Transfer? own = null)
     {
         // Small sends also wait for the system call that they share with others.
-        if (writer.Length <= TransportLimits.BatchedSendBytes)
+        if (writer.Length <= TransportLimits.BatchedSendBytes && own is null)
             return null;
         (long encoded, bool holdsColdCache) = Measure(writer.Segments);
         if (IsNode && !holdsColdCache)
             return null;
         long bytes = Math.Max(ResponseWeight * encoded, connection.Listener.Tls is null ? PlainSendBytes : EncryptedSendBytes);
+        if (own?.Bytes >= bytes && !holdsColdCache)
+        {
+            own.BeginSend(writer.Length);
+            return response = own;
+        }
+
+        // The estimate was too small. Its memory is returned afterwards, so that no other response is built with it.
+        using Transfer? outgrown = own;
         MemoryShare share = parts.Budget.Responses;
         MemoryLease lease;
         if (encoded <= SmallResponseBytes)

@@ -19,12 +19,16 @@ internal sealed class ResponseBatch(RequestMetrics metrics, IResponseOwner owner
     /// <summary>Gets whether the connection is to be closed after this batch.</summary>
     public bool EndsConnection { get; private set; }
 
+    /// <summary>Gets the memory that was reserved for the last of the responses that has some.</summary>
+    public Transfer? Reserved { get; private set; }
+
     /// <summary>Gets whether no further response is to be added.</summary>
     public bool IsFull => EndsConnection || contexts.Count >= Limits.ResponsesPerSend || regionBytes >= BytesPerSend;
 
     public void Add(RequestContext context)
     {
         contexts.Add(context);
+        Reserved = context.Reserved ?? Reserved;
         regionBytes += context.ResponseBytesHint;
         EndsConnection = context.ClosesConnection || context.IsLastAnswer;
     }
@@ -75,6 +79,7 @@ internal sealed class ResponseBatch(RequestMetrics metrics, IResponseOwner owner
     {
         contexts.Clear();
         regionBytes = 0;
+        Reserved = null;
         EndsConnection = false;
     }
 }

@@ -180,7 +180,7 @@ internal sealed class ResponseQueue : IPutOff
                         if (writer.Length > 0 && !Volatile.Read(ref isClosed))
                         {
                             ValueTask sending = connection.SendAsync(writer.Segments, CancellationToken.None);
-                            using Transfer? transfer = sending.IsCompleted ? null : leases.TakeForResponses(writer);
+                            using Transfer? transfer = sending.IsCompleted ? null : leases.TakeForResponses(writer, batch.Reserved);
                             await sending;
                         }
                     }

@@ -49,6 +49,9 @@ internal sealed record ServerParts(
     /// <summary>Gets what is called at least every 30 seconds, so that it needs no timer that wakes an idle node.</summary>
     public Action? Housekeeping { get; init; }
 
+    /// <summary>Gets what estimates large responses; null: they are built without a lease.</summary>
+    public ResponseSizes? Sizes { get; init; }
+
     /// <summary>Gets the steps that requests take.</summary>
     public RequestPipeline Pipeline =>
         field ??= new RequestPipeline(Quota, Metrics, Scheduler)
@@ -56,6 +59,7 @@ internal sealed record ServerParts(
             Gate = Gate,
             Filter = Filter,
             Outcomes = Outcomes,
+            Sizes = Sizes,
         };
 
     /// <summary>Gets the log of connections that were refused.</summary>

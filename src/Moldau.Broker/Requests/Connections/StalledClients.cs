@@ -61,6 +61,8 @@ internal sealed class StalledClients(ServerParts parts, ConnectionTable connecti
         {
             Check(connection, connection.Leases.Request, connection.ReceivedBytes, scarce, "send the rest of a request");
             Check(connection, connection.Leases.Response, connection.SentBytes, scarce, "read a response");
+            if (!connection.IsHandling)
+                Check(connection, connection.Leases.Reserved, connection.SentBytes, scarce, "read what precedes a response");
         }
 
         return Task.FromResult(NextTurn.After(Period));

@@ -1,4 +1,5 @@
 using Moldau.Broker.Metrics;
+using Moldau.Broker.Requests.Connections;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Security;
@@ -20,6 +21,9 @@ internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics
 
     /// <summary>Gets what records errors and pauses for clients and as events; null: nothing does.</summary>
     public RequestOutcomes? Outcomes { get; init; }
+
+    /// <summary>Gets what estimates large responses, so that they wait for memory before they are built; null: none waits.</summary>
+    public ResponseSizes? Sizes { get; init; }
 
     /// <summary>Authorizes and handles a request. A handler that throws gives a failed task, never an exception to the caller.</summary>
     public ValueTask HandleAsync(RequestContext context)
@@ -103,7 +107,7 @@ internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics
                 return EndLoginAsync(context);
             if (EarlyRequests.MustWait(context))
                 return HandleWhenReadyAsync(context);
-            return IsAuthorized(context) ? context.HandleAsync() : ValueTask.CompletedTask;
+            return IsAuthorized(context) ? HandleWithMemory(context) : ValueTask.CompletedTask;
         }
         catch (Exception e)
         {
@@ -114,6 +118,18 @@ internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics
     private async ValueTask HandleWhenReadyAsync(RequestContext context)
     {
         if (await EarlyRequests.WaitAsync(context, scheduler) && IsAuthorized(context))
-            await context.HandleAsync();
+            await HandleWithMemory(context);
+    }
+
+    private ValueTask HandleWithMemory(RequestContext context) =>
+        context.Handler.Describes
+        && Sizes?.Of(context.RequestMessage, context.Version) is > ConnectionLeases.SmallResponseBytes and long bytes
+            ? HandleAfterLeaseAsync(context, bytes)
+            : context.HandleAsync();
+
+    private static async ValueTask HandleAfterLeaseAsync(RequestContext context, long bytes)
+    {
+        context.Reserved = await context.Connection.Leases.ReserveResponseAsync(bytes);
+        await context.HandleAsync();
     }
 }

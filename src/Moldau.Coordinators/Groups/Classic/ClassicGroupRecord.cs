@@ -8,6 +8,11 @@ internal sealed class ClassicGroupRecord(GroupMetadataValue value)
     /// <summary>Gets the record's value.</summary>
     public GroupMetadataValue Value { get; } = value;
 
+    /// <summary>Gets an estimate of the memory that the record takes, with the group that is created from it.</summary>
+    public long Bytes { get; } =
+        2 * StateSizes.Group
+        + value.Members.Sum(static member => StateSizes.Member + 2L * (member.Subscription.Length + member.Assignment.Length));
+
     public int Generation => Value.Generation;
 
     public string? ProtocolType => string.IsNullOrEmpty(Value.ProtocolType) ? null : Value.ProtocolType;

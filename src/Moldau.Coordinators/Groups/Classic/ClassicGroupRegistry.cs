@@ -9,11 +9,16 @@ namespace Moldau.Coordinators.Groups.Classic;
 /// </summary>
 internal sealed class ClassicGroupRegistry(GroupDirectory directory, OffsetStore offsets, UndoLog undo)
 {
-    private readonly ReplayedDictionary<string, ClassicGroupRecord> records = new(undo, StringComparer.Ordinal);
+    private readonly ReplayedDictionary<string, ClassicGroupRecord> records = new(undo, StringComparer.Ordinal, static (id, record) =>
+        StateSizes.Of(id) + record.Bytes
+    );
     private readonly Dictionary<string, ClassicGroup> groups = new(StringComparer.Ordinal);
 
     /// <summary>Gets the records by group id, in no particular order.</summary>
     public IReadOnlyDictionary<string, ClassicGroupRecord> Records => records.Entries;
+
+    /// <summary>Gets an estimate of the memory that the groups with a record take.</summary>
+    public long Bytes => records.Bytes;
 
     /// <summary>Gets the ids of the groups that have been used, in no particular order.</summary>
     public IReadOnlyCollection<string> Ids => groups.Keys;

@@ -10,14 +10,15 @@ namespace Moldau.Coordinators.Groups.Classic;
 internal sealed class GroupCreation(GroupDirectory directory, ClassicGroupRegistry groups)
 {
     /// <summary>
-    /// Checks that a group can be created for a member: it must not have a member id yet, and a group of another type must be replaceable.
+    /// Checks that a group can be created for a member: it must not have a member id yet, a group of another type must be replaceable, and
+    /// the node must have memory.
     /// </summary>
     public ErrorCode Check(JoinParameters join)
     {
         // As in Kafka, an empty consumer or streams group can be replaced.
         if (directory.Find(join.GroupId) is { } other && !(other is { IsEmpty: true, Type: GroupType.Consumer or GroupType.Streams }))
             return ErrorCode.InconsistentGroupProtocol;
-        return join.IsUnknownMember ? ErrorCode.None : ErrorCode.UnknownMemberId;
+        return join.IsUnknownMember ? directory.RefuseNew(join.GroupId)?.Code ?? ErrorCode.None : ErrorCode.UnknownMemberId;
     }
 
     /// <summary>

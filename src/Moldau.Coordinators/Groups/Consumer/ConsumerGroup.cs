@@ -13,7 +13,11 @@ internal sealed class ConsumerGroup(string groupId, UndoLog undo) : IAssignedGro
 {
     private static readonly Dictionary<Uuid, int[]> NoPartitions = [];
 
-    private readonly ReplayedDictionary<string, ConsumerGroupMemberMetadataValue> members = new(undo, StringComparer.Ordinal);
+    private readonly ReplayedDictionary<string, ConsumerGroupMemberMetadataValue> members = new(
+        undo,
+        StringComparer.Ordinal,
+        static (_, member) => StateSizes.Member + StateSizes.Element * member.SubscribedTopicNames.Count
+    );
     private readonly ReplayedDictionary<string, MemberAssignment> assignments = new(undo, StringComparer.Ordinal);
     private readonly ReplayedDictionary<string, IReadOnlyDictionary<Uuid, int[]>> targets = new(undo, StringComparer.Ordinal);
     private readonly ReplayedDictionary<string, MatchedTopics> regexes = new(undo, StringComparer.Ordinal);
@@ -53,6 +57,9 @@ internal sealed class ConsumerGroup(string groupId, UndoLog undo) : IAssignedGro
     public bool HasPartitionMetadata => epochs.HasPartitionMetadata;
 
     public int MemberCount => members.Entries.Count;
+
+    public long Bytes =>
+        StateSizes.AssignedGroup + StateSizes.Of(GroupId) + members.Bytes + (long)StateSizes.Element * owners.Entries.Count;
 
     public bool IsEmpty => members.Entries.Count == 0;
 

@@ -5,7 +5,7 @@ using Moldau.Protocol.Messages;
 namespace Moldau.Coordinators.Groups.Offsets;
 
 /// <summary>Handles OffsetCommit and TxnOffsetCommit: writes one record for each partition.</summary>
-internal sealed class OffsetCommitOperation(GroupConfig config, GroupDirectory directory, OffsetResets resets)
+internal sealed class OffsetCommitOperation(GroupConfig config, GroupDirectory directory, OffsetStore store, IShardContext context)
 {
     /// <summary>The RetentionTimeMs of clients that use the broker's retention time.</summary>
     private const long BrokerRetention = -1;
@@ -15,6 +15,11 @@ internal sealed class OffsetCommitOperation(GroupConfig config, GroupDirectory d
 
     /// <summary>The first version of TxnOffsetCommit with GROUP_ID_NOT_FOUND (KIP-1319).</summary>
     private const short GroupIdNotFoundInTransactionsSince = 6;
+
+    /// <summary>Length up to which the metadata of an offset may grow although the node has no memory for more state.</summary>
+    private const int FreeMetadataLength = 128;
+
+    private readonly OffsetResets resets = new(store);
 
     /// <summary>Returns whether a commit is that of a member, and not of a client that assigns partitions itself.</summary>
     public static bool NamesMember(OffsetCommitRequest request) =>
@@ -49,8 +54,8 @@ internal sealed class OffsetCommitOperation(GroupConfig config, GroupDirectory d
             result.AnswerWhenCommitted(token, Append(request, group, apiVersion, result), error => Refused(request, error));
     }
 
-    private static ErrorCode CheckWithoutGroup(OffsetCommitRequest request, bool knowsGroupIdNotFound) =>
-        request.GenerationIdOrMemberEpoch < 0 ? ErrorCode.None
+    private ErrorCode CheckWithoutGroup(OffsetCommitRequest request, bool knowsGroupIdNotFound) =>
+        request.GenerationIdOrMemberEpoch < 0 ? directory.RefuseNew(request.GroupId)?.Code ?? ErrorCode.None
         : knowsGroupIdNotFound ? ErrorCode.GroupIdNotFound
         : ErrorCode.IllegalGeneration;
 
@@ -71,6 +76,8 @@ internal sealed class OffsetCommitOperation(GroupConfig config, GroupDirectory d
                     metadata.Length > config.OffsetMetadataMaxBytes
                         ? ErrorCode.OffsetMetadataTooLarge
                         : group?.CheckPartition(request, topic.TopicId, partition.PartitionIndex, apiVersion) ?? ErrorCode.None;
+                if (error == ErrorCode.None && !HasRoom(request.GroupId, topic.Name, partition.PartitionIndex, metadata))
+                    error = CoordinatorErrors.NoMemory;
                 topicResponse.Partitions.Add(Outcome(partition, error));
                 if (error != ErrorCode.None)
                     continue;
@@ -90,6 +97,13 @@ internal sealed class OffsetCommitOperation(GroupConfig config, GroupDirectory d
 
         return response;
     }
+
+    // An offset that replaces another one is always accepted, unless it has much more metadata.
+    private bool HasRoom(string groupId, string topic, int partition, string metadata) =>
+        (
+            store.Committed.TryGet(groupId, topic, partition, out CommittedOffset? before)
+            && metadata.Length <= Math.Max(FreeMetadataLength, before.Metadata.Length)
+        ) || context.AdmitsMore();
 
     // The API has no error for the whole request.
     private static OffsetCommitResponse Refused(OffsetCommitRequest request, ErrorCode error)

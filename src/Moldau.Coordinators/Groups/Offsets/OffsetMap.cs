@@ -5,7 +5,9 @@ using Moldau.Protocol;
 namespace Moldau.Coordinators.Groups.Offsets;
 
 /// <summary>Represents offsets by group, topic and partition. The offsets of a group are ordered by topic and partition.</summary>
-internal sealed class OffsetMap(UndoLog undo)
+/// <param name="undo">The undo log.</param>
+/// <param name="resized">Called with each change of <see cref="Bytes"/>.</param>
+internal sealed class OffsetMap(UndoLog undo, Action<long>? resized = null)
 {
     private readonly Dictionary<string, SortedDictionary<string, SortedDictionary<int, CommittedOffset>>> groups = new(
         StringComparer.Ordinal
@@ -14,6 +16,9 @@ internal sealed class OffsetMap(UndoLog undo)
 
     /// <summary>Gets the groups that have offsets, in no particular order.</summary>
     public IReadOnlyCollection<string> Groups => groups.Keys;
+
+    /// <summary>Gets an estimate of the memory that the offsets take.</summary>
+    public long Bytes { get; private set; }
 
     public bool IsEmpty => groups.Count == 0;
 
@@ -32,15 +37,21 @@ internal sealed class OffsetMap(UndoLog undo)
         if (undo.IsRecording)
             Record(groupId, partition);
         if (!groups.TryGetValue(groupId, out var topics))
+        {
             groups.Add(groupId, topics = new(StringComparer.Ordinal));
+            Resize(GroupBytes(groupId));
+        }
+
         if (!topics.TryGetValue(partition.Topic, out var partitions))
         {
             topics.Add(partition.Topic, partitions = []);
             if (!groupsByTopic.TryGetValue(partition.Topic, out HashSet<string>? ofTopic))
                 groupsByTopic.Add(partition.Topic, ofTopic = new(StringComparer.Ordinal));
             ofTopic.Add(groupId);
+            Resize(TopicBytes(groupId, partition.Topic));
         }
 
+        Resize(BytesOf(offset) - BytesOf(partitions.GetValueOrDefault(partition.Partition)));
         partitions[partition.Partition] = offset;
     }
 
@@ -50,10 +61,12 @@ internal sealed class OffsetMap(UndoLog undo)
             return;
         if (undo.IsRecording)
             Record(groupId, partition);
+        Resize(-BytesOf(partitions.GetValueOrDefault(partition.Partition)));
         partitions.Remove(partition.Partition);
         if (partitions.Count > 0)
             return;
         topics.Remove(partition.Topic);
+        Resize(-TopicBytes(groupId, partition.Topic) - (topics.Count == 0 ? GroupBytes(groupId) : 0));
         HashSet<string> ofTopic = groupsByTopic[partition.Topic];
         ofTopic.Remove(groupId);
         if (ofTopic.Count == 0)
@@ -86,6 +99,18 @@ internal sealed class OffsetMap(UndoLog undo)
             foreach (var (partition, offset) in partitions)
                 yield return (new TopicPartition(topic, partition), offset);
         }
+    }
+
+    private static int GroupBytes(string groupId) => 2 * StateSizes.Group + StateSizes.Of(groupId);
+
+    private static int TopicBytes(string groupId, string topic) => StateSizes.OffsetTopic + StateSizes.Of(groupId) + StateSizes.Of(topic);
+
+    private static int BytesOf(CommittedOffset? offset) => offset is null ? 0 : StateSizes.Offset + StateSizes.Of(offset.Metadata);
+
+    private void Resize(long change)
+    {
+        Bytes += change;
+        resized?.Invoke(change);
     }
 
     // Separate method, so that loading a partition allocates no closures.

@@ -11,9 +11,9 @@ public sealed class OffsetRequests
     private readonly OffsetFetchOperation fetch;
     private readonly OffsetDeleteOperation delete;
 
-    internal OffsetRequests(GroupConfig config, GroupDirectory directory, OffsetStore store)
+    internal OffsetRequests(GroupConfig config, GroupDirectory directory, OffsetStore store, IShardContext context)
     {
-        commit = new OffsetCommitOperation(config, directory, new OffsetResets(store));
+        commit = new OffsetCommitOperation(config, directory, store, context);
         fetch = new OffsetFetchOperation(store, directory);
         delete = new OffsetDeleteOperation(store, directory);
     }

@@ -12,6 +12,7 @@ internal sealed class OffsetStore
     private readonly UndoLog undo;
     private readonly SortedDictionary<long, OffsetMap> pendingByProducer = [];
     private readonly Dictionary<string, SortedDictionary<long, OffsetMap>> pendingByGroup = new(StringComparer.Ordinal);
+    private long pendingBytes;
 
     public OffsetStore(UndoLog undo)
     {
@@ -25,6 +26,9 @@ internal sealed class OffsetStore
 
     /// <summary>Gets the changes of <see cref="Committed"/> whose records are not committed yet.</summary>
     public UncommittedOffsets Uncommitted { get; }
+
+    /// <summary>Gets an estimate of the memory that committed and pending offsets take.</summary>
+    public long Bytes => Committed.Bytes + pendingBytes;
 
     /// <summary>Gets the pending offsets of open transactions, ordered by producer id.</summary>
     public IEnumerable<KeyValuePair<long, OffsetMap>> Pending => pendingByProducer;
@@ -62,7 +66,7 @@ internal sealed class OffsetStore
 
         if (!pendingByProducer.TryGetValue(producer, out OffsetMap? pending))
         {
-            pending = new OffsetMap(undo);
+            pending = new OffsetMap(undo, change => pendingBytes += change);
             Open(producer, pending);
             undo.Add(() => Close(producer, pending));
         }
@@ -182,6 +186,7 @@ internal sealed class OffsetStore
     private void Open(ProducerId producer, OffsetMap pending)
     {
         pendingByProducer.Add(producer, pending);
+        pendingBytes += pending.Bytes;
         foreach (string groupId in pending.Groups)
             Link(producer, pending, groupId);
     }
@@ -196,6 +201,7 @@ internal sealed class OffsetStore
     private void Close(ProducerId producer, OffsetMap pending)
     {
         pendingByProducer.Remove(producer);
+        pendingBytes -= pending.Bytes;
         foreach (
             (string groupId, SortedDictionary<long, OffsetMap> ofGroup) in pendingByGroup
                 .Where(entry => entry.Value.ContainsKey(producer))

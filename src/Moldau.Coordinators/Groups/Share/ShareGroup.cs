@@ -17,6 +17,9 @@ internal sealed record ShareGroup(string GroupId) : IGroup
 
     public bool IsEmpty => Members.Count == 0;
 
+    /// <summary>Gets an estimate of the memory that the group takes.</summary>
+    public long Bytes => StateSizes.AssignedGroup + StateSizes.Of(GroupId) + (long)StateSizes.Member * (Members.Count + Topics.Count);
+
     public bool ExpiresWithOffsets => false;
 
     /// <summary>Gets the group epoch, which increases when members, subscriptions, topics or offsets change.</summary>

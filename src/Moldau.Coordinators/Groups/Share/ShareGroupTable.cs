@@ -52,7 +52,7 @@ internal sealed class ShareGroupTable(MemberCensus members, UndoLog undo)
         {
             ShareGroup next = (group ?? new ShareGroup(groupId)).With(record);
             groups.Set(groupId, next);
-            members.Add(next.Members.Count - (group?.Members.Count ?? 0));
+            members.Add(next.Members.Count - (group?.Members.Count ?? 0), next.Bytes - (group?.Bytes ?? 0));
         }
 
         return groupId;
@@ -64,7 +64,7 @@ internal sealed class ShareGroupTable(MemberCensus members, UndoLog undo)
         reporters.Remove(groupId);
         if (Find(groupId) is not { } group)
             return;
-        members.Add(-group.Members.Count);
+        members.Add(-group.Members.Count, -group.Bytes);
         groups.Remove(groupId);
     }
 }

@@ -26,7 +26,7 @@ internal sealed class ShareHeartbeat(
     public ShareGroupHeartbeatResponse Handle(ShareGroupHeartbeatRequest request, RequestOrigin origin, CoordinatorResult result)
     {
         ShareGroup? group = groups.Find(request.GroupId);
-        if (Refuse(request, group) is { } refusal)
+        if ((Refuse(request, group) ?? directory.RefuseNew(request.GroupId)) is { } refusal)
             return new ShareGroupHeartbeatResponse { ErrorCode = (short)refusal.Code, ErrorMessage = refusal.Message };
         var update = new ShareGroupUpdate(group ?? new ShareGroup(request.GroupId), groups, result);
         if (request.MemberEpoch == Leaving)

@@ -47,6 +47,12 @@ internal sealed class StreamsGroup(string groupId, UndoLog undo) : IAssignedGrou
 
     public int MemberCount => members.Entries.Count;
 
+    public long Bytes =>
+        StateSizes.AssignedGroup
+        + StateSizes.Of(GroupId)
+        + (long)StateSizes.Member * (MemberCount + (Topology?.Subtopologies.Count ?? 0))
+        + (long)StateSizes.Element * holders.Entries.Count;
+
     public bool IsEmpty => members.Entries.Count == 0;
 
     public bool ExpiresWithOffsets => IsEmpty;

@@ -4,7 +4,7 @@ using Moldau.Protocol;
 namespace Moldau.Coordinators.Sharing.State;
 
 /// <summary>Handles requests for the share partitions of a shard. One instance handles those of one result.</summary>
-internal sealed class ShareStateOperations(ShareStateConfig config, ShareStateTable table, IClusterView cluster, CoordinatorResult result)
+internal sealed class ShareStateOperations(ShareStateConfig config, ShareStateTable table, IShardContext context, CoordinatorResult result)
 {
     private static readonly ShareStateAnswer Success = new(ErrorCode.None);
 
@@ -43,7 +43,7 @@ internal sealed class ShareStateOperations(ShareStateConfig config, ShareStateTa
             return new ShareStateAnswer(ErrorCode.FencedLeaderEpoch);
         if (state?.StateEpoch > stateEpoch)
             return new ShareStateAnswer(ErrorCode.FencedStateEpoch);
-        return cluster.Find(request.Key.TopicId) is { } topic && request.Key.Partition < topic.PartitionCount
+        return context.Cluster.Find(request.Key.TopicId) is { } topic && request.Key.Partition < topic.PartitionCount
             ? null
             : new ShareStateAnswer(ErrorCode.UnknownTopicOrPartition);
     }
@@ -53,6 +53,8 @@ internal sealed class ShareStateOperations(ShareStateConfig config, ShareStateTa
         ShareState? former = Find(request.Key);
         if (former is not null && (former.StateEpoch, former.StartOffset) == (request.StateEpoch, request.StartOffset))
             return Success;
+        if (former is null && !context.AdmitsMore())
+            return new ShareStateAnswer(CoordinatorErrors.NoMemory, null, CoordinatorErrors.NoMemoryMessage);
         Save(
             request.Key,
             new ShareState

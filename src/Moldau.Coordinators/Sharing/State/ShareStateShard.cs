@@ -29,6 +29,9 @@ public sealed class ShareStateShard : ICoordinatorShard
     /// <inheritdoc/>
     public UndoLog Undo { get; } = new();
 
+    /// <inheritdoc/>
+    public long StateBytes => table.Bytes;
+
     internal ShareStateTable Table => table;
 
     /// <inheritdoc/>
@@ -84,7 +87,7 @@ public sealed class ShareStateShard : ICoordinatorShard
     public CoordinatorResult Handle(long nowMs, IReadOnlyList<ShareStateRequest> requests, ReplyToken token)
     {
         var result = new CoordinatorResult(nowMs) { IsAtomic = false };
-        var operations = new ShareStateOperations(config, table, context.Cluster, result);
+        var operations = new ShareStateOperations(config, table, context, result);
         List<ShareStateAnswer> answers = [.. requests.Select(operations.Handle)];
         result.AnswerWhenCommitted(token, answers, error => requests.Select(_ => new ShareStateAnswer(error)).ToList());
         return result;

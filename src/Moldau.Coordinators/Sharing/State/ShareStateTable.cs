@@ -6,7 +6,9 @@ namespace Moldau.Coordinators.Sharing.State;
 /// <summary>Represents the durable state of a shard: its share partitions. Only replayed records change it.</summary>
 internal sealed class ShareStateTable(UndoLog undo)
 {
-    private readonly ReplayedDictionary<SharePartitionKey, ShareState> states = new(undo);
+    private readonly ReplayedDictionary<SharePartitionKey, ShareState> states = new(undo, weigh: static (key, state) =>
+        StateSizes.Entry + StateSizes.Of(key.GroupId) + (long)StateSizes.Element * state.Batches.Count
+    );
     private long end;
 
     /// <summary>Gets the share partitions in a fixed order.</summary>
@@ -18,6 +20,9 @@ internal sealed class ShareStateTable(UndoLog undo)
 
     /// <summary>Gets the offset below which no record is needed: those of each share partition begin with its last snapshot.</summary>
     public long FirstNeededOffset => states.Entries.Values.Select(static state => state.SnapshotOffset).DefaultIfEmpty(end).Min();
+
+    /// <summary>Gets an estimate of the memory that the share partitions take.</summary>
+    public long Bytes => states.Bytes;
 
     public ShareState? Find(SharePartitionKey key) => states.Entries.GetValueOrDefault(key);
 

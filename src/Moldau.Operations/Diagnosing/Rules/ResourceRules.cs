@@ -68,6 +68,8 @@ internal static class ResourceRules
             ResourceUse.Descriptors => "Beyond that, new connections are refused; the rest of its limit is kept for files.",
             ResourceUse.Connections => "Beyond that, new connections wait.",
             ResourceUse.ProducerIds => "Beyond that, the oldest are forgotten, and their retries can be stored twice.",
+            ResourceUse.StateBytes =>
+                "Beyond that, new producers, groups and transactional ids are refused, and retry; existing ones are served.",
             ResourceUse.FetchSessions => "Beyond that, consumers list all their partitions in each fetch, which slows them and the broker.",
             _ => "Beyond that, more are refused.",
         };
@@ -82,6 +84,18 @@ internal static class ResourceRules
             { Resource: ResourceUse.ProducerIds } => new(
                 "Let applications keep one producer. Until then, forget idle ones sooner.",
                 ShellCommand.Of("config set", "cluster", "producer.id.expiration.ms=3600000")
+            ),
+            { Resource: ResourceUse.StateBytes, Holder: "producers" } => new(
+                "Give the broker more memory, or let applications keep one producer. Until then, forget idle ones sooner.",
+                ShellCommand.Of("config set", "cluster", "producer.id.expiration.ms=3600000")
+            ),
+            { Resource: ResourceUse.StateBytes, Holder: "transactions" } => new(
+                "Give the broker more memory, or let applications reuse their transactional ids. Unused ones expire after transactional.id.expiration.ms.",
+                ShellCommand.Of("transaction list")
+            ),
+            { Resource: ResourceUse.StateBytes } => new(
+                "Give the broker more memory, or delete the groups that are no longer used.",
+                ShellCommand.Of("group list")
             ),
             { Setting: "max.connections" or "max.connections.per.ip" } => new(
                 "Let clients close the connections that they do not need, or raise the limit.",
