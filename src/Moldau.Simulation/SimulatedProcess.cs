@@ -42,6 +42,15 @@ public sealed class SimulatedProcess
     /// <summary>Completes when it has been killed or lost its power.</summary>
     public Task Ended => ended.Task;
 
+    /// <summary>
+    /// Gets or sets whether an <see cref="OutOfMemoryException"/> that escapes a loop or a callback ends the process, as it ends the
+    /// <c>moldau</c> binary. Otherwise it fails the run, as every other exception does.
+    /// </summary>
+    public bool ExitsWithoutMemory { get; set; }
+
+    /// <summary>Gets whether the code that runs now belongs to this process.</summary>
+    public bool IsCurrent => SynchronizationContext.Current == Context;
+
     internal SimulatedWorld World { get; }
 
     internal SynchronizationContext Context { get; }
@@ -64,6 +73,18 @@ public sealed class SimulatedProcess
 
     /// <summary>Stops the process from doing anything. The system still takes in what arrives for it, and time goes on.</summary>
     internal void Pause() => IsPaused = true;
+
+    /// <summary>Ends the process from within: it does nothing more, and is killed by the next event.</summary>
+    internal void Exit(string reason)
+    {
+        Note($"exits: {reason}");
+        Pause();
+        World.After(TimeSpan.Zero, null, () =>
+        {
+            if (!HasEnded)
+                Host.Kill();
+        });
+    }
 
     /// <summary>Keeps something that became ready in a paused process.</summary>
     internal void Hold(Action makeReady) => held.Add(makeReady);

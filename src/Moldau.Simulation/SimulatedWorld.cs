@@ -157,6 +157,12 @@ public sealed class SimulatedWorld : IDisposable
     {
         if (owner.HasEnded)
             return;
+        if (owner.ExitsWithoutMemory && exception is OutOfMemoryException)
+        {
+            owner.Exit($"out of memory in {loop}");
+            return;
+        }
+
         failure ??= new InvalidOperationException(
             $"{exception.GetType().Name} escaped {loop} on {owner.Host.Name}: {exception.Message}",
             exception

@@ -133,6 +133,8 @@ internal static class Replay
             ["demotion"] = static (seed, lines) => ClusterScenario.PlayWithSlowNodes(seed, lines).Hash,
             ["echo"] = EchoScenario.Play,
             ["groups"] = GroupsScenario.Play,
+            ["memory"] = static (seed, lines) => Memory.MemoryScenarios.Play(seed, lines).Hash,
+            ["memory-unguarded"] = Memory.MemoryScenarios.PlayUnguarded,
             ["node"] = NodeScenario.Play,
             ["points"] = Backups.PointScenario.Play,
             ["power-3-1"] = static (seed, lines) => PowerFailureScenario.Play(seed, 3, 1, lines),

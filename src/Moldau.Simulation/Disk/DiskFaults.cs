@@ -16,6 +16,9 @@ public sealed class DiskFaults
     /// </summary>
     public Func<string, DiskFailure?>? Opening { get; set; }
 
+    /// <summary>Called before each operation, which needs memory too, and may throw <see cref="OutOfMemoryException"/>; null for none.</summary>
+    public Action<DiskOperation>? Allocating { get; set; }
+
     /// <summary>
     /// Fails the n-th change from now on (write, length, creation, deletion, renaming) of what has the text in its path, once.
     /// </summary>
@@ -43,10 +46,12 @@ public sealed class DiskFaults
         armed.Clear();
         Rule = null;
         Opening = null;
+        Allocating = null;
     }
 
     internal DiskFailure? Match(DiskOperation operation)
     {
+        Allocating?.Invoke(operation);
         for (int i = 0; i < armed.Count; i++)
         {
             Armed fault = armed[i];

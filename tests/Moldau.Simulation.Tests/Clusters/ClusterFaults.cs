@@ -29,6 +29,7 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
     {
         for (int i = 0; i < count; i++)
         {
+            Memory.MemoryFaults.Current?.Arm(world, cluster.Nodes);
             await PauseAsync(LongestPause);
             if (Own is not null && random.Chance(500))
                 await Own(this);
@@ -48,9 +49,10 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
         }
     }
 
-    /// <summary>Withdraws the power cuts that wait for an acknowledgement or for an operation of a disk.</summary>
+    /// <summary>Withdraws the faults that wait for an acknowledgement, an allocation or an operation of a disk.</summary>
     public void Disarm()
     {
+        Memory.MemoryFaults.Current?.Disarm();
         untilCut = 0;
         foreach (SimulatedNode node in cluster.Nodes)
             node.Host.Disk.CutAt(long.MaxValue);

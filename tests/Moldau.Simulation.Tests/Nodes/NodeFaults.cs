@@ -13,11 +13,13 @@ internal sealed class NodeFaults(SimulatedWorld world, SimulatedNode node, IRead
     {
         for (int i = 0; i < count; i++)
         {
+            Memory.MemoryFaults.Current?.Arm(world, [node]);
             await PauseAsync(TimeSpan.FromSeconds(2));
             await NextAsync();
         }
 
         // Whatever is still armed has had its chance.
+        Memory.MemoryFaults.Current?.Disarm();
         untilCut = 0;
         node.Host.Disk.Faults.Clear();
         node.Host.Disk.CutAt(long.MaxValue);

@@ -186,7 +186,7 @@ internal sealed class SimulatedNode
             MoveAway(duplicate.Partition, failedDirectory);
             return;
         }
-        catch (NodeStartException failure) when (NeedsOthers)
+        catch (NodeStartException failure) when (NeedsOthers || failure.InnerException is OutOfMemoryException)
         {
             world.Trace.Lines?.Invoke($"{Host.Name} gives up: {failure.Message}");
             return;
@@ -194,7 +194,7 @@ internal sealed class SimulatedNode
 
         IsServing = true;
         NodeExit exit = await starting.Completion;
-        if (exit == NodeExit.Failed && !DiskMayFail)
+        if (exit == NodeExit.Failed && !DiskMayFail && starting.Failure is not OutOfMemoryException)
             throw new BrokenPromiseException($"{Host.Name} has ended by itself: {starting.Failure?.Message}", starting.Failure);
     }
 

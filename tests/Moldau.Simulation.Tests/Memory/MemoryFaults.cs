@@ -1,0 +1,132 @@
+using Moldau.Broker;
+using Moldau.Protocol.Transport;
+using Moldau.Simulation.Tests.Nodes;
+
+namespace Moldau.Simulation.Tests.Memory;
+
+/// <summary>
+/// Adds the faults of a small heap to those of any scenario: allocations that fail where state grows or a file is used, and a share for
+/// state that is full for a while. The scenario keeps its checks. A node may stop, but only with the failed allocation as the cause.
+/// </summary>
+/// <param name="isUnguarded">Plants a bug: the node does not notice that a change of a log was interrupted.</param>
+internal sealed class MemoryFaults(bool isUnguarded)
+{
+    // A seed is played on one thread.
+    [ThreadStatic]
+    private static MemoryFaults? current;
+
+    private readonly List<Action> withdrawals = [];
+    private SeededRandom? random;
+
+    /// <summary>Gets the faults of the seed that is being played; null if it has none.</summary>
+    public static MemoryFaults? Current => current;
+
+    /// <summary>Gets the number of allocations that have failed.</summary>
+    public int Failed { get; private set; }
+
+    /// <summary>Plays a scenario with these faults.</summary>
+    public T Play<T>(Func<T> scenario)
+    {
+        current = this;
+        try
+        {
+            return scenario();
+        }
+        finally
+        {
+            current = null;
+        }
+    }
+
+    /// <summary>Gives one of the nodes its next fault.</summary>
+    public void Arm(SimulatedWorld world, IReadOnlyList<SimulatedNode> nodes)
+    {
+        random ??= world.Random.Fork();
+        SimulatedNode node = random.Pick(nodes);
+        if (node.Running is not { } running)
+            return;
+        switch (isUnguarded ? 0 : random.Below(5))
+        {
+            case 0:
+                FailGrowth(node, running);
+                break;
+            case 1:
+                FillState(world, node, running.Memory.State);
+                break;
+            default:
+                FailFileUse(node, pathContains: random.Pick(["", "", "-0/", "checkpoint", "index", "snapshot", "clean"]));
+                break;
+        }
+    }
+
+    /// <summary>Withdraws the faults that have not struck.</summary>
+    public void Disarm()
+    {
+        withdrawals.ForEach(static withdraw => withdraw());
+        withdrawals.Clear();
+    }
+
+    private void FailGrowth(SimulatedNode node, BrokerNode running)
+    {
+        StateMemory state = running.Memory.State;
+        StateAccount? aim = isUnguarded || random!.Chance(400) ? state.Producers : null;
+        Action<string> allocate = FailOnce(node, nth: 1 + random!.Below(aim is null ? 6 : 2));
+        state.Growing = account =>
+        {
+            if (isUnguarded)
+                ((GuardedScheduler)running.Scheduler).Watch(new Unguarded());
+            if (account == (aim ?? account))
+                allocate(account.Name);
+        };
+        withdrawals.Add(() => state.Growing = null);
+    }
+
+    private void FailFileUse(SimulatedNode node, string pathContains)
+    {
+        Action<string> allocate = FailOnce(node, nth: 1 + random!.Below(pathContains.Length == 0 ? 60 : 10));
+        node.Host.Disk.Faults.Allocating = operation =>
+        {
+            if (operation.Path.Contains(pathContains, StringComparison.Ordinal))
+                allocate($"{operation.Kind} {operation.Path}");
+        };
+        withdrawals.Add(() => node.Host.Disk.Faults.Allocating = null);
+    }
+
+    // Checks read the disk of the node too, outside of its process.
+    private Action<string> FailOnce(SimulatedNode node, int nth)
+    {
+        SimulatedProcess process = node.Host.Process!;
+        process.ExitsWithoutMemory = true;
+        return what =>
+        {
+            if (!process.IsCurrent || --nth != 0)
+                return;
+            Failed++;
+            process.Note($"runs out of memory: {what}");
+            throw new OutOfMemoryException();
+        };
+    }
+
+    private void FillState(SimulatedWorld world, SimulatedNode node, StateMemory state)
+    {
+        StateAccount account = random!.Pick([state.Producers, .. state.Accounts]);
+        long headroom = state.Share.Limit;
+        world.Driver.Note($"fills the memory of {node.Host.Name} with {account.Name}");
+        account.Add(0, headroom);
+        void Empty() => account.Add(0, -Interlocked.Exchange(ref headroom, 0));
+        withdrawals.Add(Empty);
+        TimeSpan time = random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(3));
+        _ = world.Driver.Scheduler.Start("empty the memory", async () =>
+        {
+            await world.Driver.Scheduler.Delay(time);
+            Empty();
+        });
+    }
+
+    private sealed class Unguarded : IGuardedState
+    {
+        public bool IsInterruptedBy(Exception failure) => false;
+
+        public bool Freeze(Exception cause) => false;
+    }
+}
