@@ -21,7 +21,8 @@ public sealed class PartitionLog
     private volatile LogState log;
 
     private ValidationRules? rules;
-    private volatile bool hasReplicaOutOfSync;
+    private volatile bool hasReplicaOutOfSync,
+        isFollower;
     private long keptForReplicas;
 
     internal PartitionLog(LogState log)
@@ -134,6 +135,13 @@ public sealed class PartitionLog
     {
         get => hasReplicaOutOfSync;
         set => hasReplicaOutOfSync = value;
+    }
+
+    /// <summary>Gets or sets whether another replica decides where the log starts, so that retention does not raise the start.</summary>
+    public bool IsFollower
+    {
+        get => isFollower;
+        set => isFollower = value;
     }
 
     /// <summary>
@@ -435,7 +443,7 @@ public sealed class PartitionLog
         GuardedTruncation.Run(this, Offset.Zero, leaderEpoch, LogTruncation.TruncateFully, offset);
 
     /// <summary>Removes segments that are due for retention. Returns their number.</summary>
-    public int DeleteOldSegments() => RemoveFirst(now => log.Retention.Expire(now));
+    public int DeleteOldSegments() => RemoveFirst(now => log.Retention.Expire(now, IsFollower));
 
     /// <summary>Starts a new segment, unless the active one is empty.</summary>
     public void Roll() => Locked(now => LogRoll.Roll(log, log.End.Offset, now));

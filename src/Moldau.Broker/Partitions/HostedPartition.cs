@@ -489,6 +489,7 @@ internal sealed class HostedPartition : IPartition
             applied = registration;
             ExcludeReplicas(nowMs);
             Log.HasReplicaOutOfSync = state.HasReplicaOutOfSync;
+            Log.IsFollower = !state.IsLeader && HasOtherReplicas;
             if (isNewEpoch && state.IsLeader)
             {
                 Log.AssignEpoch(epoch);

@@ -22,7 +22,7 @@ namespace Moldau.Broker.Partitions;
 /// <param name="partitions">The partitions on this node.</param>
 /// <param name="assignments">Reports directories to the controller.</param>
 /// <param name="metadata">The published metadata.</param>
-/// <param name="findRoom">Returns which of some replicas on another broker can store records.</param>
+/// <param name="peers">Asks the other brokers.</param>
 /// <param name="nodeId">The id of this node.</param>
 /// <param name="scheduler">Runs the loop.</param>
 /// <param name="logger">The logger.</param>
@@ -31,7 +31,7 @@ internal sealed class ReplicaSuspension(
     PartitionTable partitions,
     DirectoryAssignments assignments,
     MetadataCache metadata,
-    Func<BrokerId, IReadOnlyList<TopicPartition>, Task<IReadOnlySet<TopicPartition>>> findRoom,
+    IOtherReplicas peers,
     int nodeId,
     IScheduler scheduler,
     ILogger logger
@@ -71,6 +71,7 @@ internal sealed class ReplicaSuspension(
         {
             Return(image);
             await SuspendAsync(image);
+            await FollowStartsAsync(image);
         }
 
         return NextTurn.After(CheckInterval);
@@ -99,6 +100,27 @@ internal sealed class ReplicaSuspension(
 
         if (count > 0)
             logger.ReplicasReturned(count);
+    }
+
+    // A suspended replica does not fetch, but needs the log start of its leader to free space.
+    private async Task FollowStartsAsync(MetadataImage image)
+    {
+        foreach (
+            IGrouping<int, (HostedPartition Partition, PartitionRegistration Registration)> led in Suspended(image)
+                .Where(static replica => replica.Registration.HasLeader && replica.Partition.Log.Directory.IsFull)
+                .GroupBy(static replica => replica.Registration.Leader)
+        )
+        {
+            Dictionary<TopicPartition, long> starts = await peers.FindStartsAsync(
+                new BrokerId(led.Key),
+                led.Select(static replica => (replica.Partition.Name, replica.Registration.LeaderEpoch))
+            );
+            foreach ((HostedPartition partition, PartitionRegistration registration) in led)
+            {
+                if (starts.TryGetValue(partition.Name, out long start) && !partition.Log.Directory.IsBlocked)
+                    partition.LeaderReported(partition.HighWatermark, start, new LeaderEpoch(registration.LeaderEpoch));
+            }
+        }
     }
 
     private int Report(HostedPartition partition, PartitionRegistration registration, Uuid directory)
@@ -155,7 +177,7 @@ internal sealed class ReplicaSuspension(
                 )
                 .Where(entry => entry.Broker != nodeId)
                 .GroupBy(static entry => entry.Broker, static entry => entry.Name)
-                .Select(broker => (broker.Key, findRoom(new BrokerId(broker.Key), [.. broker]))),
+                .Select(broker => (broker.Key, peers.FindRoomAsync(new BrokerId(broker.Key), broker))),
         ];
         Dictionary<int, IReadOnlySet<TopicPartition>> room = [];
         foreach ((int broker, Task<IReadOnlySet<TopicPartition>> found) in asked)

@@ -211,7 +211,7 @@ internal sealed class Housekeeping : BackgroundLoop
             if (!state.Closed)
                 state.Retention.Prepare(nowMs);
             lock (state.Gate)
-                removed = state.Closed ? 0 : state.Retention.Expire(nowMs);
+                removed = state.Closed ? 0 : state.Retention.Expire(nowMs, log.IsFollower);
             state.Retention.Remove(removed);
         }
 

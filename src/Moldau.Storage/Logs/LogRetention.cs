@@ -8,6 +8,7 @@ namespace Moldau.Storage.Logs;
 /// first, and none above the high watermark. If all are due, the log is rolled first, so that one segment remains and offsets continue.
 /// </summary>
 /// <remarks>
+/// A follower never raises its start: it takes that of its leader, and removes only what lies below. Its own clock may be wrong.
 /// A log that is copied to a tier removes by its local retention, only what the tier has, and keeps its start. A tiered log that is not
 /// copied removes nothing while older records are only in the tier: its start must not pass them before the leader has found them due.
 /// </remarks>
@@ -60,12 +61,12 @@ internal sealed class LogRetention(LogState log)
     }
 
     /// <summary>Raises the log start past the segments that are due. Returns the number to <see cref="Remove"/>. Called with the lock held.</summary>
-    public int Expire(long nowMs)
+    public int Expire(long nowMs, bool isFollower)
     {
         ForgetTierIfOff();
         int below = CountBelowStart();
         (long Bytes, long Ms, bool IsLocal) limits = Limits;
-        int due = CountDue(log.Segments, below, CountRemovable(limits.IsLocal), limits, nowMs);
+        int due = CountDue(log.Segments, below, CountRemovable(limits.IsLocal, isFollower), limits, nowMs);
         // The active segment of a copied log is only rolled: it is removed after its copy.
         if (due == log.Segments.Length && (!TryRoll(nowMs, isNeeded: due == 1) || limits.IsLocal))
             due--;
@@ -117,11 +118,12 @@ internal sealed class LogRetention(LogState log)
         log.Touched = true;
     }
 
-    private int CountRemovable(bool isLocal)
+    private int CountRemovable(bool isLocal, bool isFollower)
     {
         LogSegment[] segments = log.Segments;
-        int closed = LogState.Floor(segments, isLocal ? Math.Min(TieredEnd, log.HighWatermark) : log.HighWatermark);
-        return closed == segments.Length - 1 && segments[closed].Size > 0 && log.HighWatermark >= log.End.Offset ? closed + 1 : closed;
+        long end = isFollower && !isLocal ? Math.Min(log.LogStartOffset, log.HighWatermark) : log.HighWatermark;
+        int closed = LogState.Floor(segments, isLocal ? Math.Min(TieredEnd, end) : end);
+        return closed == segments.Length - 1 && segments[closed].Size > 0 && end >= log.End.Offset ? closed + 1 : closed;
     }
 
     // Returns the index of the first segment from one to before another that stays: first by size, then by time.

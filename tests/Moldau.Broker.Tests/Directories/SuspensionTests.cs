@@ -36,6 +36,29 @@ public sealed class SuspensionTests
         });
 
     [Fact]
+    public void A_suspended_replica_frees_what_the_retention_of_its_leader_has_passed() =>
+        ClusterWorld.Run(
+            1,
+            3,
+            0,
+            async cluster =>
+            {
+                cluster.Machines[2].Disk.CapacityBytes = 8 * 1024 * 1024;
+                await cluster.StartAllAsync(1, 2, 3);
+                await CreateAsync(cluster);
+                for (int i = 0; i < 100; i++)
+                    await ProduceAsync(cluster, i % Partitions);
+                await UntilAsync(cluster, static partition => !partition.Isr.Contains(3));
+
+                await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromMinutes(1));
+
+                await UntilAsync(cluster, static partition => partition.Isr.Length == 3);
+            },
+            ("log.retention.ms", "60000"),
+            ("log.retention.check.interval.ms", "1000")
+        );
+
+    [Fact]
     public void If_all_disks_are_full_the_replicas_stay_in_sync() => ClusterWorld.Run(4, async cluster =>
         {
             await CreateAsync(cluster);

@@ -7,7 +7,7 @@ namespace Moldau.Broker.Node.Parts;
 internal sealed class SuspensionPart(NodeContext node, StoragePart storage, PartitionsPart partitions, ReplicationPart replication)
     : NodePart
 {
-    private readonly RoomOfBrokers room = new(replication.ConnectTo, node.Scheduler);
+    private readonly OtherReplicas peers = new(replication.ConnectTo, node.Scheduler);
     private ReplicaSuspension? suspension;
 
     public override Task StartAsync(CancellationToken cancellation)
@@ -17,7 +17,7 @@ internal sealed class SuspensionPart(NodeContext node, StoragePart storage, Part
             storage.Partitions,
             partitions.Assignments,
             node.Metadata,
-            room.FindAsync,
+            peers,
             node.Options.NodeId,
             node.Scheduler,
             node.Logger
@@ -36,7 +36,7 @@ internal sealed class SuspensionPart(NodeContext node, StoragePart storage, Part
     {
         // A request to a broker that does not answer ends with its connection.
         Task ended = suspension?.StopAsync() ?? Task.CompletedTask;
-        await room.CloseAsync();
+        await peers.CloseAsync();
         await ended;
     }
 }

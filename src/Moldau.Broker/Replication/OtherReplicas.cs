@@ -1,0 +1,89 @@
+using Moldau.Broker.Partitions;
+using Moldau.Client;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
+using Moldau.Storage;
+
+namespace Moldau.Broker.Replication;
+
+/// <summary>Asks other brokers about their replicas, with requests that Apache Kafka answers too. Used by one caller at a time.</summary>
+internal sealed class OtherReplicas(Func<BrokerId, LeaderConnection> connect, IScheduler scheduler) : IOtherReplicas
+{
+    // Both DescribeLogDirs (KIP-827) and ListOffsets have all that is needed in this version.
+    private const short Highest = 5;
+
+    /// <summary>The time that a broker has to answer. It takes half of it to find out that one of its disks hangs.</summary>
+    private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(5);
+
+    private readonly SortedDictionary<int, LeaderConnection> connections = [];
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlySet<TopicPartition>> FindRoomAsync(BrokerId broker, IEnumerable<TopicPartition> partitions)
+    {
+        var request = new DescribeLogDirsRequest { Topics = [] };
+        foreach (IGrouping<string, TopicPartition> ofTopic in partitions.GroupBy(static partition => partition.Topic))
+            request.Topics.Add(new() { Topic = ofTopic.Key, Partitions = [.. ofTopic.Select(static each => each.Partition)] });
+        return (
+            from directory in (await AskAsync(broker, request)).Results
+            where directory.ErrorCode == (short)ErrorCode.None && directory.UsableBytes > LogDirectory.ReservedBytesOf(directory.TotalBytes)
+            from topic in directory.Topics
+            from partition in topic.Partitions
+            where !partition.IsFutureKey
+            select new TopicPartition(topic.Name, partition.PartitionIndex)
+        ).ToHashSet();
+    }
+
+    /// <inheritdoc/>
+    public async Task<Dictionary<TopicPartition, long>> FindStartsAsync(
+        BrokerId leader,
+        IEnumerable<(TopicPartition Name, int Epoch)> partitions
+    )
+    {
+        var request = new ListOffsetsRequest { ReplicaId = -1 };
+        foreach (IGrouping<string, (TopicPartition Name, int Epoch)> ofTopic in partitions.GroupBy(static each => each.Name.Topic))
+        {
+            ListOffsetsRequest.ListOffsetsTopic topic = request.Topics.Add();
+            topic.Name = ofTopic.Key;
+            foreach ((TopicPartition name, int epoch) in ofTopic)
+            {
+                ListOffsetsRequest.ListOffsetsPartition asked = topic.Partitions.Add();
+                (asked.PartitionIndex, asked.CurrentLeaderEpoch, asked.Timestamp) = (name.Partition, epoch, SpecialOffsets.Earliest);
+            }
+        }
+
+        return (
+            from topic in (await AskAsync(leader, request)).Topics
+            from partition in topic.Partitions
+            where partition.ErrorCode == (short)ErrorCode.None
+            select (new TopicPartition(topic.Name, partition.PartitionIndex), partition.Offset)
+        ).ToDictionary();
+    }
+
+    /// <summary>Closes the connections.</summary>
+    public async Task CloseAsync()
+    {
+        foreach (LeaderConnection connection in connections.Values)
+            await connection.CloseAsync();
+    }
+
+    private async Task<TResponse> AskAsync<TResponse>(BrokerId broker, IRequest<TResponse> request)
+        where TResponse : class, IResponse, new()
+    {
+        if (!connections.TryGetValue(broker, out LeaderConnection? connection))
+            connections.Add(broker, connection = connect(broker));
+        Task<TResponse> answer = connection.AskAsync(request, Highest);
+        try
+        {
+            // The connection is closed, which ends the request.
+            if (!await answer.EndsWithinAsync(AnswerTime, scheduler))
+                connection.Disconnect();
+            return await answer;
+        }
+        catch (Exception e) when (e is KafkaException or OperationCanceledException)
+        {
+            // The fetchers of this node report a broker that cannot be reached. A cancelled connection: the node is stopping.
+            return new TResponse();
+        }
+    }
+}
