@@ -22,7 +22,7 @@ public sealed class FolderTakenException(TopicPartition partition, string folder
 /// </summary>
 public sealed class DuplicateLogException(TopicPartition partition, string first, string second)
     : Exception(
-        $"{partition} is in two log directories, {first} and {second}: move the outdated one away (an earlier copy, or a disk that had failed), then start the node again"
+        $"{partition} is in two log directories, {first} and {second}: rename the outdated folder to end in -stray (an earlier copy, or that on a disk that had failed or was not mounted), then start the node again"
     )
 {
     /// <summary>Gets the partition.</summary>

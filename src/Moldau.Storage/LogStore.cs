@@ -151,8 +151,14 @@ public sealed class LogStore
     /// <summary>Gets the logs whose folders were missing at the start.</summary>
     public VanishedLogs Vanished { get; }
 
-    /// <summary>Gets the marks of the logs that have come back with a volume.</summary>
-    public ReturnedLogs Returned { get; } = new();
+    /// <summary>
+    /// Gets the marks of the logs that were found although the cluster had given their directory up. Such a log may both lack records and
+    /// have the only copy of others, until it has been compared with its leader or the backup.
+    /// </summary>
+    public ReplicaMarks Returned { get; } = new("moldau.returned.");
+
+    /// <summary>Gets the marks of the logs that are being filled from the backup, and have never been served.</summary>
+    public ReplicaMarks Refills { get; } = new("moldau.refill.");
 
     /// <summary>
     /// Gets the logs that this node leaves as they are for Apache Kafka: those of topics with tiered storage, whose older segments are
@@ -497,6 +503,9 @@ public sealed class LogStore
     {
         Invariant.That(logs.TryAdd(log.Partition, log));
         log.Directory.CountLog(log.Partition, 1);
+        // A log may be opened long after the start.
+        if (log.Damage.Count > 0)
+            listener.Damaged(log);
     }
 
     internal void MoveEnded(LogMove move) => moves.TryRemove(KeyValuePair.Create(move.Log.Partition, move));

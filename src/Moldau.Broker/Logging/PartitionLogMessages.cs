@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Protocol;
 
 namespace Moldau.Broker;
 
@@ -53,6 +54,15 @@ internal static partial class PartitionLogMessages
 
     [LoggerMessage(234, LogLevel.Information, "{Count} suspended replicas return, and follow their leaders again")]
     public static partial void ReplicasReturned(this ILogger logger, int count);
+
+    [LoggerMessage(9230, LogLevel.Information, "Partition {Partition} {Reason}")]
+    public static partial void ReplicaOpening(this ILogger logger, TopicPartition partition, string reason);
+
+    [LoggerMessage(9231, LogLevel.Warning, "Partition {Partition} {Reason}")]
+    public static partial void ReplicaLacksRecords(this ILogger logger, TopicPartition partition, string reason);
+
+    [LoggerMessage(9232, LogLevel.Warning, "Partition {Partition} {Reason}")]
+    public static partial void ReplicaNeedsAttention(this ILogger logger, TopicPartition partition, string reason);
 
     [LoggerMessage(910, LogLevel.Warning, "{Partition} is damaged on this node, which hands the leadership to another replica")]
     public static partial void DamagedLeaderResigns(this ILogger logger, string partition);

@@ -48,7 +48,7 @@ internal static class NodeComposition
             tiering = Add(new TieringPart(node, store, storage, replication!));
             replication!.TierStarts = new TierStarts((topicId, partition) => tiering.Tier.Find(topicId, partition));
             if (BackupOptions.From(node.Options.Values) is { } backupOptions)
-                backup = Add(new BackupPart(node, backupOptions, storage, partitions!, tiering));
+                backup = Add(new BackupPart(node, backupOptions, storage, tiering));
         }
 
         if (replication is not null)
@@ -80,7 +80,7 @@ internal static class NodeComposition
             Add(new SharingPart(node, storage, coordinators));
         }
 
-        Add(new PublisherPart(node, quorum, partitions, parts));
+        Add(new PublisherPart(node, quorum, partitions, backup, parts));
         Add(new RegistrationPart(node, roles, storage, quorum, listeners, replication, delays));
         if (tiering is not null)
             Add(new StoreClaimPart(node, storage, tiering));

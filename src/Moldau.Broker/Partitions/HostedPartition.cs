@@ -82,11 +82,14 @@ internal sealed class HostedPartition : IPartition
     public bool IsReplacement { get; init; }
 
     /// <summary>Gets the mark of a log that has come back with a volume; null for other logs, and once the mark is removed.</summary>
-    public ReturnMark? ReturnMark
+    public ReplicaMark? ReturnMark
     {
         get => field is { IsSet: true } ? field : null;
         init;
     }
+
+    /// <summary>Gets or sets the offset from which this run knows the records of such a log to be kept elsewhere.</summary>
+    public long KeptFrom { get; set; } = long.MaxValue;
 
     public IWritePolicy? WritePolicy { get; init; }
 

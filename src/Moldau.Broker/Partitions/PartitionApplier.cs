@@ -1,19 +1,22 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Publishing;
+using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
+using Moldau.Replication.Opening;
 using Moldau.Storage;
 using Moldau.Storage.Files;
-using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Partitions;
 
 /// <summary>
 /// Applies metadata changes to the partitions on this node: creates, opens and deletes logs, and sets leaders, epochs and configurations.
-/// Called by the publisher, one call at a time.
+/// <see cref="ReplicaOpener"/> prepares the logs. A node without an object store serves no partition of a tiered topic. Called by the
+/// publisher, one call at a time.
 /// </summary>
 /// <remarks>
 /// A partition whose log cannot be opened is unavailable; other partitions are not affected. After a transient error, or while its disk
@@ -28,29 +31,19 @@ internal sealed class PartitionApplier(
     TopicSettings settings,
     NodeOptions options,
     Uuid incarnation,
+    bool hasTier,
+    IReplicaBackup? backup,
+    ReplicationServices replication,
+    EventLog events,
     IScheduler scheduler,
-    ILogger logger,
-    ReplicationServices? replication = null
+    ILogger logger
 ) : IPartitionUpdater
 {
+    private readonly ReplicaOpener opener = new(store, backup, options.NodeId, scheduler, logger);
     private readonly List<HostedPartition> removed = [];
     private readonly HashSet<(Uuid TopicId, int Partition)> postponed = [];
-    private readonly LogCreations creations = new(store, scheduler);
-    private readonly HashSet<(Uuid TopicId, int Partition)> offline = [];
     private readonly Dictionary<string, Uuid> tiered = new(StringComparer.Ordinal);
     private bool isStarted;
-
-    /// <summary>Gets whether the node has an object store. Without one it serves no partition of a tiered topic.</summary>
-    public bool HasTier { get; init; }
-
-    /// <summary>Gets or sets what has logs filled from the backup; null without one.</summary>
-    public RefillGate? Refills { get; set; }
-
-    /// <summary>Gets or sets an action that is called before the log of a deleted topic is closed.</summary>
-    public Action<HostedPartition>? TopicDeleting { get; set; }
-
-    /// <summary>Gets what is told the name of a tiered topic that the node does not serve for lack of a store.</summary>
-    public Action<string>? StoreMissing { get; init; }
 
     /// <inheritdoc/>
     public bool HasPostponed => postponed.Count > 0;
@@ -68,27 +61,15 @@ internal sealed class PartitionApplier(
             return;
         LocalReplicaChanges changes = isStarted ? delta.Topics().LocalChanges(options.NodeId) : AllPartitionsOf(next.Topics);
         if (!isStarted)
-        {
-            store.SettleAbandonedCopies(name => next.Topics.Find(name.Topic)?.Partition(name.Partition)?.DirectoryOf(options.NodeId));
-            PutStraysAside(next);
-            store.Returned.Retain(
-                (topicId, partition) => next.Topics.Partition(topicId, partition)?.Replicas.Contains(options.NodeId) == true
-            );
-            store.Vanished.Identify(name =>
-                next.Topics.Find(name.Topic) is { } topic && topic.Partition(name.Partition)?.Replicas.Contains(options.NodeId) == true
-                    ? topic.Id
-                    : null
-            );
-        }
-
+            opener.Start(next.Topics);
         foreach (PartitionChange change in changes.Deletes)
         {
             if (next.Topics.Find(change.TopicId) is null && partitions.TryGet(change.TopicId, change.Partition, out HostedPartition? last))
-                TopicDeleting?.Invoke(last);
+                backup?.Deleting(last);
             Delete(change);
         }
 
-        if (!HasTier)
+        if (!hasTier)
             FindTieredTopics(delta, next);
         // A higher min.insync.replicas applies before the leaders and ISRs, and a lower one after them: with the lower one and the previous
         // leader or ISR, records could be committed that the eligible replicas do not have (KIP-966).
@@ -154,28 +135,6 @@ internal sealed class PartitionApplier(
             ]
         ).LocalChanges(options.NodeId);
 
-    // Stray logs belong to topics that were deleted while this node was down, or shortly before it was killed.
-    private void PutStraysAside(MetadataImage image)
-    {
-        foreach (PartitionLog log in store.Logs)
-        {
-            if (log.Partition.Topic == TopicNames.ClusterMetadata)
-                continue;
-            TopicImage? topic = image.Topics.Find(log.Partition.Topic);
-            if (topic is not null)
-                log.CorrectTopicId(topic.Id);
-            bool isAssigned = topic?.Partition(log.Partition.Partition)?.Replicas.Contains(options.NodeId) == true;
-            if (!isAssigned || (log.TopicId != Uuid.Zero && log.TopicId != topic!.Id))
-                store.PutAside(log.Partition);
-        }
-
-        foreach (TopicPartition left in store.UntouchedPartitions)
-        {
-            if (image.Topics.Find(left.Topic)?.Partition(left.Partition)?.Replicas.Contains(options.NodeId) != true)
-                store.PutAside(left);
-        }
-    }
-
     // Topics of which this node served partitions may get tiered storage, and others may lose it.
     private void FindTieredTopics(MetadataDelta delta, MetadataImage image)
     {
@@ -212,7 +171,7 @@ internal sealed class PartitionApplier(
         {
             tiered[change.Topic] = change.TopicId;
             logger.TieredTopic(change.Topic);
-            StoreMissing?.Invoke(change.Topic);
+            events.Add(EventCatalog.StoreMissing.Of(change.Topic));
         }
 
         StopServing(change);
@@ -234,7 +193,7 @@ internal sealed class PartitionApplier(
         var name = new TopicPartition(change.Topic, change.Partition);
         bool isUntouched = tiered.GetValueOrDefault(change.Topic) == change.TopicId && store.UntouchedPartitions.Contains(name);
         StopServing(change);
-        store.Returned.Find(change.TopicId, change.Partition)?.Remove();
+        opener.Forget(change);
         // The log may be open although the partition is not served: its disk hangs, or its topic is unknown.
         Uuid? owner = store.Find(name)?.TopicId;
         if (isUntouched || owner == change.TopicId)
@@ -245,15 +204,16 @@ internal sealed class PartitionApplier(
 
     private void Host(PartitionChange change, MetadataImage image)
     {
-        if (!HasTier && TopicSettings.IsTiered(image, change.Topic))
+        if (!hasTier && TopicSettings.IsTiered(image, change.Topic))
         {
             LeaveTiered(change, image);
             return;
         }
 
         bool isNew = !partitions.TryGet(change.TopicId, change.Partition, out HostedPartition? hosted);
-        hosted ??= Open(change, image);
-        if (hosted is null || LeaderWaitsForBackup(hosted, change))
+        if (isNew || (change.After!.Leader == options.NodeId && hosted!.Leadership.Leader != options.NodeId))
+            hosted = Admit(change, image, hosted);
+        if (hosted is null)
             return;
         if (!hosted.Apply(change.After!))
         {
@@ -284,95 +244,25 @@ internal sealed class PartitionApplier(
         if (store.FindMove(hosted.Log.Partition) is { IsAnnounced: true })
             return;
         Uuid directory = hosted.Log.Directory.Id;
-        OwnReplica own = Own(change);
+        PartitionRegistration known = change.After!;
         // ReplicaSuspension reports the directory when the replica returns.
-        if (directory != Uuid.Zero && change.After!.DirectoryOf(options.NodeId) != directory && !own.IsSuspended(hosted.Log))
-            assignments.Assign((change.TopicId, change.Partition), directory, isRescued: !hosted.IsReplacement && own.IsDirectoryGone);
+        if (directory != Uuid.Zero && known.DirectoryOf(options.NodeId) != directory && !opener.IsSuspended(known, hosted.Log))
+            assignments.Assign(
+                (change.TopicId, change.Partition),
+                directory,
+                isRescued: !hosted.IsReplacement && opener.IsDirectoryGone(known)
+            );
     }
 
-    private PartitionLog Create(TopicPartition name, PartitionChange change, LogConfig config)
+    // Returns the replica if it may take the role that the change gives it.
+    private HostedPartition? Admit(PartitionChange change, MetadataImage image, HostedPartition? hosted)
     {
-        PartitionLog log = store.Create(name, change.TopicId, config, Own(change).Directory);
-        // Coordinators write on threads that must not block.
-        if (TopicNames.IsInternal(change.Topic))
-            log.PrepareFirstAppend();
-        return log;
-    }
-
-    private HostedPartition? Open(PartitionChange change, MetadataImage image)
-    {
-        var name = new TopicPartition(change.Topic, change.Partition);
-        (LogConfig config, int minInSync) = settings.Of(image, change.Topic);
-        OwnReplica own = Own(change);
+        bool isRetry = postponed.Remove((change.TopicId, change.Partition));
         try
         {
-            PartitionLog? open = store.Find(name);
-            PartitionLog? log = open ?? store.OpenUntouched(name, config);
-            // The topic was deleted and created again before this node applied the deletion.
-            if (log is not null && log.TopicId != Uuid.Zero && log.TopicId != change.TopicId)
-            {
-                // A log that was closed at the start has missed the search for strays: it is renamed to -stray now, not deleted.
-                if (open is null)
-                    store.PutAside(name);
-                else
-                    store.Delete(name);
-                log = null;
-            }
-
-            if (Refills?.Holds(change, log, config) == true)
-            {
-                postponed.Add((change.TopicId, change.Partition));
-                return null;
-            }
-
-            if (log is not null && log.TopicId == Uuid.Zero && !TryIdentify(change, ref log))
-                return Unserved(change);
-            bool isFound = log is not null;
-            if (log is null)
-            {
-                if (own.MayBeOffline)
-                {
-                    postponed.Remove((change.TopicId, change.Partition));
-                    logger.PartitionOffline(name.ToString());
-                    return null;
-                }
-
-                // Known at the start only: a topic of the same name that is created later is new.
-                if (!isStarted && store.IsOffline(name))
-                    offline.Add((change.TopicId, change.Partition));
-                if (offline.Contains((change.TopicId, change.Partition)))
-                {
-                    logger.PartitionOffline(name.ToString());
-                    return Unserved(change);
-                }
-
-                log = store.Vanished.Replace(name, change.TopicId, config, own.Directory, own.IsLastCandidate);
-                log ??= creations.Create((change.TopicId, change.Partition), () => Create(name, change, config));
-            }
-
-            // First, since retention starts also if the rest fails.
-            log.Config = config;
-            // Before the directory is reported, after which the metadata no longer tell.
-            if (isFound && own.IsDirectoryGone && !own.IsSuspended(log))
-                store.Returned.Mark(log);
-            if (!isStarted)
-                log.CheckLatestEpoch((LeaderEpoch)change.After!.LeaderEpoch);
-            postponed.Remove((change.TopicId, change.Partition));
-            return new HostedPartition(
-                name,
-                change.TopicId,
-                log,
-                new BrokerId(options.NodeId),
-                options.Durability == FlushPolicy.Fsync,
-                replication
-            )
-            {
-                MinInSyncReplicas = minInSync,
-                WritePolicy = RegistryTopic.WritePolicyOf(name.Topic, options.Values),
-                // Also if an earlier attempt or run has created the log, and the controller does not know yet.
-                IsReplacement = log.LogEndOffset == Offset.Zero && own.IsDirectoryGone,
-                ReturnMark = store.Returned.Find(change.TopicId, change.Partition),
-            };
+            return hosted is null ? Open(change, image)
+                : MayLead(change, hosted) ? hosted
+                : null;
         }
         catch (IOException failure)
         {
@@ -382,75 +272,57 @@ internal sealed class PartitionApplier(
                 failure
                 is FolderTakenException
                     or DiskException { Failure: DiskFailure.Full or DiskFailure.Exhausted or DiskFailure.InUse };
-            if (!isTransient)
-                postponed.Remove((change.TopicId, change.Partition));
-            if (!isTransient || postponed.Add((change.TopicId, change.Partition)))
-                logger.PartitionFailed(name.ToString(), failure);
+            if (isTransient)
+                postponed.Add((change.TopicId, change.Partition));
+            if (!isTransient || !isRetry)
+                logger.PartitionFailed($"{change.Topic}-{change.Partition}", failure);
             return null;
         }
     }
 
-    // Returns whether a replica that is about to lead is postponed: until it has been compared with the backup, or been filled from there.
-    private bool LeaderWaitsForBackup(HostedPartition hosted, PartitionChange change)
+    private HostedPartition? Open(PartitionChange change, MetadataImage image)
     {
-        if (Refills is null || change.After!.Leader != options.NodeId || hosted.Leadership.Leader == options.NodeId)
-            return false;
-        bool? isOutdated = Refills.IsOutdated(hosted, change);
-        if (isOutdated == false)
-            return false;
-        postponed.Add((change.TopicId, change.Partition));
-        if (isOutdated is null)
-            return true;
-        StopServing(change);
-        try
+        (LogConfig config, int minInSync) = settings.Of(image, change.Topic);
+        if (!IsServed(change, opener.Open(change, config, !isStarted)))
+            return null;
+        var name = new TopicPartition(change.Topic, change.Partition);
+        PartitionLog log = store.Find(name)!;
+        bool countsFlushedOnly = options.Durability == FlushPolicy.Fsync;
+        return new HostedPartition(name, change.TopicId, log, new BrokerId(options.NodeId), countsFlushedOnly, replication)
         {
-            Refills.Replace(hosted.Log, change);
-        }
-        catch (IOException failure)
-        {
-            logger.PartitionFailed(hosted.Name.ToString(), failure);
-        }
-
-        return true;
+            MinInSyncReplicas = minInSync,
+            WritePolicy = RegistryTopic.WritePolicyOf(name.Topic, options.Values),
+            // Also if an earlier attempt or run has created the log, and the controller does not know yet.
+            IsReplacement = log.LogEndOffset == Offset.Zero && opener.IsDirectoryGone(change.After!),
+            ReturnMark = store.Returned.Find(change.TopicId, change.Partition),
+        };
     }
 
-    // A log with records but no readable topic id may belong to a deleted topic of the same name. It is renamed and kept if the cluster has
-    // the records of this topic elsewhere. Returns false if the cluster counts on this replica, which may be the only one with them.
-    private bool TryIdentify(PartitionChange change, ref PartitionLog? log)
+    private bool MayLead(PartitionChange change, HostedPartition hosted)
     {
-        if (log!.LogEndOffset == Offset.Zero || (log.SizeInBytes == 0 && log.Damage.Count > 0))
-        {
-            log.AssignTopicId(change.TopicId);
-            return true;
-        }
-
-        PartitionRegistration known = change.After!;
-        if (known.Leader == options.NodeId || known.Isr.Concat(known.Elr).Concat(known.LastKnownElr).Contains(options.NodeId))
-        {
-            logger.TopicUnknown(log.Partition.ToString(), log.FolderPath, change.TopicId.ToString());
-            // The log stays open with the defaults of the node, which could remove records that its topic keeps.
-            log.Config = log.Config with { Delete = false, Compact = false };
-            return false;
-        }
-
-        store.PutAside(log.Partition);
-        log = null;
-        return true;
+        Verdict verdict = opener.Judge(change, hosted.Config);
+        if (verdict.Action == OpeningAction.Refill)
+            StopServing(change);
+        opener.CarryOut(verdict, change, hosted.Config);
+        return IsServed(change, verdict);
     }
 
-    // If other replicas are in sync, the controller learns that this one is not available: it elects another leader, and this replica can
-    // be copied again.
-    private HostedPartition? Unserved(PartitionChange change)
+    private bool IsServed(PartitionChange change, Verdict verdict)
     {
-        postponed.Remove((change.TopicId, change.Partition));
         PartitionRegistration known = change.After!;
-        bool isNeeded = known.Isr.Concat(known.Elr).All(replica => replica == options.NodeId);
-        if (!isNeeded && known.DirectoryOf(options.NodeId) != Uuid.LostDirectory)
+        if (verdict.Action is OpeningAction.Wait or OpeningAction.Refill)
+            postponed.Add((change.TopicId, change.Partition));
+        // If other replicas are in sync, the controller learns that this one is not available: it elects another leader, and this replica
+        // can be copied again. Of an offline directory it knows already.
+        if (
+            verdict.Action == OpeningAction.Refuse
+            && verdict != Verdict.PerhapsOffline
+            && known.DirectoryOf(options.NodeId) != Uuid.LostDirectory
+            && known.Isr.Concat(known.Elr).Any(replica => replica != options.NodeId)
+        )
             assignments.Assign((change.TopicId, change.Partition), Uuid.LostDirectory);
-        return null;
+        return verdict.Action == OpeningAction.Serve;
     }
-
-    private OwnReplica Own(PartitionChange change) => new(change.After!, options.NodeId, store);
 
     private void Reconfigure(ConfigResource resource, MetadataImage image, bool mayLowerMinInSync)
     {

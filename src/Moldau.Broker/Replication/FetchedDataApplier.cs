@@ -158,7 +158,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     {
         HostedPartition partition = followed.Partition;
         // The leader has found no divergence, so it has all records of this log.
-        partition.ReturnMark?.KeptFrom = 0;
+        partition.KeptFrom = 0;
         if (FetchedRecords.StartInDamagedEnd(records, partition.Log) is { } overlap)
             return await TruncateAsync(followed, overlap);
         if (partition.Log.LogEndOffset == Offset.Zero)
@@ -304,13 +304,16 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     // A log that begins again at an offset also drops the records before it. Retention or a trim has passed those on the leader.
     private void KeepReturned(HostedPartition partition, long offset)
     {
-        if (partition.ReturnMark is not { } mark)
+        if (partition.ReturnMark is null)
             return;
-        (long from, long end) = (Math.Max(offset, partition.Log.LocalStartOffset), Math.Min(mark.KeptFrom, partition.Log.LogEndOffset));
+        (long from, long end) = (
+            Math.Max(offset, partition.Log.LocalStartOffset),
+            Math.Min(partition.KeptFrom, partition.Log.LogEndOffset)
+        );
         if (from >= end)
             return;
         string folder = StrayTail.Keep(partition.Log, from);
-        mark.KeptFrom = from;
+        partition.KeptFrom = from;
         logger.ReturnedRecordsKept(partition.Name.ToString(), from, end - 1, folder);
     }
 }

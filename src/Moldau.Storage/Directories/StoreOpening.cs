@@ -86,17 +86,16 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         );
     }
 
-    // A directory that is offline may have any log.
+    // A directory that is offline may have any log, and an entry may be older than the removal of its log.
     private void NoteVanished()
     {
-        if (Directories.Exists(static directory => directory.IsOffline))
-            return;
+        bool isAnyOffline = Directories.Exists(static directory => directory.IsOffline);
         HashSet<TopicPartition> found = [.. work.Select(static log => log.Partition)];
         foreach ((LogDirectory directory, Func<TopicPartition, LogCheckpoints> checkpointsOf) in checkpoints)
-        foreach (TopicPartition partition in directory.Checkpointed[OffsetCheckpointFile.HighWatermark])
+        foreach (TopicPartition partition in directory.IsOffline ? [] : directory.Checkpointed[OffsetCheckpointFile.HighWatermark])
         {
-            if (!found.Contains(partition) && !lastRun.WasRemoved(partition) && checkpointsOf(partition) is { HighWatermark: > 0 } stored)
-                store.Vanished.Logs.Add(new FoundLog(directory, partition, Path.Join(directory.Path, partition.ToString()), stored));
+            if (!found.Contains(partition) && checkpointsOf(partition) is { HighWatermark: > 0 } stored)
+                store.Vanished.Add(directory, partition, stored, isExplained: isAnyOffline || lastRun.WasRemoved(partition));
         }
     }
 
@@ -341,6 +340,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.HasLostJournal = LostJournalFile.Exists(store.Files, directory.Path);
         directory.LastRegistration = LastRun.Read(store.Files, directory.Path);
         store.Returned.Load(directory);
+        store.Refills.Load(directory);
         directory.WasClean = CleanShutdownFile.Exists(store.Files, directory.Path);
         if (directory.WasClean)
             TakeCleanShutdown(directory);

@@ -8,56 +8,59 @@ namespace Moldau.Storage.Directories;
 /// <summary>
 /// Holds the logs that had committed records according to the checkpoints, and whose folders the start has not found. Their entries stay
 /// in the checkpoints until they are accounted for, so that a start that ends early does not hide the loss from the next one.
+/// Used by one thread at a time.
 /// </summary>
 public sealed class VanishedLogs
 {
     private readonly LogStore store;
-    private readonly Dictionary<TopicPartition, Uuid> topics = [];
+    private readonly HashSet<TopicPartition> explained = [];
 
     internal VanishedLogs(LogStore store) => this.store = store;
 
+    /// <summary>Gets the partitions.</summary>
+    public IEnumerable<TopicPartition> Partitions => Logs.Partitions;
+
     internal UnopenedLogs Logs { get; } = new();
 
-    /// <summary>Keeps the logs of partitions that were assigned to this node before its start, and forgets the others.</summary>
-    /// <param name="topicOf">Returns the id of the topic of such a partition; null for any other.</param>
-    public void Identify(Func<TopicPartition, Uuid?> topicOf)
-    {
-        foreach (TopicPartition partition in Logs.Partitions)
-        {
-            if (topicOf(partition) is { } topicId)
-                topics[partition] = topicId;
-            else
-                Logs.Take(partition);
-        }
-    }
-
-    /// <summary>
-    /// Accounts for a missing log, after <see cref="Identify"/> and on the same thread. A replica that will lead gets a log whose records are all
-    /// damaged, so that they are repaired, and their offsets not used again. Returns null if the log is to begin empty. Blocking.
-    /// </summary>
-    /// <exception cref="IOException">The directory fails, or resources are missing. The call can be repeated.</exception>
-    public PartitionLog? Replace(TopicPartition partition, Uuid topicId, LogConfig config, Uuid? assignedDirectory, bool willLead)
+    /// <summary>Returns the checkpointed end of such a log, and whether it is certainly that of the replica; null if there is none.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="config">The configuration of its topic.</param>
+    /// <param name="assignedDirectory">The directory that the metadata have for the replica.</param>
+    public (long End, bool IsCertain)? Find(TopicPartition partition, LogConfig config, Uuid? assignedDirectory)
     {
         if (Logs.Find(partition) is not { } lost)
             return null;
-        // The checkpoint of a crashed node may still name an earlier topic, whose folder was deleted soon after it.
+        // Checkpoints have no topic ids. That of a crashed node may still name an earlier topic, whose folder was deleted soon after it.
         bool isSlowToDelete = config.FileDeleteDelayMs > 2 * store.Options.HighWatermarkCheckpointIntervalMs,
-            isOwn =
-                topics.GetValueOrDefault(partition) == topicId
-                && (lost.Checkpoints.Clean || (isSlowToDelete && assignedDirectory == lost.Directory.Id));
-        PartitionLog? log = isOwn && willLead ? OpenAsDamaged(lost, topicId, config) : null;
-        if (isOwn && !willLead)
-            lost.Directory.Report(new DamagedFile(lost.Folder, "the folder is missing", true, "the log is copied again from the leader"));
-        Logs.Take(partition);
-        return log;
+            isCurrent = lost.Checkpoints.Clean || (isSlowToDelete && assignedDirectory == lost.Directory.Id);
+        return (lost.Checkpoints.HighWatermark, isCurrent && !explained.Contains(partition));
     }
 
-    private PartitionLog? OpenAsDamaged(in FoundLog lost, Uuid topicId, LogConfig config)
+    /// <summary>Forgets a log. With a remedy, its folder is reported as damage that has been repaired.</summary>
+    public void Forget(TopicPartition partition, string? remedy = null)
     {
+        if (Logs.Take(partition) is { } lost && remedy is not null)
+            lost.Directory.Report(new DamagedFile(lost.Folder, "the folder is missing", true, remedy));
+    }
+
+    /// <summary>Replaces a log with one that has its offsets, and whose records are all damaged. Blocking.</summary>
+    /// <exception cref="IOException">The directory fails, or resources are missing. The call can be repeated.</exception>
+    public PartitionLog OpenAsDamaged(TopicPartition partition, Uuid topicId, LogConfig config)
+    {
+        FoundLog lost = Logs.Find(partition)!.Value;
         store.Files.CreateDirectory(lost.Folder);
         PartitionMetadataFile.Write(store.Files, lost.Folder, topicId);
         lost.Directory.NamesChanged();
         LogCheckpoints checkpoints = lost.Checkpoints with { Clean = false, ProvenEnd = lost.Checkpoints.HighWatermark };
-        return StoreOpening.Open(store, lost with { Checkpoints = checkpoints }, config, lost.Directory.NowMs);
+        PartitionLog log = StoreOpening.Open(store, lost with { Checkpoints = checkpoints }, config, lost.Directory.NowMs);
+        Forget(partition);
+        return log;
+    }
+
+    internal void Add(LogDirectory directory, TopicPartition partition, LogCheckpoints checkpoints, bool isExplained)
+    {
+        Logs.Add(new FoundLog(directory, partition, Path.Join(directory.Path, partition.ToString()), checkpoints));
+        if (isExplained)
+            explained.Add(partition);
     }
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Handlers;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum;
@@ -68,6 +69,10 @@ internal sealed class ReplicaHost(int id, SimulatedProcess process, IReadOnlyDic
                 new TopicSettings(config),
                 options,
                 Incarnation,
+                hasTier: false,
+                backup: null,
+                ReplicationServices.None,
+                new EventLog(id, process.Scheduler.Time, logger),
                 process.Scheduler,
                 logger
             );

@@ -145,18 +145,20 @@ public sealed class LastRunTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_vanished_log_is_remembered_until_the_metadata_has_accounted_for_it(bool isAssigned)
+    public async Task A_vanished_log_is_remembered_until_the_metadata_has_accounted_for_it(bool hasStray)
     {
         await CrashAsync(5);
         var name = new TopicPartition("ta", 0);
         disk.DeleteDirectory("/a/ta-0");
         Assert.Equal(-1, await RestartAsync());
+        if (hasStray)
+            disk.CreateDirectory("/a/ta-0.1-stray");
 
         await using TestStore store = await TestStore.Open(disk, "/a,/b");
-        store.Logs.Vanished.Identify(_ => isAssigned ? new Uuid(1, 1) : null);
-        PartitionLog? log = store.Logs.Vanished.Replace(name, new Uuid(1, 1), LogConfig.Default, IdOf(1), willLead: true);
 
-        Assert.Equal(isAssigned ? 1 : null, log?.LogEndOffset.Value);
+        Assert.Equal((1, !hasStray), store.Logs.Vanished.Find(name, LogConfig.Default, IdOf(1)));
+        Assert.Equal(1, store.Logs.Vanished.OpenAsDamaged(name, new Uuid(1, 1), LogConfig.Default).LogEndOffset.Value);
+        Assert.Empty(store.Logs.Vanished.Partitions);
     }
 
     [Fact]

@@ -3,7 +3,6 @@ using Moldau.Broker.Backups.Points;
 using Moldau.Broker.Backups.Verifying;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Coordination.Runtime;
-using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Recovery.Refills;
@@ -13,13 +12,7 @@ using Moldau.Metadata.Configuration;
 namespace Moldau.Broker.Node.Parts;
 
 /// <summary>Keeps a backup in the store of a broker, and restores deleted topics from it. The properties are set by the start.</summary>
-internal sealed class BackupPart(
-    NodeContext node,
-    BackupOptions options,
-    StoragePart storage,
-    PartitionsPart partitions,
-    TieringPart tiering
-) : NodePart
+internal sealed class BackupPart(NodeContext node, BackupOptions options, StoragePart storage, TieringPart tiering) : NodePart
 {
     private TopicRefill? refill;
     private BrokerChannel? channel,
@@ -32,6 +25,8 @@ internal sealed class BackupPart(
     public HistoryGuard History { get; private set; } = null!;
 
     public TopicReturn Returns { get; private set; } = null!;
+
+    public ReplicaBackup? Replicas { get; private set; }
 
     public RefillReporter Refills { get; private set; } = null!;
 
@@ -57,9 +52,8 @@ internal sealed class BackupPart(
         Returns = new TopicReturn(Services, Backup, node.Metadata);
         var markers = new OwedMarkers(node.Options.NodeId, node.Metadata, coordinators = node.Channel("refills"), KeyPartitioner.Partition);
         refill = new TopicRefill(Services, markers, () => Backup.State) { SupplementOf = node.SupplementOf };
-        partitions.Changes.Refills = new RefillGate(refill, storage.Store, node.Options.NodeId);
+        Replicas = new ReplicaBackup(Services, Backup, refill);
         Refills = new RefillReporter(Services, node.Metadata, storage.Partitions, refill, () => Backup.State);
-        partitions.Changes.TopicDeleting = Backup.Deleting;
         node.RepairSources.Add(new BackupRepairSource(Services, tiering.Services.Reads, () => Backup.State));
         tiering.Services.Backup = new SavedTier(Services, Backup);
         return Task.CompletedTask;
@@ -72,6 +66,7 @@ internal sealed class BackupPart(
             Backup.ReportUnsaved();
         await (channel?.CloseAsync() ?? Task.CompletedTask);
         await (coordinators?.CloseAsync() ?? Task.CompletedTask);
+        await (Replicas?.StopAsync() ?? Task.CompletedTask);
         await (refill?.StopAsync() ?? Task.CompletedTask);
     }
 

@@ -26,14 +26,13 @@ internal sealed class PartitionsPart(
     private BackgroundLoop? isrExpiry;
     private FetchSessionCache? fetchSessions;
 
-    /// <summary>Gets the updater that applies metadata changes to the partitions. Set by the start.</summary>
-    public PartitionApplier Changes { get; private set; } = null!;
-
     /// <summary>Gets the reports of log directories to the controller. Set by the start.</summary>
     public DirectoryAssignments Assignments => assignments!;
 
     /// <summary>Gets the changes of ISRs that this node has requested. Set by the start.</summary>
     public IsrChangeSender IsrChanges => isrChanges!;
+
+    private long LagMs => node.Options.Values.Get(ReplicationKeys.ReplicaLagTimeMaxMs);
 
     public override IEnumerable<ResourceUse> Resources => fetchSessions is null ? [] : [fetchSessions.Use()];
 
@@ -111,30 +110,31 @@ internal sealed class PartitionsPart(
         {
             Events = node.Events,
         };
-        long lagMs = options.Values.Get(ReplicationKeys.ReplicaLagTimeMaxMs);
-        isrExpiry = IsrExpiry.Start(storage.Partitions, lagMs, node.Scheduler);
+        isrExpiry = IsrExpiry.Start(storage.Partitions, LagMs, node.Scheduler);
         node.Metadata.BrokersChanged += isrExpiry.Wake;
-        Changes = new PartitionApplier(
-            storage.Store,
-            storage.Partitions,
-            assignments,
-            mover,
-            new TopicSettings(node.DynamicConfig) { HasReadOnlyTier = StoreOptions.IsReadOnly(options.Values) },
-            options,
-            node.IncarnationId,
-            node.Scheduler,
-            node.Logger,
-            new ReplicationServices(new PublishedBrokers(node.Metadata), isrChanges.Request, node.Scheduler.Time, lagMs)
-            {
-                Demotions = () => node.Metadata.Demotions,
-            }
-        )
-        {
-            HasTier = node.Store is not null,
-            StoreMissing = topic => node.Events.Add(EventCatalog.StoreMissing.Of(topic)),
-        };
         return Task.CompletedTask;
     }
+
+    /// <summary>Creates what applies metadata changes to the partitions. Called after the start.</summary>
+    public PartitionApplier CreateApplier(IReplicaBackup? backup) =>
+        new(
+            storage.Store,
+            storage.Partitions,
+            assignments!,
+            mover!,
+            new TopicSettings(node.DynamicConfig) { HasReadOnlyTier = StoreOptions.IsReadOnly(node.Options.Values) },
+            node.Options,
+            node.IncarnationId,
+            hasTier: node.Store is not null,
+            backup,
+            new ReplicationServices(new PublishedBrokers(node.Metadata), isrChanges!.Request, node.Scheduler.Time, LagMs)
+            {
+                Demotions = () => node.Metadata.Demotions,
+            },
+            node.Events,
+            node.Scheduler,
+            node.Logger
+        );
 
     public override async Task StopAsync(bool clean)
     {

@@ -10,9 +10,13 @@ namespace Moldau.Broker.Node.Parts;
 /// Publishes committed metadata: first the parts of the node apply the changes, then requests see the new image. Starts after all parts
 /// that observe the metadata, because it replays the metadata log from the start.
 /// </summary>
-internal sealed class PublisherPart(NodeContext node, QuorumPart quorum, PartitionsPart? partitions, IReadOnlyList<NodePart> parts)
-    : NodePart,
-        IMetadataObserver
+internal sealed class PublisherPart(
+    NodeContext node,
+    QuorumPart quorum,
+    PartitionsPart? partitions,
+    BackupPart? backup,
+    IReadOnlyList<NodePart> parts
+) : NodePart, IMetadataObserver
 {
     private MetadataPublisher? publisher;
 
@@ -38,7 +42,8 @@ internal sealed class PublisherPart(NodeContext node, QuorumPart quorum, Partiti
                 [.. node.Options.Listeners.Select(static listener => listener.Name)]
             ),
         ];
-        publisher = new MetadataPublisher(quorum.Raft, node.Metadata, partitions?.Changes, snapshots, observers, node.Scheduler);
+        IPartitionUpdater? applier = partitions?.CreateApplier(backup?.Replicas);
+        publisher = new MetadataPublisher(quorum.Raft, node.Metadata, applier, snapshots, observers, node.Scheduler);
         quorum.Raft.Register(publisher);
         return Task.CompletedTask;
     }

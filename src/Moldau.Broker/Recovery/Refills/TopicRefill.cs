@@ -6,6 +6,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
+using Moldau.Replication.Opening;
 using Moldau.Storage;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
@@ -14,9 +15,9 @@ namespace Moldau.Broker.Recovery.Refills;
 
 /// <summary>
 /// Fills the logs of a restored topic, and those of leaders that have lost all records, on the leaders; the followers copy them from there.
-/// A log gets the id of its topic when it is complete and durable, so that one without an id is begun again after a crash. Thread-safe.
+/// A log gets the id of its topic when it is complete and durable. Thread-safe.
 /// </summary>
-internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, Func<BackupState> known) : ILogRefill
+internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, Func<BackupState> known)
 {
     // The log has the others.
     private const int ReportedGapsMax = 5;
@@ -25,7 +26,6 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         CoordinatorRetry = TimeSpan.FromSeconds(1),
         FlushPoll = TimeSpan.FromMilliseconds(20);
 
-    private readonly HashSet<PartitionLog> running = [];
     private readonly ConditionalWeakTable<PartitionLog, Refill> begun = [];
     private readonly Tiering.Slots slots = new(static () => 8);
     private readonly CancellationTokenSource stopping = new();
@@ -34,38 +34,15 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
     /// <summary>Gets what adds records to the partitions of a topic; null for none.</summary>
     public Func<string, ILogSupplement?>? SupplementOf { get; init; }
 
-    private ReturnedLogCheck Returned => field ??= new(services, known, work, stopping.Token);
+    /// <inheritdoc cref="IReplicaBackup.StageOf"/>
+    public RefillStage StageOf(PartitionLog log) =>
+        !begun.TryGetValue(log, out Refill? refill) ? RefillStage.None
+        : refill.Progress.State == RefillState.Done ? RefillStage.Done
+        : RefillStage.Running;
 
-    /// <inheritdoc/>
-    public bool IsFor(PartitionRegistration partition, int node) =>
-        partition.LeaderEpoch >= LogSource.EpochJump
-        && partition.Isr.Concat(partition.Elr).Concat(partition.LastKnownElr).Distinct().SequenceEqual([node]);
-
-    /// <inheritdoc/>
-    public bool MayHaveRecords(HostedPartition replica) =>
-        !begun.TryGetValue(replica.Log, out _)
-        && SavedTopic.HasSavedRecords(replica.Name.Topic)
-        && known() is var state
-        && (state.Metadata is null || state.Find(replica.TopicId, replica.Name.Partition)?.Log.EndOffset != 0);
-
-    /// <inheritdoc/>
-    public bool? HasGoneOnWithout(PartitionLog log, PartitionChange partition) =>
-        begun.TryGetValue(log, out _) || !SavedTopic.HasSavedRecords(partition.Topic)
-            ? false
-            : Returned.IsOutdated(log, partition.After!.LeaderEpoch);
-
-    /// <inheritdoc/>
-    public bool IsRunning(PartitionLog log)
-    {
-        lock (running)
-            return running.Contains(log);
-    }
-
-    /// <inheritdoc/>
+    /// <inheritdoc cref="IReplicaBackup.Fill"/>
     public void Begin(PartitionLog log, PartitionChange partition, Func<bool> isWanted)
     {
-        lock (running)
-            running.Add(log);
         var refill = new Refill(log, partition, isWanted);
         begun.Add(log, refill);
         work.Begin();
@@ -78,8 +55,6 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
             }
             finally
             {
-                lock (running)
-                    running.Remove(log);
                 work.End();
             }
         });

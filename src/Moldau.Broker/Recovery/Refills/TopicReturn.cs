@@ -49,7 +49,7 @@ internal sealed class TopicReturn(BackupServices services, NodeBackup backup, Me
         try
         {
             return earlier is null
-                ? await ReturnAsync(topic, wanted, cancellation)
+                ? await ReturnAsync(topic, wanted, isDryRun, cancellation)
                 : await CopyAsync(topic, earlier.Value, isDryRun, cancellation);
         }
         catch (Exception failure) when (BackupServices.IsFailure(failure))
@@ -59,7 +59,12 @@ internal sealed class TopicReturn(BackupServices services, NodeBackup backup, Me
         }
     }
 
-    private async Task<ApiError> ReturnAsync(CreateTopicsRequest.CreatableTopic topic, string wantedId, CancellationToken cancellation)
+    private async Task<ApiError> ReturnAsync(
+        CreateTopicsRequest.CreatableTopic topic,
+        string wantedId,
+        bool isDryRun,
+        CancellationToken cancellation
+    )
     {
         (BackupState state, SavedTopic? found) = await FindAsync(topic.Name, wantedId, cancellation);
         if (found is null)
@@ -68,9 +73,13 @@ internal sealed class TopicReturn(BackupServices services, NodeBackup backup, Me
                 $"The backup has no such topic that was deleted within the last {services.Options.DeletedTopicMs} ms."
             );
         long aliveMs = services.NowMs - services.Options.AgeMs;
-        return Fill(topic, found, state.LogsOf(found), broker =>
+        ApiError error = Fill(topic, found, state.LogsOf(found), broker =>
             state.LastRounds.Values.Any(round => round.NodeId == broker.Id && round.TimeMs > aliveMs)
         );
+        // A topic that was deleted while it was being copied from a restore point still has that order.
+        if (!error.IsFailure && !isDryRun && (await services.Reader.ListAsync(BackupKeys.Copy(found.Id), cancellation)).Count == 0)
+            await OrderAsync(found.Id, found, state.Metadata!, [], cancellation);
+        return error;
     }
 
     // The leaders find the records under the new id. Retention is off, since it may be what the topic is restored from.
@@ -106,15 +115,27 @@ internal sealed class TopicReturn(BackupServices services, NodeBackup backup, Me
         ApiError error = Fill(topic, copy, logs, static broker => broker.SupportedFeatures.ContainsKey(FeatureCatalog.RestorePoints));
         if (error.IsFailure || isDryRun)
             return error;
-        var only = new SavedMetadata
-        {
-            ClusterId = point.Metadata.ClusterId,
-            Offset = point.Metadata.Offset,
-            Topics = [found],
-        };
-        await services.PutAsync(BackupKeys.Copy(copy.Id), BackupCodec.Encode(new RestorePoint(services.NowMs, only, logs)), cancellation);
+        await OrderAsync(copy.Id, found, point.Metadata, logs, cancellation);
         services.Logger.TopicRestoredFromPoint(topic.Name, found.Name, name);
         return ApiError.None;
+    }
+
+    // Records that a restore is pending. It has ended when the backup describes all partitions under the id (docs/adr/0039).
+    private Task OrderAsync(
+        Uuid topicId,
+        SavedTopic source,
+        SavedMetadata of,
+        ImmutableArray<SavedLog> logs,
+        CancellationToken cancellation
+    )
+    {
+        var only = new SavedMetadata
+        {
+            ClusterId = of.ClusterId,
+            Offset = of.Offset,
+            Topics = [source],
+        };
+        return services.PutAsync(BackupKeys.Copy(topicId), BackupCodec.Encode(new RestorePoint(services.NowMs, only, logs)), cancellation);
     }
 
     // Returns which of its records at a restore point a topic would not get; null if it gets all.

@@ -1,0 +1,266 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Metadata;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Replication.Opening;
+using Moldau.Storage;
+using Moldau.Storage.Repairs;
+
+namespace Moldau.Broker.Partitions;
+
+/// <summary>
+/// Gathers the facts about a replica for <see cref="ReplicaOpening"/>, and carries out its verdicts on the logs (docs/adr/0039). Blocking,
+/// and used by the metadata publisher only.
+/// </summary>
+/// <param name="store">The logs.</param>
+/// <param name="backup">The backup; null if the node keeps none.</param>
+/// <param name="nodeId">The id of this node.</param>
+/// <param name="scheduler">Creates logs in the background.</param>
+/// <param name="logger">Gets the reasons.</param>
+internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int nodeId, IScheduler scheduler, ILogger logger)
+{
+    private readonly LogCreations creations = new(store, scheduler);
+
+    // The store knows names only: a topic that is created later under one of them is new.
+    private readonly HashSet<Uuid> topicsAtStart = [];
+    private readonly HashSet<(Uuid TopicId, int Partition)> waiting = [];
+
+    /// <summary>Puts aside the logs, and forgets the marks, of replicas that this node has ceased to have while it was down.</summary>
+    public void Start(TopicsImage topics)
+    {
+        bool IsAssigned(TopicPartition name) => topics.Find(name.Topic)?.Partition(name.Partition)?.Replicas.Contains(nodeId) == true;
+        bool HasReplica(Uuid topicId, int partition) => topics.Partition(topicId, partition)?.Replicas.Contains(nodeId) == true;
+
+        store.SettleAbandonedCopies(name => topics.Find(name.Topic)?.Partition(name.Partition)?.DirectoryOf(nodeId));
+        foreach (PartitionLog log in store.LogsWhere(static log => log.Partition.Topic != TopicNames.ClusterMetadata))
+        {
+            TopicImage? topic = topics.Find(log.Partition.Topic);
+            if (topic is not null)
+                log.CorrectTopicId(topic.Id);
+            if (!IsAssigned(log.Partition) || (log.TopicId != Uuid.Zero && log.TopicId != topic!.Id))
+                store.PutAside(log.Partition);
+        }
+
+        foreach (TopicPartition name in store.UntouchedPartitions.Where(name => !IsAssigned(name)))
+            store.PutAside(name);
+        foreach (TopicPartition name in store.Vanished.Partitions.Where(name => !IsAssigned(name)))
+            store.Vanished.Forget(name);
+        store.Returned.Retain(HasReplica);
+        store.Refills.Retain(HasReplica);
+        topicsAtStart.UnionWith(topics.All.Select(static topic => topic.Id));
+    }
+
+    /// <summary>Forgets what is recorded about a replica that this node no longer has.</summary>
+    public void Forget(PartitionChange change)
+    {
+        waiting.Remove((change.TopicId, change.Partition));
+        store.Vanished.Forget(NameOf(change));
+        store.Returned.Find(change.TopicId, change.Partition)?.Remove();
+        store.Refills.Find(change.TopicId, change.Partition)?.Remove();
+    }
+
+    /// <summary>Returns whether the metadata place a replica in a directory that this node no longer has.</summary>
+    public bool IsDirectoryGone(PartitionRegistration known) =>
+        known.DirectoryOf(nodeId) is { } id && id != Uuid.UnassignedDirectory && id != Uuid.MigratingDirectory && Assigned(known) is null;
+
+    /// <summary>Returns whether a replica has been given up for lack of space (<see cref="ReplicaSuspension"/>), and still lacks it.</summary>
+    public bool IsSuspended(PartitionRegistration known, PartitionLog log) =>
+        known.DirectoryOf(nodeId) == Uuid.LostDirectory && !log.CanStoreRecords;
+
+    /// <summary>Prepares the log of a replica that is not served yet, and returns the last verdict.</summary>
+    /// <exception cref="IOException">The directory fails, or resources are missing. The call can be repeated.</exception>
+    public Verdict Open(PartitionChange change, LogConfig config, bool isStart)
+    {
+        TopicPartition name = NameOf(change);
+        if ((store.Find(name) ?? store.OpenUntouched(name, config)) is { } log && backup?.StageOf(log) != RefillStage.Running)
+        {
+            // First, since retention and compaction start also if the rest fails. The node's defaults are not those of the topic.
+            bool isOwn = log.TopicId == change.TopicId;
+            log.Config = isOwn ? config : log.Config with { Delete = false, Compact = false };
+            log.IsFollower = true;
+            if (isOwn && isStart)
+                log.CheckLatestEpoch((LeaderEpoch)change.After!.LeaderEpoch);
+        }
+
+        while (true)
+        {
+            Verdict verdict = ReplicaOpening.Decide(FactsOf(change, config));
+            CarryOut(verdict, change, config);
+            if (verdict.Action is OpeningAction.Serve or OpeningAction.Wait or OpeningAction.Refuse or OpeningAction.Refill)
+                return verdict;
+        }
+    }
+
+    /// <summary>Returns the verdict on a replica that is served and about to lead. Its directory is present, whatever the metadata say.</summary>
+    public Verdict Judge(PartitionChange change, LogConfig config) =>
+        ReplicaOpening.Decide(FactsOf(change, config) with { IsDirectoryGone = false });
+
+    /// <summary>Logs a verdict, and does what it says to the logs.</summary>
+    /// <exception cref="IOException">The directory fails, or resources are missing. The call can be repeated.</exception>
+    public void CarryOut(Verdict verdict, PartitionChange change, LogConfig config)
+    {
+        TopicPartition name = NameOf(change);
+        switch (verdict.Action)
+        {
+            case OpeningAction.Serve:
+                store.Vanished.Forget(name);
+                store.Refills.Find(change.TopicId, change.Partition)?.Remove();
+                break;
+            case OpeningAction.Wait when verdict == Verdict.BackupUnread:
+                backup!.Read(change);
+                break;
+            case OpeningAction.Refill:
+                Refill(change, config);
+                break;
+            case OpeningAction.Create:
+                creations.Create((change.TopicId, change.Partition), () => Create(change, config));
+                ForgetVanished(change, config, "the log is copied again from the leader");
+                break;
+            case OpeningAction.OpenDamaged:
+                store.Vanished.OpenAsDamaged(name, change.TopicId, config);
+                break;
+            case OpeningAction.PutAside:
+                PutAside(name);
+                break;
+            case OpeningAction.Adopt:
+                store.Find(name)!.AssignTopicId(change.TopicId);
+                store.Find(name)!.Config = config;
+                break;
+            case OpeningAction.MarkReturned:
+                store.Returned.Mark(change.TopicId, store.Find(name)!);
+                break;
+        }
+
+        Log(verdict, change);
+    }
+
+    private static TopicPartition NameOf(PartitionChange change) => new(change.Topic, change.Partition);
+
+    private ReplicaFacts FactsOf(PartitionChange change, LogConfig config)
+    {
+        PartitionRegistration known = change.After!;
+        PartitionLog? log = store.Find(NameOf(change));
+        // Before the log is looked at, which a refill changes until it has ended.
+        RefillStage refill = log is null || backup is null ? RefillStage.None : backup.StageOf(log);
+        (LocalLog local, long end) = log is null ? FindTraces(change, config) : (KindOf(log, change.TopicId), log.LogEndOffset.Value);
+        bool isMarked = store.Refills.Find(change.TopicId, change.Partition) is not null;
+        return new ReplicaFacts
+        {
+            Log = local,
+            IsDirectoryGone = IsDirectoryGone(known) && (log is null || !IsSuspended(known, log)),
+            HasReturned = store.Returned.Find(change.TopicId, change.Partition) is not null,
+            Candidacy = CandidacyOf(known),
+            Leads = known.Leader == nodeId,
+            IsElectionUnclean = known.RecoveryState == LeaderRecoveryState.Recovering,
+            IsFirstEpoch = known.LeaderEpoch == 0,
+            Refill = refill == RefillStage.None && isMarked ? RefillStage.Begun : refill,
+            Backup = backup?.Compare(change, end, local == LocalLog.Records ? log : null) ?? BackupCopy.NotKept,
+        };
+    }
+
+    private static LocalLog KindOf(PartitionLog log, Uuid topicId) =>
+        log.TopicId == topicId ? (log.LogEndOffset == Offset.Zero ? LocalLog.Empty : LocalLog.Records)
+        : log.TopicId != Uuid.Zero ? LocalLog.OtherTopic
+        : log.LogEndOffset == Offset.Zero || (log.SizeInBytes == 0 && log.Damage.Count > 0) ? LocalLog.Blank
+        : LocalLog.Unidentified;
+
+    private (LocalLog, long End) FindTraces(PartitionChange change, LogConfig config)
+    {
+        PartitionRegistration known = change.After!;
+        Uuid? directory = Assigned(known);
+        if (
+            directory is null
+            && known.DirectoryOf(nodeId) != Uuid.UnassignedDirectory
+            && store.Directories.Any(static each => each.IsOffline)
+        )
+            return (LocalLog.PerhapsOffline, 0);
+        if (store.IsOffline(NameOf(change)) && topicsAtStart.Contains(change.TopicId))
+            return (LocalLog.Offline, 0);
+        return store.Vanished.Find(NameOf(change), config, directory) switch
+        {
+            null => (LocalLog.Missing, 0),
+            (long end, IsCertain: true) => (LocalLog.Vanished, end),
+            _ => (LocalLog.PerhapsVanished, 0),
+        };
+    }
+
+    private Candidacy CandidacyOf(PartitionRegistration known) =>
+        known.Replicas.Length == 1
+            ? Candidacy.Only
+            : (known.Isr, known.Elr, known.LastKnownElr) switch
+            {
+                ([var only], [], _) when only == nodeId => Candidacy.Last,
+                ([], [var only], _) when only == nodeId => Candidacy.Last,
+                ([], [], [var only]) when only == nodeId => Candidacy.Last,
+                var (isr, elr, last) when isr.Contains(nodeId) || elr.Contains(nodeId) || last.Contains(nodeId) => Candidacy.Shared,
+                _ => Candidacy.None,
+            };
+
+    // Returns the directory from the metadata if this node has it and it is online.
+    private Uuid? Assigned(PartitionRegistration known)
+    {
+        Uuid? id = known.DirectoryOf(nodeId);
+        for (int i = 0; i < store.Directories.Count; i++)
+        {
+            if (store.Directories[i].Id == id && !store.Directories[i].IsOffline)
+                return id;
+        }
+
+        return null;
+    }
+
+    private PartitionLog Create(PartitionChange change, LogConfig config)
+    {
+        PartitionLog log = store.Create(NameOf(change), change.TopicId, config, Assigned(change.After!));
+        // Coordinators write on threads that must not block.
+        if (TopicNames.IsInternal(change.Topic))
+            log.PrepareFirstAppend();
+        return log;
+    }
+
+    private void Refill(PartitionChange change, LogConfig config)
+    {
+        TopicPartition name = NameOf(change);
+        PutAside(name);
+        PartitionLog created = store.Create(name, Uuid.Zero, config, Assigned(change.After!));
+        created.IsFollower = true;
+        store.Refills.Mark(change.TopicId, created);
+        ForgetVanished(change, config, "the log is filled from the backup");
+        backup!.Fill(created, change, () => store.Find(name) == created);
+    }
+
+    private void PutAside(TopicPartition name)
+    {
+        if (store.Find(name)?.LogEndOffset == Offset.Zero)
+            store.Delete(name);
+        else
+            store.PutAside(name);
+    }
+
+    private void ForgetVanished(PartitionChange change, LogConfig config, string remedy)
+    {
+        bool isCertain = store.Vanished.Find(NameOf(change), config, Assigned(change.After!)) is (_, IsCertain: true);
+        store.Vanished.Forget(NameOf(change), isCertain ? remedy : null);
+    }
+
+    // A wait is logged when it begins.
+    private void Log(Verdict verdict, PartitionChange change)
+    {
+        if (verdict.Action != OpeningAction.Wait)
+            waiting.Remove((change.TopicId, change.Partition));
+        if (verdict.Notice == Notice.None || (verdict.Action == OpeningAction.Wait && !waiting.Add((change.TopicId, change.Partition))))
+            return;
+        TopicPartition name = NameOf(change);
+        if (verdict == Verdict.TopicUnknown)
+            logger.TopicUnknown(name.ToString(), store.Find(name)!.FolderPath, change.TopicId.ToString());
+        else if (verdict == Verdict.Offline || verdict == Verdict.PerhapsOffline)
+            logger.PartitionOffline(name.ToString());
+        else if (verdict.Notice == Notice.Loss)
+            logger.ReplicaLacksRecords(name, verdict.Reason);
+        else if (verdict.Notice == Notice.Warning)
+            logger.ReplicaNeedsAttention(name, verdict.Reason);
+        else
+            logger.ReplicaOpening(name, verdict.Reason);
+    }
+}

@@ -1,0 +1,54 @@
+using System.Globalization;
+using Moldau.Protocol;
+
+namespace Moldau.Storage.Directories;
+
+/// <summary>Holds the marks that record one fact about replicas.</summary>
+/// <remarks>
+/// A mark is the empty file <c>PREFIX.TOPICID.PARTITION</c> in a log directory, where it outlives the folder of the log. Apache Kafka
+/// ignores it. Blocking, and not thread-safe.
+/// </remarks>
+public sealed class ReplicaMarks(string prefix)
+{
+    private readonly Dictionary<(Uuid TopicId, int Partition), ReplicaMark> marks = [];
+
+    /// <summary>Returns the mark of a replica; null if it has none.</summary>
+    public ReplicaMark? Find(Uuid topicId, int partition) =>
+        marks.GetValueOrDefault((topicId, partition)) is { IsSet: true } mark ? mark : null;
+
+    /// <summary>Marks a replica durably, in the directory of its log.</summary>
+    /// <exception cref="IOException">The directory fails, or resources are missing. The call can be repeated.</exception>
+    public void Mark(Uuid topicId, PartitionLog log)
+    {
+        int partition = log.Partition.Partition;
+        if (Find(topicId, partition) is not null)
+            return;
+        var mark = new ReplicaMark(log.Directory, string.Create(CultureInfo.InvariantCulture, $"{prefix}{topicId}.{partition}"));
+        mark.Write();
+        marks[(topicId, partition)] = mark;
+    }
+
+    /// <summary>Removes the marks of the replicas that this node no longer has.</summary>
+    public void Retain(Func<Uuid, int, bool> isAssigned)
+    {
+        foreach (((Uuid topicId, int partition), ReplicaMark mark) in marks)
+        {
+            if (!isAssigned(topicId, partition))
+                mark.Remove();
+        }
+    }
+
+    internal void Load(LogDirectory directory)
+    {
+        foreach (string name in directory.Files.ListFiles(directory.Path))
+        {
+            if (
+                name.StartsWith(prefix, StringComparison.Ordinal)
+                && name[prefix.Length..].Split('.') is [var topic, var number]
+                && Uuid.TryParse(topic, out Uuid topicId)
+                && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
+            )
+                marks[(topicId, partition)] = new ReplicaMark(directory, name);
+        }
+    }
+}
