@@ -51,6 +51,8 @@
     items:
     - name: Disks and JBOD
       href: operations/disks.md
+    - name: Lost, empty and returning disks
+      href: operations/recovery.md
     - name: Corruption and self-healing
       href: operations/corruption.md
     - name: Object storage

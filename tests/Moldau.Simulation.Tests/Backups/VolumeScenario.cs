@@ -48,14 +48,14 @@ internal sealed class VolumeScenario(SimulatedWorld world, SimulatedObjectStore 
     }
 
     /// <summary>Returns the numbers of the records in the stray folders of a broker.</summary>
-    public static SortedSet<int> StrayNumbers(SimulatedNode node)
+    public static SortedSet<int> StrayNumbers(SimulatedNode node, string directory = SavedCluster.Data)
     {
         IEnumerable<string> segments =
-            from folder in node.Host.Disk.ListDirectories(SavedCluster.Data)
+            from folder in node.Host.Disk.ListDirectories(directory)
             where folder.StartsWith("lines-0.", StringComparison.Ordinal) && folder.EndsWith("-stray", StringComparison.Ordinal)
-            from file in node.Host.Disk.ListFiles($"{SavedCluster.Data}/{folder}")
+            from file in node.Host.Disk.ListFiles($"{directory}/{folder}")
             where file.EndsWith(".log", StringComparison.Ordinal)
-            select $"{SavedCluster.Data}/{folder}/{file}";
+            select $"{directory}/{folder}/{file}";
         SortedSet<int> numbers = [];
         foreach (string segment in segments)
         {

@@ -19,6 +19,9 @@ internal sealed class DamageReports(SimulatedWorld world, SimulatedHost host, Fu
     /// <summary>Gets or sets what is called for each line of information, with its name and a look-up of its values.</summary>
     public Action<string, Func<string, object?>>? Logged { get; set; }
 
+    /// <summary>Gets or sets what gets the text of each warning and error.</summary>
+    public Action<string>? Warned { get; set; }
+
     public ILogger CreateLogger(string categoryName) => this;
 
     public void AddProvider(ILoggerProvider provider) { }
@@ -41,6 +44,8 @@ internal sealed class DamageReports(SimulatedWorld world, SimulatedHost host, Fu
         trace?.Log(logLevel, eventId, state, exception, formatter);
         if (Logged is not null && state is IEnumerable<KeyValuePair<string, object?>> values)
             Read(Logged, eventId.Name ?? "", values);
+        if (logLevel >= LogLevel.Warning)
+            Warned?.Invoke(formatter(state, exception));
         if (eventId.Name == "TailsNotCompared")
             LeftUncompared?.Invoke();
         if (logLevel < LogLevel.Warning || eventId.Name is not { } name || !IsReport(name))

@@ -189,6 +189,7 @@ internal sealed class SimulatedNode
         catch (NodeStartException failure) when (NeedsOthers || failure.InnerException is OutOfMemoryException)
         {
             world.Trace.Lines?.Invoke($"{Host.Name} gives up: {failure.Message}");
+            Reports.Warned?.Invoke(failure.Message);
             return;
         }
 

@@ -66,7 +66,7 @@ internal static class DiskRules
                 status,
                 broker,
                 $"Log directory {directory.Path} of broker {broker} has failed.",
-                "Replace the disk, and restart the node."
+                "Repair or replace the disk, and restart the node. A new disk gets only what other replicas or the backup have, so copy what is readable to it."
             );
         if (directory is { UsableBytes: 0, TotalBytes: < 0 })
             return Failed(

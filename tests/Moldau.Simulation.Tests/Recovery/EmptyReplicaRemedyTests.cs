@@ -1,0 +1,269 @@
+using Moldau.Broker.Node.Parts;
+using Moldau.Client.Admin;
+using Moldau.Client.Producing;
+using Moldau.Metadata;
+using Moldau.Simulation.Tests.Backups;
+using Moldau.Simulation.Tests.Nodes;
+using static Moldau.Simulation.Tests.Recovery.Incident;
+
+namespace Moldau.Simulation.Tests.Recovery;
+
+/// <summary>Runs what docs/operations/recovery.md, the log and the doctor advise for empty replicas and returning volumes.</summary>
+[Trait("category", "full")]
+public sealed class EmptyReplicaRemedyTests
+{
+    [Fact]
+    public void The_broker_with_the_records_is_started_and_leads() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(5, [4, 5], hasBackup: true);
+            await incident.StopAsync(4);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 5);
+            await incident.StopAsync(5);
+            incident.Delete(4);
+            await incident.StartAsync(4);
+            await AssertLeaderlessAsync(incident);
+
+            await incident.StartAsync(5);
+
+            await incident.AssertGoesOnAsync(Numbers(0, 35), 35);
+        });
+
+    [Fact]
+    public void After_the_last_leader_has_returned_empty_an_unclean_election_lets_another_replica_lead() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(5, [4, 5]);
+            await incident.StopAsync(5);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 5);
+            await incident.StopAsync(4);
+            incident.Delete(4);
+            await incident.StartAsync(4, 5);
+            await AssertLeaderlessAsync(incident);
+
+            await incident.ElectUncleanlyAsync();
+
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+            await incident.UntilInSyncAsync();
+        });
+
+    [Fact]
+    public void If_the_broker_with_the_records_is_lost_for_good_an_unclean_election_continues_from_the_backup() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(5, [4, 5], hasBackup: true);
+            await incident.StopAsync(4, 5);
+            incident.Delete(4);
+            await incident.StartAsync(4);
+            await AssertLeaderlessAsync(incident);
+
+            await incident.ElectUncleanlyAsync();
+
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+        });
+
+    [Theory]
+    [InlineData("start")]
+    [InlineData("unregister")]
+    [InlineData("unclean")]
+    public void The_last_replica_in_sync_that_doubts_its_log_starts_when_the_other_is_back_or_given_up(string remedy) =>
+        Play(async incident =>
+        {
+            await incident.BeginAsync(5, [4, 5]);
+            await incident.StopAsync(5);
+            incident.Kill(4);
+            incident[4].MayBeDamaged = true;
+            incident.Write(4, $"{SavedCluster.Data}/moldau.lost-journal", "");
+            Task started = incident.StartAsync(4);
+            await incident.UntilLoggedAsync("To give up what only they have");
+
+            if (remedy == "start")
+                await incident.StartAsync(5);
+            else if (remedy == "unregister")
+                await incident.Cluster.Client.Admin.Cluster.UnregisterBrokerAsync(5);
+            else
+            {
+                incident[4].Properties["unclean.leader.election.enable"] = "true";
+                incident[4].Host.Kill();
+            }
+
+            await started;
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+        });
+
+    [Fact]
+    public void Empty_replicas_of_the_transaction_log_are_elected_and_the_producers_restarted() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(5, [1], hasBackup: true);
+            await incident.Cluster.CreateOnAsync(TopicNames.TransactionState, [4, 5], "min.insync.replicas=1", "cleanup.policy=compact");
+            await CommitAsync(incident, 30);
+            await EmptyAsync(incident, 4, 5);
+
+            await incident.ElectUncleanlyAsync();
+            await CommitAsync(incident, 31);
+
+            await incident.AssertGoesOnAsync(Numbers(0, 32), 34);
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_refill_with_an_open_transaction_ends_when_its_coordinator_is_back_or_unregistered(bool isBack) =>
+        Play(async incident =>
+        {
+            await incident.BeginAsync(5, [4], hasBackup: true);
+            await incident.Cluster.CreateOnAsync(TopicNames.TransactionState, [5], "cleanup.policy=compact");
+            await using Producer producer = incident.Cluster.NewProducer("job");
+            Transaction open = await BeginAsync(producer, 30);
+            await incident.StopAsync(4);
+            await open.CommitAsync();
+            await incident.StopAsync(5);
+            incident.Delete(4);
+            await incident.StartAsync(4);
+            await incident.UntilLoggedAsync("Bring it back, or unregister the broker");
+
+            await (isBack ? incident.StartAsync(5) : incident.Cluster.Client.Admin.Cluster.UnregisterBrokerAsync(5));
+            await incident.Cluster.PauseAsync(5 * SavedCluster.Age);
+
+            await incident.AssertGoesOnAsync(Numbers(0, isBack ? 31 : 30), 32);
+        });
+
+    [Fact]
+    public void Empty_replicas_of_the_tier_metadata_are_elected_and_the_segments_recorded_again() =>
+        Play(static async incident =>
+        {
+            // Without restore points, no broker asks for the election.
+            incident.Cluster = await SavedCluster.StartAsync(incident.World, incident.Store, 5, "moldau.backup.window.ms=0");
+            await incident.Cluster.CreateOnAsync(TopicNames.RemoteLogMetadata, [4, 5], "min.insync.replicas=1", "retention.ms=-1");
+            await incident.Cluster.CreateOnAsync(Lines.Topic, [4], SavedCluster.Tiered);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 0, 30);
+            await incident.Cluster.UntilAsync(() => incident.LogOf(4).LocalStartOffset > 0);
+            await incident.Cluster.SavedAsync();
+            await EmptyAsync(incident, 4, 5);
+
+            await incident.ElectUncleanlyAsync();
+
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+        });
+
+    [Fact]
+    public void A_held_backup_returns_when_its_topic_is_deleted_and_restored() =>
+        Play(static async incident =>
+        {
+            await HoldAsync(incident);
+
+            await incident.Cluster.Client.Admin.Topics.DeleteAsync([Lines.Topic]);
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
+            (await BackupTests.RestoreTopicAsync(incident.Cluster, Lines.Topic)).ThrowIfFailed();
+
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+        });
+
+    [Fact]
+    public void A_held_backup_is_restored_beside_its_topic_and_then_given_up() =>
+        Play(static async incident =>
+        {
+            long beforeMs = await HoldAsync(incident);
+            var wanted = new Dictionary<string, string>
+            {
+                [RestoredTopicId.Key] = new TopicAtTime(Lines.Topic, beforeMs, false).ToString(),
+            };
+
+            (await incident.Cluster.Client.Admin.Topics.CreateAsync([new NewTopic("old", -1, -1) { Configs = wanted }]))[0].ThrowIfFailed();
+            Assert.Equal(30, (await incident.Cluster.ReadAsync("old")).Count);
+            await incident.AcceptGapAsync(4, 0, 30, isInBackup: true);
+
+            await incident.AssertGoesOnAsync(Numbers(100, 5), 5);
+            await incident.Cluster.SavedAsync();
+            Assert.Equal(10, (await BackupChecks.SavedLogAsync(incident.Store)).Log.EndOffset);
+        });
+
+    [Fact]
+    public void Volumes_are_mounted_after_a_graceful_shutdown_and_their_own_records_are_in_stray_folders() =>
+        Play(static async incident =>
+        {
+            var volumes = new VolumeScenario(incident.World, incident.Store);
+            await volumes.StartAsync(2);
+            incident.Cluster = volumes.Cluster;
+            await volumes.UnmountAsync();
+            await incident.Cluster.ProduceAsync(Lines.Topic, 100, 5);
+
+            await incident.StopAsync(4, 5);
+            Array.ForEach(volumes.Replicas, VolumeScenario.Mount);
+            await incident.StartAsync(4, 5);
+
+            await incident.AssertGoesOnAsync([.. VolumeScenario.Saved, .. Numbers(100, 5)], 35);
+            await incident.UntilInSyncAsync();
+            Assert.All(volumes.Replicas, static node =>
+                Assert.Superset(VolumeScenario.Unsaved.ToHashSet(), VolumeScenario.StrayNumbers(node))
+            );
+        });
+
+    [Fact]
+    public void Of_a_partition_in_two_directories_the_folder_on_the_returned_disk_is_renamed() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true, "log.dirs=/data,/second", "cordoned.log.dirs=/data");
+            SimulatedNode node = incident[1];
+            await incident.StopAsync(1);
+            node.Host.Disk.Rename("/second", "/unmounted");
+            node.Properties["cordoned.log.dirs"] = "/second";
+            await incident.StartAsync(1);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 100, 5);
+            await incident.StopAsync(1);
+            incident.Delete(1, "/second");
+            node.Host.Disk.Rename("/unmounted", "/second");
+            Task started = incident.StartAsync(1);
+            await incident.UntilLoggedAsync("lines-0 is in two log directories");
+
+            node.Host.Disk.Rename("/second/lines-0", "/second/lines-0.old-stray");
+
+            await started;
+            await incident.AssertGoesOnAsync([.. Numbers(0, 30), .. Numbers(100, 5)], 35);
+        });
+
+    private static async Task AssertLeaderlessAsync(Incident incident)
+    {
+        await incident.Cluster.PauseAsync(3 * SavedCluster.Age);
+        Assert.False(incident.Partition.HasLeader);
+    }
+
+    private static async Task EmptyAsync(Incident incident, params int[] brokers)
+    {
+        await incident.StopAsync(brokers);
+        Array.ForEach(brokers, id => incident.Delete(id));
+        await incident.StartAsync(brokers);
+        await incident.Cluster.PauseAsync(SavedCluster.Age);
+    }
+
+    private static async Task<Transaction> BeginAsync(Producer producer, int number)
+    {
+        Transaction open = await producer.BeginTransactionAsync();
+        await open.ProduceAsync(SavedCluster.RecordOf(Lines.Topic, 0, "key", $"{number}"));
+        return open;
+    }
+
+    private static async Task CommitAsync(Incident incident, int number)
+    {
+        await using Producer producer = incident.Cluster.NewProducer("job");
+        await (await BeginAsync(producer, number)).CommitAsync();
+        await incident.Cluster.PauseAsync(SavedCluster.Age);
+    }
+
+    // An only replica begins empty while its broker keeps no backup, and gets the numbers 100 to 104. Returns a time before that.
+    private static async Task<long> HoldAsync(Incident incident)
+    {
+        await incident.BeginAsync(4, [4], hasBackup: true, BackupChecks.LongWindow);
+        long beforeMs = await incident.Cluster.PointAsync();
+        incident[4].Properties["moldau.backup.enable"] = "false";
+        await EmptyAsync(incident, 4);
+        await incident.Cluster.ProduceAsync(Lines.Topic, 100, 5);
+        await incident.StopAsync(4);
+        incident[4].Properties["moldau.backup.enable"] = "true";
+        await incident.StartAsync(4);
+        await incident.Cluster.PauseAsync(2 * SavedCluster.Age);
+        Assert.Single(incident[4].Running!.Part<BackupPart>().Backup.Report().Held);
+        return beforeMs;
+    }
+}

@@ -1,0 +1,283 @@
+using Moldau.Broker.Quorum.Formatting;
+using Moldau.Client.Admin;
+using Moldau.Protocol;
+using Moldau.Simulation.Tests.Backups;
+using Moldau.Simulation.Tests.Clients;
+using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Nodes;
+using Moldau.Storage;
+using static Moldau.Simulation.Tests.Recovery.Incident;
+
+namespace Moldau.Simulation.Tests.Recovery;
+
+/// <summary>Runs what docs/operations/recovery.md, the log and the doctor advise for lost nodes, disks and folders.</summary>
+[Trait("category", "full")]
+public sealed class LostDiskRemedyTests
+{
+    private const string Second = "/second",
+        TwoDirectories = $"log.dirs={SavedCluster.Data},{Second}";
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_of_a_static_quorum_is_replaced_with_an_empty_one(bool isFormatted) =>
+        Play(async incident =>
+        {
+            await incident.BeginAsync(3, [3, 1, 2]);
+            incident.Kill(3);
+            incident.Delete(3);
+
+            if (isFormatted)
+                await incident.FormatAsync(3, incident.ClusterIdOf(1), static options => options with { HasConfiguredVoters = true });
+            await incident.StartAsync(3);
+
+            await AssertLeadsAgainAsync(incident, 3);
+        });
+
+    [Fact]
+    public void A_node_of_a_dynamic_quorum_is_replaced_with_an_empty_one() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(3, [1]);
+            string clusterId = incident.ClusterIdOf(1);
+            await MakeDynamicAsync(incident, clusterId);
+            await incident.Cluster.CreateOnAsync(Lines.Topic, [3, 1, 2]);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 0, 30);
+            incident.Kill(3);
+            incident.Delete(3);
+            await incident.Cluster.UntilAsync(() => !incident.Partition.Isr.Contains(3));
+
+            QuorumAdmin quorum = incident.Cluster.Client.Admin.Quorum;
+            await quorum.RemoveVoterAsync(3, new Uuid(3, 3));
+            await incident.FormatAsync(3, clusterId, static options => options with { Quorum = InitialQuorum.NoInitialControllers });
+            await incident.StartAsync(3);
+            Uuid directory = MetaProperties.Read(incident[3].Host.Disk, SavedCluster.Data)!.DirectoryId!.Value;
+            await quorum.AddVoterAsync(3, directory, [new("CONTROLLER", incident[3].Host.Name, SimulatedCluster.ControllerPort)]);
+
+            await incident.UntilInSyncAsync();
+            incident.Kill(1);
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+        });
+
+    [Fact]
+    public void A_lost_broker_is_drained_and_unregistered() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(4, [4, 1]);
+            incident.Kill(4);
+            await incident.Cluster.UntilAsync(() => incident.Partition.Leader == 1);
+
+            await incident.Cluster.Client.Admin.Replicas.ReassignAsync(
+                new Dictionary<TopicPartition, IReadOnlyList<int>?> { [Lines] = [2, 1] }
+            );
+            await incident.Cluster.UntilAsync(() => incident.Partition.Replicas is [2, 1]);
+            await incident.Cluster.Client.Admin.Cluster.UnregisterBrokerAsync(4);
+
+            await AssertLeadsAgainAsync(incident, 2);
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_failed_disk_is_repaired_or_replaced_and_the_node_restarted(bool isReplaced) =>
+        Play(async incident =>
+        {
+            await incident.BeginAsync(3, [3, 1, 2], settings: [TwoDirectories, $"cordoned.log.dirs={SavedCluster.Data}"]);
+            incident[3].Host.Disk.Faults.FailFlush(pathContains: $"{Second}/lines-0");
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 5);
+            await incident.UntilLoggedAsync($"Log directory {Second} is offline");
+
+            await incident.StopAsync(3);
+            if (isReplaced)
+                incident.Delete(3, Second);
+            await incident.StartAsync(3);
+
+            await AssertLeadsAgainAsync(incident, 3, 35);
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_data_disk_of_a_single_node_is_replaced_with_an_empty_one(bool hasBackup) =>
+        Play(async incident =>
+        {
+            await BeginOnSecondDiskAsync(incident, hasBackup);
+            incident.Delete(1, Second);
+
+            await incident.StartAsync(1);
+
+            await incident.AssertGoesOnAsync(hasBackup ? Numbers(0, 30) : [], hasBackup ? 30 : 0);
+            Assert.True(incident.HasLogged(hasBackup ? "the directory of its only replica is gone" : "lines-0 begins empty"));
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_readable_files_of_a_disk_are_copied_and_the_gaps_accepted(bool isLogReadable) =>
+        Play(async incident =>
+        {
+            await BeginOnSecondDiskAsync(incident, hasBackup: false);
+            if (!isLogReadable)
+                incident.Delete(1, $"{Second}/lines-0");
+
+            await incident.StartAsync(1);
+            if (!isLogReadable)
+            {
+                Assert.Equal((0, 30), await incident.UntilLostAsync(1));
+                await incident.AcceptGapAsync(1, 0, 30);
+            }
+
+            await incident.AssertGoesOnAsync(isLogReadable ? Numbers(0, 30) : [], 30);
+        });
+
+    [Fact]
+    public void A_single_node_without_its_metadata_disk_is_formatted_again_and_keeps_the_other_logs_aside() =>
+        Play(static async incident =>
+        {
+            await BeginOnSecondDiskAsync(incident, hasBackup: false);
+            incident.Delete(1);
+
+            await incident.FormatAsync(1, incident.ClusterIdOf(1, Second), options =>
+                options with
+                {
+                    Quorum = InitialQuorum.Standalone,
+                    IgnoreFormatted = true,
+                    ControllerListener = "PLAINTEXT",
+                    ControllerAddress = (incident[1].Host.Name, SimulatedNode.Port),
+                }
+            );
+            await incident.StartAsync(1);
+            await incident.Cluster.CreateAsync(Lines.Topic, 1);
+
+            await incident.AssertGoesOnAsync([], 0);
+            Assert.Equal(Numbers(0, 30), VolumeScenario.StrayNumbers(incident[1], Second));
+        });
+
+    [Fact]
+    public void A_cluster_that_was_formatted_with_its_old_id_is_restored_as_its_message_says() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            await incident.StopAsync(1);
+            incident.Cluster = await SavedCluster.FormatAsync(incident.World, incident.Store, incident.ClusterIdOf(1));
+            await incident.UntilLoggedAsync("'moldau restore --from");
+            await incident.Cluster.LoseAsync();
+
+            await TakeOverAsync(incident);
+
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+        });
+
+    /// <summary>The leader epochs of a restored cluster are high for good, and tell nothing about a restore that is pending.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_deleted_folder_keeps_its_offsets_until_the_gap_is_accepted_also_after_a_take_over(bool isTakenOver) =>
+        Play(async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            if (isTakenOver)
+            {
+                await incident.StopAsync(1);
+                await TakeOverAsync(incident);
+            }
+
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 70);
+            await incident.Cluster.SavedAsync();
+            incident.Store.IsDown = true;
+            await incident.Cluster.ProduceAsync(Lines.Topic, 100, 50);
+            await incident.Cluster.PauseAsync(TimeSpan.FromSeconds(6));
+            incident.Kill(1);
+            incident.Store.IsDown = false;
+            incident.Delete(1, Folder);
+
+            await incident.StartAsync(1);
+            Assert.Equal((100, 150), await incident.UntilLostAsync(1));
+            await incident.AcceptGapAsync(1, 100, 150);
+
+            await incident.AssertGoesOnAsync(Numbers(0, 100), 150);
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_log_without_a_topic_id_is_given_one_or_renamed(bool isOwn) =>
+        Play(async incident =>
+        {
+            await incident.BeginAsync(1, [1]);
+            Uuid topicId = incident.Image.Topics.Find(Lines.Topic)!.Id;
+            await incident.StopAsync(1);
+            incident.DeleteTopicId(1);
+            await incident.StartAsync(1);
+            await incident.UntilLoggedAsync($"'topic_id: {topicId}'");
+
+            await incident.StopAsync(1);
+            if (isOwn)
+                incident.Write(1, $"{Folder}/partition.metadata", $"version: 0\ntopic_id: {topicId}\n");
+            else
+                incident[1].Host.Disk.Rename(Folder, $"{Folder}.old-stray");
+            await incident.StartAsync(1);
+
+            await incident.AssertGoesOnAsync(isOwn ? Numbers(0, 30) : [], isOwn ? 30 : 0);
+        });
+
+    private static async Task TakeOverAsync(Incident incident) =>
+        incident.Cluster = await SavedCluster.RestoreAsync(incident.World, incident.Store, "new", 1, static options =>
+            options with
+            {
+                TakesOver = true,
+            }
+        );
+
+    // Leaves the node stopped.
+    private static async Task BeginOnSecondDiskAsync(Incident incident, bool hasBackup)
+    {
+        await incident.BeginAsync(1, [1], hasBackup, TwoDirectories, $"cordoned.log.dirs={SavedCluster.Data}");
+        await incident.StopAsync(1);
+    }
+
+    private static async Task AssertLeadsAgainAsync(Incident incident, int broker, int records = 30)
+    {
+        await incident.Cluster.PauseAsync(SavedCluster.Age);
+        await incident.UntilInSyncAsync();
+        await ManagedClient.AskAsync(incident.World.Driver, () =>
+            incident.Cluster.Client.Admin.Replicas.ElectLeadersAsync(ElectionType.Preferred, [Lines])
+        );
+        await incident.Cluster.UntilAsync(() => incident.Partition.Leader == broker);
+        await incident.AssertGoesOnAsync(Numbers(0, records), records);
+    }
+
+    // Begins again on the same machines.
+    private static async Task MakeDynamicAsync(Incident incident, string clusterId)
+    {
+        InitialController[] voters =
+        [
+            .. Numbers(1, 3)
+                .Select(id => new InitialController(
+                    (BrokerId)id,
+                    incident[id].Host.Name,
+                    SimulatedCluster.ControllerPort,
+                    new Uuid(id, id)
+                )),
+        ];
+        Array.ForEach([1, 2, 3], incident.Kill);
+        foreach (int id in Numbers(1, 3))
+        {
+            incident.Delete(id);
+            incident[id].Properties.Remove("controller.quorum.voters");
+            incident[id].Properties["controller.quorum.bootstrap.servers"] = string.Join(
+                ',',
+                incident.Cluster.Nodes.Select(static node => $"{node.Host.Name}:{SimulatedCluster.ControllerPort}")
+            );
+            await incident.FormatAsync(id, clusterId, options =>
+                options with
+                {
+                    Quorum = InitialQuorum.InitialControllers,
+                    InitialControllers = voters,
+                }
+            );
+        }
+
+        await incident.StartAsync(1, 2, 3);
+    }
+}
