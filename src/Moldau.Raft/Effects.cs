@@ -36,6 +36,11 @@ public sealed record FlushLog(int Generation) : RaftEffect;
 /// <summary>Truncate the log to an offset.</summary>
 public sealed record TruncateLog(long EndOffset) : RaftEffect;
 
+/// <summary>Stop the node: the leader lacks committed records of this replica, which may be their last copy.</summary>
+/// <param name="LeaderId">The leader.</param>
+/// <param name="From">The first offset that it lacks.</param>
+public sealed record RefuseLeader(int LeaderId, long From) : RaftEffect;
+
 /// <summary>Create a file for a snapshot that the leader will send. Replaces an existing file with this id.</summary>
 public sealed record BeginSnapshotFetch(OffsetAndEpoch Id) : RaftEffect;
 

@@ -30,7 +30,7 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
         }
         else if (response.Check.Snapshot is { } id)
         {
-            if (id.Offset < 0 || id.Epoch < 0 || id.Offset <= quorum.HighWatermark)
+            if (id.Offset < 0 || id.Epoch < 0 || id.Offset <= quorum.HighWatermark || !MayEndAt(id.Offset))
                 return false;
             follower.Snapshot = (id, 0);
             quorum.Effects.Add(new BeginSnapshotFetch(id));
@@ -180,9 +180,7 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
         OffsetAndEpoch localEnd = quorum.Log.EndOfEpoch(leaderEnd.Epoch);
         long endOffset = localEnd.Epoch == leaderEnd.Epoch ? Math.Min(localEnd.Offset, leaderEnd.Offset) : localEnd.Offset;
         endOffset = Math.Min(endOffset, quorum.Log.EndOffset);
-        // Committed records are in the log of every leader. A leader that requires truncation below the high watermark has lost data.
-        Invariant.That(endOffset >= quorum.HighWatermark);
-        if (endOffset < quorum.Log.StartOffset)
+        if (!MayEndAt(endOffset) || endOffset < quorum.Log.StartOffset)
             return false;
         quorum.Log.TruncateTo(endOffset);
         quorum.Voters.TruncateTo(endOffset);
@@ -190,6 +188,16 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
         if (quorum.Log.FlushedOffset < endOffset)
             quorum.Effects.Add(new FlushLog(quorum.Log.Generation));
         return true;
+    }
+
+    // Committed records are in the log of every leader, unless most voters have gone back in time. While records are lost, the log may be
+    // an older one, whose end was never committed.
+    private bool MayEndAt(long offset)
+    {
+        if (offset >= quorum.HighWatermark && (offset >= quorum.Committed || quorum.Losses.Current.LogEnd is not null))
+            return true;
+        quorum.Effects.Add(new RefuseLeader(quorum.Role.LeaderId, offset));
+        return false;
     }
 
     private bool TryAppend(FetchedRecords records)

@@ -7,10 +7,14 @@ namespace Moldau.Raft;
 /// <summary>The role of a replica, the transitions between roles, and the state that all protocol handlers share.</summary>
 internal sealed class Quorum
 {
+    // The range from which a leader takes its epoch if it begins a log without some of the voters.
+    private const int FoundingEpochMin = 1000,
+        FoundingEpochs = 100_000;
+
     private readonly Func<int, int> random;
+    private readonly bool mayShareDirectoryId;
     private ElectionState persisted;
     private readonly SortedSet<int> strangers = [];
-    private bool isRemembered;
     private int endedEpoch = -1,
         missedEpoch = -1;
     private (int LeaderId, int Epoch) announced;
@@ -24,6 +28,8 @@ internal sealed class Quorum
         // A vote in quorum-state shows that this disk has been here since, and so does the knowledge of how far its log reached.
         HasForgotten =
             ((log.EndOffset == 0 && loss.LogEnd is null) || options.JoinsCluster) && !options.FoundsCluster && persisted.Voted is null;
+        mayShareDirectoryId = options.RepeatsDirectoryIds && voters.KRaftVersion > 0 && IsVoter;
+        Committed = options.CommittedBefore;
         Requests = new RequestTracker(options.RequestTimeoutMs, options.RetryBackoffMs);
         this.random = random;
         this.persisted = persisted;
@@ -55,6 +61,13 @@ internal sealed class Quorum
     /// Gets the highest offset known to be committed; -1 if there is none. Decreases only when a damaged log is discarded.
     /// </summary>
     public long HighWatermark { get; private set; } = -1;
+
+    /// <summary>Gets the offset below which this or an earlier run has had committed records on its disk. Never decreases.</summary>
+    public long Committed
+    {
+        get => field = Math.Max(field, Math.Min(HighWatermark, Log.FlushedOffset));
+        private set;
+    }
 
     /// <summary>
     /// Gets the high watermark of the first leader that this replica heard from, or its own if it became the leader; -1 before.
@@ -95,6 +108,9 @@ internal sealed class Quorum
     /// <summary>Gets whether this replica may have lost a disk. See <see cref="MayVoteFor"/>.</summary>
     public bool HasForgotten { get; private set; }
 
+    /// <summary>Gets whether another voter knows this replica as a member of the cluster.</summary>
+    public bool IsRemembered { get; private set; }
+
     /// <summary>
     /// Gets whether this replica stands for election: a voter, or a former one whose removal may not be committed. The others may need its
     /// log, which has the record of the removal, to continue (Raft dissertation, section 4.2.2). It does not vote for itself, and resigns
@@ -106,6 +122,8 @@ internal sealed class Quorum
     // The records that its lost disk may have had would be missing in every log that it could offer. A voter set with directory ids does
     // not contain a new disk.
     private bool IsNewcomer => Options.JoinsCluster && HasForgotten && Voters.KRaftVersion == 0;
+
+    private bool TrustsDirectoryId => Voters.KRaftVersion > 0 && !mayShareDirectoryId;
 
     /// <summary>Gets whether this replica may start an election when its time is up.</summary>
     public bool MayStartElection => IsElectable && !IsStopping && !IsInstalling;
@@ -180,7 +198,15 @@ internal sealed class Quorum
     {
         Invariant.That(IsElectable && Role is not LeaderRole);
         HasForgotten = false;
-        var next = new CandidateRole(Epoch + 1, Local, new VoteTally(Voters.Current, Local), retries + 1, RandomElectionDeadline());
+        // An absent voter may have an earlier log of the same cluster id. With the same epochs, the two logs would seem to match.
+        bool mayRepeatLog =
+            Log.EndOffset == 0
+            && !Options.FoundsCluster
+            && !TrustsDirectoryId
+            && Role is ProspectiveRole { Tally: var asked }
+            && asked.Unanswered.Any();
+        int epoch = mayRepeatLog && Epoch < FoundingEpochMin ? FoundingEpochMin + random(FoundingEpochs) : Epoch + 1;
+        var next = new CandidateRole(epoch, Local, new VoteTally(Voters.Current, Local), retries + 1, RandomElectionDeadline());
         Set(next);
         if (next.Tally.IsGranted)
             BecomeLeader(next);
@@ -282,28 +308,30 @@ internal sealed class Quorum
     /// Returns whether this replica may vote for a log. One that began with an empty log may have lost its disk, and with it committed
     /// records that count on its vote. Until it has caught up with a leader, it votes for candidates that do not know it, and in a new
     /// cluster for other empty logs. Where every vote is needed, every other voter has all that was committed. From kraft.version 1 on, the
-    /// directory id tells a new disk from the old one.
+    /// directory id tells a new disk from the old one, unless the initial voters were formatted again with their ids.
     /// </summary>
     public bool MayVoteFor(ReplicaKey candidate, OffsetAndEpoch candidateEnd)
     {
         if (!Losses.AllowVoteFor(candidateEnd))
             return false;
-        if (!HasForgotten || Voters.KRaftVersion > 0)
+        if (!HasForgotten || TrustsDirectoryId)
             return true;
         if (candidateEnd.Offset == 0)
-            return !Options.JoinsCluster;
-        return Voters.Current.Majority == Voters.Current.Count || (strangers.Contains(candidate.Id) && !isRemembered);
+            return !Options.JoinsCluster && !IsRemembered;
+        // An initial voter that nobody has remembered for some time takes this for its first start.
+        bool isStranger = strangers.Contains(candidate.Id) || (mayShareDirectoryId && NowMs - StartedMs >= Options.FoundingWaitMs);
+        return Voters.Current.Majority == Voters.Current.Count || (isStranger && !IsRemembered);
     }
 
     /// <summary>
     /// Returns whether this replica may become the leader with these pre-votes. With an empty log it would begin a new cluster: nobody may
-    /// object, and the voters that do not answer get some time to start.
+    /// object or know it, and the voters that do not answer get some time to start.
     /// </summary>
     public bool MayLeadWith(VoteTally tally)
     {
-        if (!tally.IsGranted || Log.EndOffset > 0 || Voters.KRaftVersion > 0)
+        if (!tally.IsGranted || Log.EndOffset > 0 || TrustsDirectoryId)
             return tally.IsGranted;
-        return !tally.HasRefusal && (!tally.Unanswered.Any() || NowMs - StartedMs >= Options.FoundingWaitMs);
+        return !tally.HasRefusal && !IsRemembered && (!tally.Unanswered.Any() || NowMs - StartedMs >= Options.FoundingWaitMs);
     }
 
     /// <summary>
@@ -312,7 +340,7 @@ internal sealed class Quorum
     public void Introduced(int voterId, bool isKnown)
     {
         if (isKnown)
-            isRemembered = true;
+            IsRemembered = true;
         else
             strangers.Add(voterId);
     }

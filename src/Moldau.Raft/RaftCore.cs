@@ -72,6 +72,12 @@ public sealed class RaftCore
     /// <inheritdoc cref="Quorum.CommittedAtStart"/>
     public long CommittedAtStart => quorum.CommittedAtStart;
 
+    /// <inheritdoc cref="Quorum.Committed"/>
+    public long Committed => quorum.Committed;
+
+    /// <summary>Gets whether this replica has begun with an empty log although the cluster knows it, and has not caught up since.</summary>
+    public bool HasLostDisk => quorum.HasForgotten && quorum.IsRemembered;
+
     /// <summary>Gets the state of the log.</summary>
     public LogState Log => quorum.Log;
 
@@ -302,7 +308,7 @@ public sealed class RaftCore
 
     /// <summary>
     /// Called on a replica that has started with an empty log, when another voter has said whether it knows it as a member of the cluster.
-    /// Only a voter that has heard from a leader since its start can tell.
+    /// Only a voter that has heard from a leader since its start can deny it.
     /// </summary>
     public void Introduced(int voterId, bool isKnown) => quorum.Introduced(voterId, isKnown);
 

@@ -32,6 +32,12 @@ public sealed record RaftOptions
     /// </summary>
     public bool FoundsCluster { get; init; }
 
+    /// <summary>Gets whether an emptied disk can get the directory id of an initial voter again, as by a repeated format.</summary>
+    public bool RepeatsDirectoryIds { get; init; }
+
+    /// <summary>Gets the offset below which an earlier run knew its log to be committed.</summary>
+    public long CommittedBefore { get; init; }
+
     /// <summary>
     /// Gets how long the voters of a new cluster wait for those that do not answer before they elect a leader without them. One that starts
     /// later may have the metadata of an existing cluster.
@@ -88,5 +94,5 @@ public sealed record RaftOptions
     internal int ReportPeriodMs => 2 * FetchTimeoutMs;
 
     /// <summary>Gets the entry of this node in a voter set.</summary>
-    internal VoterNode LocalVoter => new(Local, LocalEndpoints, 0, MaxKRaftVersion);
+    public VoterNode LocalVoter => new(Local, LocalEndpoints, 0, MaxKRaftVersion);
 }

@@ -456,11 +456,24 @@ public sealed class LogStore
         directories.ForEach(static directory => directory.MayHaveLostRecords = true);
     }
 
+    /// <summary>Returns the directories that lack a run which the metadata has registered with them, and admits their loss.</summary>
+    public IReadOnlyList<LogDirectory> FindOutdated(long brokerEpoch, Uuid incarnation, IReadOnlyCollection<Uuid> registered)
+    {
+        LogDirectory[] outdated =
+        [
+            .. Directories.Where(each => registered.Contains(each.Id) && LastRun.Lacks(each, brokerEpoch, incarnation)),
+        ];
+        Array.ForEach(outdated, static directory => directory.IsOutdated = true);
+        if (outdated.Length > 0)
+            AdmitLoss();
+        return outdated;
+    }
+
     /// <summary>Stores the epoch of the broker when its registration was accepted.</summary>
     public Task EndRunAsync(long brokerEpoch, Uuid incarnation) => SaveAsync(LastRun.End(brokerEpoch, incarnation, Directories));
 
     private Task SaveAsync(BrokerEpochFile registration) =>
-        Options.FlushPolicy == FlushPolicy.Fsync ? LastRun.SaveAsync(registration, this) : Task.CompletedTask;
+        LastRun.SaveAsync(Options.FlushPolicy == FlushPolicy.Fsync ? registration : null, this);
 
     /// <summary>
     /// Stops the background work, and flushes and closes all logs. With <paramref name="clean"/> the directories are marked as cleanly

@@ -66,13 +66,14 @@ public sealed class FollowerTests
     }
 
     [Fact]
-    public void Truncating_committed_records_breaks_an_invariant()
+    public void A_leader_that_lacks_committed_records_is_refused()
     {
         Script script = Script.Following();
         script.Answer(2, Script.Fetched(Script.Records(0, 1, 5), highWatermark: 5));
         script.Flush();
         var diverging = new RaftFetchResponse(ErrorCode.None, 2, 1, -1, 0, new FetchCheck(new OffsetAndEpoch(2, 1), null), null);
-        Assert.Throws<InvariantViolationException>(() => script.Answer(2, diverging));
+        Assert.Contains(new RefuseLeader(2, 2), script.Answer(2, diverging));
+        Assert.Equal(5, script.Core.Log.EndOffset);
     }
 
     [Fact]

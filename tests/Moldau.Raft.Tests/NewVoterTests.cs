@@ -80,7 +80,8 @@ public sealed class NewVoterTests
         Script alone = Started();
         WaitForPreVote(alone);
         alone.Answer(2, new RaftVoteResponse(Protocol.ErrorCode.None, -1, 0, true));
-        Assert.Equal(RaftRole.Candidate, alone.Core.Role);
+        // The absent voter may have a log with the first epochs.
+        Assert.Equal((RaftRole.Candidate, 1000), (alone.Core.Role, alone.Core.Epoch));
     }
 
     [Theory]
@@ -93,6 +94,32 @@ public sealed class NewVoterTests
         script.Answer(3, new RaftVoteResponse(error, -1, 0, false));
         script.Answer(2, new RaftVoteResponse(Protocol.ErrorCode.None, -1, 0, true));
         Assert.NotEqual(RaftRole.Candidate, script.Core.Role);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_empty_initial_voter_votes_for_records_after_a_while_unless_it_is_known(bool isKnown)
+    {
+        Script script = Script.Of(3, options: new RaftOptions { Local = Script.Key(1), RepeatsDirectoryIds = true });
+        script.Start();
+        Assert.False(Votes(script, candidate: 2, logEnd: 5));
+        if (isKnown)
+            script.Core.Introduced(3, isKnown);
+        script.After(10_000);
+        Assert.Equal(!isKnown, Votes(script, candidate: 2, logEnd: 5));
+    }
+
+    /// <summary>The objection of that voter may come after the pre-vote of the other one.</summary>
+    [Fact]
+    public void An_empty_log_neither_leads_nor_is_elected_by_a_voter_that_another_one_knows()
+    {
+        Script script = Started();
+        script.Core.Introduced(3, isKnown: true);
+        WaitForPreVote(script);
+        script.Answer(2, new RaftVoteResponse(Protocol.ErrorCode.None, -1, 0, true));
+        Assert.NotEqual(RaftRole.Candidate, script.Core.Role);
+        Assert.False(Votes(script, candidate: 2, logEnd: 0));
     }
 
     // After the time that the others have to start.

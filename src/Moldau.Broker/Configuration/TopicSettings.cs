@@ -19,6 +19,9 @@ internal sealed class TopicSettings(DynamicConfig config)
     // Those of the last other topic. Its partitions are opened one after the other, and share them.
     private volatile Resolved? last;
 
+    /// <summary>Gets whether the node has an object store.</summary>
+    public bool HasTier { get; init; }
+
     /// <summary>Gets whether the node only reads the store of another cluster, so that new segments stay on the disk.</summary>
     public bool HasReadOnlyTier { get; init; }
 
@@ -27,8 +30,21 @@ internal sealed class TopicSettings(DynamicConfig config)
     {
         ConfigLayers layers = config.LayersOf(image.Configs);
         IReadOnlyDictionary<string, string> own = image.Configs.Of(ConfigResource.Topic(topic));
-        return (own.Count > 0 ? last = Resolve(last, layers, own) : defaults = Resolve(defaults, layers, Nothing)).Settings;
+        (LogConfig log, int minInSync) = (
+            own.Count > 0 ? last = Resolve(last, layers, own) : defaults = Resolve(defaults, layers, Nothing)
+        ).Settings;
+        // The lost changes may have raised the retention, or enabled tiered storage.
+        if (RewindOf(image) is not null)
+            log =
+                HasTier && !log.IsTiered && !log.Compact && !topic.StartsWith("__", StringComparison.Ordinal)
+                    ? KeepingStart(KeepingAll(log))
+                    : KeepingAll(log);
+        return (log, minInSync);
     }
+
+    /// <summary>Returns the metadata that the cluster has given up; null if there is none, or the operator has checked the configs since.</summary>
+    public static string? RewindOf(MetadataImage image) =>
+        image.Configs.Of(ConfigResource.ClusterDefault).GetValueOrDefault(MoldauKeys.MetadataRewound.Name);
 
     /// <summary>Returns whether a topic prefers a leader that may lack records to having none.</summary>
     public bool AllowsUncleanElection(MetadataImage image, string topic) =>
@@ -52,12 +68,22 @@ internal sealed class TopicSettings(DynamicConfig config)
         if (HasReadOnlyTier)
             log = log with { IsCopyDisabled = true };
         if (values.Unreadable.Any(static value => DeletionKeys.Contains(value.Name)))
-            log = log with { Delete = false, MinCompactionLagMs = long.MaxValue, MaxCompactionLagMs = long.MaxValue };
+            log = KeepingAll(log);
         // A topic that was meant to be tiered must keep its start.
         if (values.Unreadable.Any(static value => value.Name == TopicKeys.RemoteStorageEnable.Name))
-            log = log with { IsTiered = true, IsCopyDisabled = true };
+            log = KeepingStart(log);
         return (log, values.Get(TopicKeys.MinInsyncReplicas));
     }
+
+    private static LogConfig KeepingAll(LogConfig log) =>
+        log with
+        {
+            Delete = false,
+            MinCompactionLagMs = long.MaxValue,
+            MaxCompactionLagMs = long.MaxValue,
+        };
+
+    private static LogConfig KeepingStart(LogConfig log) => log with { IsTiered = true, IsCopyDisabled = true };
 
     private static LogConfig ToLog(ConfigValues values)
     {

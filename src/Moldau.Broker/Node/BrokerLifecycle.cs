@@ -97,6 +97,12 @@ internal sealed class BrokerLifecycle(
     public async Task StartAsync(BrokerRegistrationRequest request, CancellationToken cancellation)
     {
         registration = request;
+        if (Previous is { IsDirectoryUnused: true })
+        {
+            await InTimeAsync(Tails!.WaitForMetadataAsync, cancellation);
+            await Previous.CheckUnusedDirectoryAsync();
+        }
+
         if (Tails is { IsDue: true })
         {
             await InTimeAsync(Tails.WaitForMetadataAsync, cancellation);

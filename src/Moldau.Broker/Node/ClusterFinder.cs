@@ -26,7 +26,7 @@ internal sealed class ClusterFinder(NodeContext node)
         : "";
 
     /// <summary>Creates the connections to the other voters.</summary>
-    public ClusterInquiry Inquire() =>
+    public static ClusterInquiry Inquire(NodeContext node, VoterSet voters) =>
         new(
             new ReplicaKey(node.Options.NodeId, Uuid.Zero),
             [.. voters.Nodes.Where(voter => voter.Id != node.Options.NodeId)],
@@ -43,7 +43,7 @@ internal sealed class ClusterFinder(NodeContext node)
     /// <exception cref="NodeStartException">No voter has answered within <c>initial.broker.registration.timeout.ms</c>.</exception>
     public async Task<FoundCluster?> FindAsync(CancellationToken cancellation)
     {
-        ClusterInquiry inquiry = Inquire();
+        ClusterInquiry inquiry = Inquire(node, voters);
         bool isVoter = voters.Find(node.Options.NodeId) is not null && NodeRoles.OrBoth(node.Options.Values).IsController;
         long begun = node.Scheduler.Time.GetTimestamp();
         bool isReported = false;

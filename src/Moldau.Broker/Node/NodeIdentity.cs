@@ -2,6 +2,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Formatting;
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata.Configuration;
@@ -85,6 +86,13 @@ internal sealed record NodeIdentity(string ClusterId, Uuid MetadataDirectoryId)
         // A node with records gives way only to committed metadata. It has got these while it stopped, and they may be committed.
         if (cluster.Membership == ClusterMembership.Proposed && HasRecords(files, folder))
             return;
+        // First, because with the promises a log without its records would count as damaged.
+        if (Path.Join(options.MetadataLogDir, PromiseFile.Name) is var promises && files.FileExists(promises))
+        {
+            files.DeleteFile(promises);
+            files.FlushDirectory(options.MetadataLogDir);
+        }
+
         // Records of an election that this node has won before. Nothing in them was committed.
         foreach (string name in files.ListFiles(folder))
             if (name != QuorumStateFile.Name && name != SnapshotNames.Of(OffsetAndEpoch.Bootstrap))

@@ -1,4 +1,5 @@
 using Moldau.Broker.Quorum;
+using Moldau.Broker.Quorum.Formatting;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -25,6 +26,30 @@ internal sealed class PreviousRegistration(NodeContext node, LogStore store, Fun
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private long firstAsked = -1;
+
+    /// <summary>Gets whether the metadata directory has the <see cref="UnusedDirectoryMark"/>.</summary>
+    public bool IsDirectoryUnused { get; init; }
+
+    /// <summary>Refuses a directory that has regained the id of a disk with replicas. The cluster would count on their records.</summary>
+    /// <remarks>Called when the node has caught up with the quorum.</remarks>
+    /// <exception cref="NodeStartException">The directory is refused.</exception>
+    public async Task CheckUnusedDirectoryAsync()
+    {
+        LogDirectory directory = store.AllDirectories.First(each => each.Path == node.Options.MetadataLogDir);
+        int self = node.Options.NodeId;
+        MetadataImage image = node.Metadata.Image;
+        if (
+            image
+                .Topics.All.SelectMany(static topic => topic.Partitions.Values)
+                .Any(partition => partition.DirectoryOf(self) == directory.Id)
+        )
+            throw new NodeStartException(
+                $"{directory.Path} was formatted again with --initial-controllers, and so has the id {directory.Id} of an earlier disk, whose "
+                    + "replicas it lacks. That option is for the first start of a cluster only. Empty the directory, run 'moldau cluster voters "
+                    + $"remove {self}', format it with --no-initial-controllers, start the node, and run 'moldau cluster voters add {self}'"
+            );
+        await node.Scheduler.RunBlockingOn(directory.Path, () => UnusedDirectoryMark.Remove(store.Files, directory.Path));
+    }
 
     /// <summary>Called before the first registration.</summary>
     public Task BeginAsync() => store.BeginRunAsync(node.IncarnationId);

@@ -1,7 +1,9 @@
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Metadata;
+using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
+using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Publishing;
@@ -58,7 +60,11 @@ internal sealed class MetadataPublisher(
     {
         delta = MetadataDelta.ForSnapshot(cache.Image);
         foreach (MetadataRecord record in snapshot.Records())
+        {
+            RefuseRewind(record);
             delta.Replay(record.Message);
+        }
+
         delta.FinishSnapshot();
         last = new MetadataProvenance(snapshot.Id.Offset - 1, snapshot.Id.Epoch, snapshot.LastContainedLogTimestampMs);
         snapshots.Loaded();
@@ -70,6 +76,23 @@ internal sealed class MetadataPublisher(
     {
         cache.ControllerId = leaderId;
         return ValueTask.CompletedTask;
+    }
+
+    // A running broker would delete the logs of all topics that the recovered metadata lacks. A starting one keeps them.
+    private void RefuseRewind(MetadataRecord record)
+    {
+        if (
+            partitions is null
+            || cache.Image.IsEmpty
+            || record.Message is not ConfigRecord config
+            || config.Name != MoldauKeys.MetadataRewound.Name
+        )
+            return;
+        if (config.Value != cache.Image.Configs.Of(ConfigResource.ClusterDefault).GetValueOrDefault(config.Name))
+            throw new MetadataLogCorruptException(
+                RaftNode.Partition.ToString(),
+                $"a controller has recovered the metadata while this broker ran: {config.Value}. Start the broker again"
+            );
     }
 
     private async Task PublishAsync()

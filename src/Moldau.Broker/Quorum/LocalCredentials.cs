@@ -7,12 +7,12 @@ using Moldau.Raft;
 namespace Moldau.Broker.Quorum;
 
 /// <summary>
-/// Reads the SCRAM credentials in this node's replica of the metadata log, whether they are committed or not. Which records are committed
-/// is known only when the quorum has a leader, and its members must be able to log in to each other before that.
+/// Reads the SCRAM credentials and the controllers in this node's replica of the metadata log, whether they are committed or not. Which records are committed
+/// is known only when the quorum has a leader, and its members must be able to log in to, and recognize, each other before that.
 /// </summary>
 internal static class LocalCredentials
 {
-    /// <summary>Returns an image with the credentials only. Blocking.</summary>
+    /// <summary>Returns an image with the credentials and controllers only. Blocking.</summary>
     /// <param name="bootstrap">The records that formatting has written.</param>
     /// <param name="log">The log.</param>
     /// <param name="snapshots">Opens snapshots.</param>
@@ -46,7 +46,13 @@ internal static class LocalCredentials
     {
         foreach (MetadataRecord record in records)
         {
-            if (record.Message is UserScramCredentialRecord or RemoveUserScramCredentialRecord)
+            if (
+                record.Message
+                is UserScramCredentialRecord
+                    or RemoveUserScramCredentialRecord
+                    or RegisterControllerRecord
+                    or UnregisterControllerRecord
+            )
                 delta.Replay(record.Message);
         }
     }

@@ -23,6 +23,9 @@ public sealed record QuorumStatus(int Epoch, int LeaderId, long HighWatermark, V
     internal bool HasCaughtUp(MetadataProvenance published) =>
         CommittedAtStart >= 0 && published.LastContainedOffset + 1 >= CommittedAtStart;
 
+    /// <summary>Gets whether this node is a controller that has lost records, and knows no leader that could replace them.</summary>
+    internal bool HasLostRecords { get; init; }
+
     /// <summary>Gets the endpoint at which this node reaches the leader; null if the leader is unknown.</summary>
     public VoterEndpoint? LeaderEndpoint { get; init; }
 

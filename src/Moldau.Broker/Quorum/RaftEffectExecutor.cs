@@ -135,6 +135,14 @@ internal sealed class RaftEffectExecutor(
             case TruncateLog truncate:
                 log.TruncateTo(truncate.EndOffset);
                 break;
+            case RefuseLeader refused:
+                throw new MetadataLogCorruptException(
+                    snapshots.Folder,
+                    $"the metadata of the quorum has gone back in time: its leader, node {refused.LeaderId}, lacks the committed records that this "
+                        + $"node has from offset {refused.From} on. Its voters were restored from older copies, or formatted again. Stop all nodes. To "
+                        + $"keep the metadata of this node, put a copy of this folder on one voter, and start that one with {MetadataRecovery.PlanSetting}. "
+                        + "To give up all data of this node, empty its log directories"
+                );
             case SendRequest sent:
                 messenger.Send(sent);
                 break;

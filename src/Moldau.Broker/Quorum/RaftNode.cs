@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using Moldau.Broker.Quorum.Formatting;
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Network;
 using Moldau.Broker.Quorum.Snapshots;
@@ -35,6 +36,10 @@ public sealed class RaftNode
 
     /// <summary>How long after its last record a voter counts as one that is founding its cluster.</summary>
     private static readonly TimeSpan FoundingTime = TimeSpan.FromMinutes(10);
+
+    private static readonly string LostRecords =
+        "this voter has lost metadata, or the disk that had it, and the quorum has no leader. Start the other voters. If most voters have "
+        + $"lost theirs for good, stop all nodes, and start the voter with the latest metadata with {MetadataRecovery.PlanSetting}";
 
     /// <summary>The partition of the metadata log.</summary>
     public static readonly TopicPartition Partition = new("__cluster_metadata", 0);
@@ -100,11 +105,14 @@ public sealed class RaftNode
     /// <summary>Gets the offset after the last record of the log.</summary>
     public long LogEndOffset => log.EndOffset;
 
+    /// <summary>Gets whether the directory had the <see cref="UnusedDirectoryMark"/> at the start.</summary>
+    internal bool IsDirectoryUnused { get; private set; }
+
     /// <summary>Gets the voters whose requests the authorizer has refused.</summary>
     internal RefusedVoters RefusedVoters { get; }
 
     /// <summary>Gets why this replica and others that run do not work together; null if none refuses, or is refused.</summary>
-    internal string? Refusal => RefusedVoters.Reason ?? voters.Refusal;
+    internal string? Refusal => RefusedVoters.Reason ?? voters.Refusal ?? (Status.HasLostRecords ? LostRecords : null);
 
     /// <summary>Gets the need for a snapshot that replaces damaged files, which the owner of the metadata image meets.</summary>
     internal SnapshotDemand SnapshotDemand { get; } = new();
@@ -310,9 +318,27 @@ public sealed class RaftNode
         if (loss.LogEnd is null)
             CheckVoters(recovery.Voters.Current);
         Bootstrap = snapshots.Latest is null or { Id.Offset: 0 } ? BootstrapRecords.Read(files, options.MetadataDirectory, snapshots) : [];
-        core = new RaftCore(options.Core, promises.Current.Election, recovery.Log, recovery.Voters, Random, loss);
+        core = new RaftCore(
+            options.Core with
+            {
+                CommittedBefore = promises.Current.Committed,
+            },
+            promises.Current.Election,
+            recovery.Log,
+            recovery.Voters,
+            Random,
+            loss
+        );
         if (core.IsOnlyVoter && loss == default && recovery.Log is { EndOffset: 0, LatestSnapshot: null })
             RequireNewNode(store);
+        if (
+            log.EndOffset == 0
+            && loss == default
+            && core.Voters is { KRaftVersion: > 0, Current.Count: > 1 }
+            && core.Voters.Current.Contains(options.Core.Local)
+        )
+            UnusedDirectoryMark.Write(files, options.MetadataDirectory);
+        IsDirectoryUnused = UnusedDirectoryMark.Exists(files, options.MetadataDirectory);
         replica.Ledger.Mended(promises.Flaws, loss.Votes ? "the node abstains until no earlier vote can matter" : "it is written again");
         if (loss.LogEnd is not null)
             replica.Ledger.Open(options.Folder, $"records from offset {log.EndOffset} on are lost");
@@ -489,6 +515,10 @@ public sealed class RaftNode
         return new QuorumStatus(core.Epoch, leader, core.HighWatermark, core.Voters.Current, core.Voters.KRaftVersion)
         {
             CommittedAtStart = core.CommittedAtStart,
+            HasLostRecords =
+                (leader < 0 || core.CommittedAtStart < 0)
+                && options.Endpoints.Count > 0
+                && (core.Loss.LogEnd is not null || core.HasLostDisk),
             LeaderEndpoint = leader < 0 ? null : VoterConnections.Choose(options, core.LeaderEndpoints),
         };
     }

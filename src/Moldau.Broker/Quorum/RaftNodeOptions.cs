@@ -87,6 +87,12 @@ public sealed record RaftNodeOptions
     /// <summary><c>metadata.max.retention.bytes</c> and <c>metadata.max.retention.ms</c>.</summary>
     public MetadataRetention Retention { get; init; } = new(100L * 1024 * 1024, 7L * 24 * 60 * 60 * 1000);
 
+    /// <summary>Gets <c>moldau.metadata.recover</c>; null if it is not set.</summary>
+    public string? Recovery { get; init; }
+
+    /// <summary>Gets the configured numbers of partitions of the topics in which the partition of a key must not change.</summary>
+    public IReadOnlyDictionary<string, int> InternalPartitions { get; init; } = new Dictionary<string, int>();
+
     internal string Folder => Path.Join(MetadataDirectory, RaftNode.Partition.ToString());
 
     internal RaftOptions Core =>
@@ -96,6 +102,7 @@ public sealed record RaftNodeOptions
             LocalEndpoints = Endpoints,
             BootstrapServers = BootstrapServers,
             AutoJoin = AutoJoin,
+            RepeatsDirectoryIds = true,
             JoinsCluster = Membership == ClusterMembership.Joining,
             FoundsCluster = Membership == ClusterMembership.Proposed,
             ElectionTimeoutMs = ElectionTimeoutMs,

@@ -123,6 +123,7 @@ internal sealed record SettingList(Place Place, ConfigCatalog Catalog, IReadOnly
 
     private static bool IsManaged(string key) =>
         key == MoldauKeys.Demoted.Name
+        || key == MoldauKeys.MetadataRewound.Name
         || key == "moldau.auto.balance.claim"
         || key.Contains(".replication.throttled.", StringComparison.Ordinal);
 

@@ -55,6 +55,8 @@ internal sealed record BrokerEpochFile(long BrokerEpoch, IReadOnlyList<Uuid> Run
     /// <summary>Removes the file durably. Blocking: flushes.</summary>
     public static void Remove(IFileSystem files, string directory)
     {
+        if (!files.FileExists(Path.Join(directory, Name)))
+            return;
         files.DeleteFile(Path.Join(directory, Name));
         files.FlushDirectory(directory);
     }

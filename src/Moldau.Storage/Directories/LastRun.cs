@@ -65,19 +65,31 @@ internal sealed class LastRun
     public static BrokerEpochFile? Read(IFileSystem files, string directory) =>
         files.FileExists(Path.Join(directory, OffsetCheckpointFile.HighWatermark)) ? BrokerEpochFile.Read(files, directory) : null;
 
-    /// <summary>Stores a registration in all directories that are online.</summary>
-    public static Task SaveAsync(BrokerEpochFile registration, LogStore store) =>
+    /// <summary>Returns whether a directory has recorded earlier runs, and not a later one that would have recorded itself.</summary>
+    public static bool Lacks(LogDirectory directory, long brokerEpoch, Uuid run) =>
+        directory is { IsOffline: false, HasDurableWatermarks: true, LastRegistration: { } last }
+        && directory.RecordedBrokerEpoch < brokerEpoch
+        && !last.Runs.Contains(run);
+
+    /// <summary>Stores a registration in all directories that are online. A run without one removes that of an earlier run.</summary>
+    public static Task SaveAsync(BrokerEpochFile? registration, LogStore store) =>
         Task.WhenAll(
             store
-                .Directories.Where(static directory => !directory.IsOffline)
+                .Directories.Where(directory => !directory.IsOffline && (registration ?? directory.LastRegistration) is not null)
                 .Select(directory => directory.RunBlocking(() => Save(directory, registration, store)))
         );
 
-    // If there is no space for the file, the old one tells an epoch that the controller does not accept.
-    private static void Save(LogDirectory directory, BrokerEpochFile registration, LogStore store)
+    // If there is no space for the file, the old one goes: with it the directory would seem to be an older copy.
+    private static void Save(LogDirectory directory, BrokerEpochFile? registration, LogStore store)
     {
         try
         {
+            if (registration is null)
+            {
+                BrokerEpochFile.Remove(directory.Files, directory.Path);
+                return;
+            }
+
             if (directory.HasLostJournal)
                 LostJournalFile.Remove(directory.Files, directory.Path);
             directory.HasLostJournal = false;
@@ -90,6 +102,8 @@ internal sealed class LastRun
         {
             if (!directory.StaysOnlineAfter(broken))
                 directory.Fail(broken);
+            else if (registration is not null)
+                Save(directory, null, store);
         }
     }
 

@@ -115,6 +115,22 @@ public sealed class LogDirectory
     /// <summary>Gets whether the journal was corrupt or missing since the broker last registered, so that any log may have lost its end.</summary>
     public bool HasLostJournal { get; internal set; }
 
+    /// <summary>Gets all log directories of the node, including this one.</summary>
+    public IReadOnlyList<LogDirectory> OfSameNode => store.AllDirectories;
+
+    /// <summary>
+    /// Gets the latest broker epoch that the directory had recorded at the start; -1 if there is none. The hidden marker of a clean stop
+    /// outlives <c>rm -r *</c>, so it counts only beside checkpoints.
+    /// </summary>
+    public long RecordedBrokerEpoch =>
+        Math.Max(
+            LastRegistration is { } last && last.Directories.Contains(Id) ? last.BrokerEpoch : -1,
+            HadRecoveryPoints ? PreviousBrokerEpoch : -1
+        );
+
+    /// <summary>Gets whether the directory is an older copy: the broker has run with it since, and it has no record of that.</summary>
+    public bool IsOutdated { get; internal set; }
+
     internal Cleaning.LogCleaner Cleaner => store.LogCleaner;
 
     internal Producers.NewProducers NewProducers => store.NewProducers;
@@ -125,12 +141,13 @@ public sealed class LogDirectory
 
     internal GuardedScheduler Scheduler => store.Scheduler;
 
-    internal ILogger Logger => store.Logger;
+    /// <summary>Gets the logger of the store.</summary>
+    public ILogger Logger => store.Logger;
 
     internal long ProducerExpirationMs => store.ProducerExpirationMs;
 
     /// <summary>Gets the time of day, for timestamps and ages. It may be set back.</summary>
-    internal long NowMs => store.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    public long NowMs => store.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Gets the milliseconds of a clock that only runs forward, for delays and intervals.</summary>
     internal long UptimeMs => store.Scheduler.Time.GetTimestamp() / (store.Scheduler.Time.TimestampFrequency / 1000);
@@ -461,6 +478,16 @@ public sealed class LogDirectory
     }
 
     public override string ToString() => Path;
+
+    /// <summary>Returns the logs on the disk with their topic ids, or zero for none, without opening them. Blocking.</summary>
+    public IEnumerable<(TopicPartition Partition, Uuid TopicId)> ListLogs()
+    {
+        foreach (string name in HasMetadataOnly ? [] : Files.ListDirectories(Path))
+        {
+            if (FolderNames.TryParse(name, out TopicPartition partition))
+                yield return (partition, PartitionMetadataFile.Read(Files, System.IO.Path.Join(Path, name), out _) ?? Uuid.Zero);
+        }
+    }
 
     /// <summary>Throws an <see cref="IOException"/> if the directory is offline.</summary>
     internal void ThrowIfFailed()

@@ -55,8 +55,13 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         DoubtCleanStop();
         store.LastRegistration = store.MayHaveLostRecords ? null : lastRun.Find(store);
         // Durable before the other signs of the loss disappear: this run may end before it registers.
+        // The file of an older copy vouches for nothing, and remains as its sign.
+        long latest = Directories.Select(static each => each.LastRegistration?.BrokerEpoch ?? -1).DefaultIfEmpty().Max();
         if (store.LastRegistration is null)
-            Remove(static directory => directory.LastRegistration is not null, BrokerEpochFile.Remove);
+            Remove(
+                directory => directory.LastRegistration is { } own && (own.BrokerEpoch == latest || own.BrokerEpoch < 0),
+                BrokerEpochFile.Remove
+            );
         Remove(static directory => directory.HasFailedBefore, FailedFlushFile.Remove);
         KeepProvenEnds(replays);
         foreach (LogDirectory directory in Directories.Where(static directory => !directory.IsOffline))

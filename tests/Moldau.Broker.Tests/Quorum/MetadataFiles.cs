@@ -15,7 +15,8 @@ internal sealed class MetadataFiles(IFileSystem files, string directory = "/data
 
     public string Folder => Path.Join(directory, "__cluster_metadata-0");
 
-    public IReadOnlyList<string> Names => files.ListFiles(Folder);
+    public IReadOnlyList<string> Names =>
+        [.. files.ListFiles(Folder), .. files.ListFiles(directory).Where(static name => name == Promises)];
 
     public string LastSegment => Last(".log");
 
@@ -27,7 +28,7 @@ internal sealed class MetadataFiles(IFileSystem files, string directory = "/data
         && new SnapshotSurvey(files, Folder, SnapshotNames.In(files, Folder)).Flaws.Count == 0
         && !Names.Any(static name => name.Contains("salvage", StringComparison.Ordinal));
 
-    public string PathOf(string name) => Path.Join(Folder, name);
+    public string PathOf(string name) => Path.Join(name == Promises ? directory : Folder, name);
 
     public byte[] Read(string name)
     {
@@ -72,6 +73,7 @@ internal sealed class MetadataFiles(IFileSystem files, string directory = "/data
         foreach (string name in names)
             files.DeleteFile(PathOf(name));
         files.FlushDirectory(Folder);
+        files.FlushDirectory(directory);
     }
 
     /// <summary>Damages a file in one of the ways that disks do. Returns what was done.</summary>

@@ -59,6 +59,7 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
         var options = new RaftOptions
         {
             Local = Script.Key(id),
+            RepeatsDirectoryIds = true,
             LocalEndpoints = Script.Voter(id).Endpoints,
             BootstrapServers = [.. voters.Nodes.Select(voter => voter.Endpoints[0])],
         };
@@ -188,6 +189,8 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
                 log.RemoveRange((int)truncate.EndOffset, log.Count - (int)truncate.EndOffset);
                 durable = Math.Min(durable, truncate.EndOffset);
                 break;
+            case RefuseLeader refused:
+                throw new InvalidOperationException($"leader {refused.LeaderId} lacks the committed records from {refused.From} on");
             case BeginSnapshotFetch:
                 fetching = new MemoryStream();
                 break;

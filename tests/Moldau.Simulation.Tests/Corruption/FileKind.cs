@@ -52,7 +52,7 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("metadata snapshot", Metadata + @"\d{20}-\d{10}\.checkpoint", Stake.Snapshot, 2),
         new("metadata salvage", Metadata + @"moldau\.salvage_[^/]*", Stake.Batches),
         new("quorum state", Metadata + "quorum-state", Stake.Votes),
-        new("promises", Metadata + @"moldau\.promises", Stake.Votes),
+        new("promises", @"/moldau\.promises", Stake.Votes),
         new("bootstrap records", @"/bootstrap\.checkpoint"),
         new("segment", Offset + @"\.log(\.swap)?", Stake.Batches, 16),
         new("offset index", Offset + @"\.index(\.swap)?", Weight: 2),
@@ -77,7 +77,7 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("scrub progress", @"/moldau\.scrub"),
         new("tier cache", @"\.cold\.tmp", Weight: 2),
         new("quarantine", @"/moldau\.quarantine\.[^/]*"),
-        new("marker", @"/\.lock|/move-complete|/moldau\.failed-flush|/moldau\.lost-journal"),
+        new("marker", @"/\.lock|/move-complete|/moldau\.failed-flush|/moldau\.lost-journal|/moldau\.unused"),
         new("leftover", @"\.(deleted|cleaned|tmp|part)"),
     ];
 

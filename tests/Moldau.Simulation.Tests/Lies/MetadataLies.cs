@@ -18,7 +18,8 @@ internal static class MetadataLies
         new()
         {
             LosesFlush = static path =>
-                path.Contains(MetadataLog, StringComparison.Ordinal) && Path.GetExtension(path) is ".log" or ".promises",
+                Path.GetExtension(path) == ".promises"
+                || (path.Contains(MetadataLog, StringComparison.Ordinal) && Path.GetExtension(path) == ".log"),
         };
 
     /// <summary>Gets a disk on which metadata snapshots have no configuration records after a restart.</summary>

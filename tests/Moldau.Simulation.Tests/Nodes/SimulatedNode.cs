@@ -78,6 +78,9 @@ internal sealed class SimulatedNode
     /// <summary>Whether the node needs others to start: it gives up when they are away for too long, and is right to do so.</summary>
     public bool NeedsOthers { get; init; }
 
+    /// <summary>Gets or sets a function that returns whether the node is right to refuse to start or to go on, given the reason.</summary>
+    public Func<Exception, bool>? MayRefuse { get; set; }
+
     /// <summary>Its log directories; the metadata are in the first.</summary>
     public IReadOnlyList<string> Directories => Properties["log.dirs"].Split(',');
 
@@ -176,6 +179,10 @@ internal sealed class SimulatedNode
         {
             await starting.StartAsync();
         }
+        catch (Exception refusal) when (refusal is IOException or NodeStartException && MayRefuse?.Invoke(refusal) == true)
+        {
+            return;
+        }
         catch (IOException failure) when (DiskMayFail)
         {
             world.Trace.Lines?.Invoke($"{Host.Name} does not start: {failure.Message}");
@@ -195,7 +202,8 @@ internal sealed class SimulatedNode
 
         IsServing = true;
         NodeExit exit = await starting.Completion;
-        if (exit == NodeExit.Failed && !DiskMayFail && starting.Failure is not OutOfMemoryException)
+        bool mayEnd = DiskMayFail || starting.Failure is OutOfMemoryException;
+        if (exit == NodeExit.Failed && !mayEnd && MayRefuse?.Invoke(starting.Failure!) != true)
             throw new BrokenPromiseException($"{Host.Name} has ended by itself: {starting.Failure?.Message}", starting.Failure);
     }
 

@@ -4,7 +4,6 @@ using Moldau.Protocol;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
-using Moldau.Simulation.Tests.Nodes;
 using Moldau.Storage;
 using static Moldau.Simulation.Tests.Recovery.Incident;
 
@@ -128,29 +127,6 @@ public sealed class LostDiskRemedyTests
             }
 
             await incident.AssertGoesOnAsync(isLogReadable ? Numbers(0, 30) : [], 30);
-        });
-
-    [Fact]
-    public void A_single_node_without_its_metadata_disk_is_formatted_again_and_keeps_the_other_logs_aside() =>
-        Play(static async incident =>
-        {
-            await BeginOnSecondDiskAsync(incident, hasBackup: false);
-            incident.Delete(1);
-
-            await incident.FormatAsync(1, incident.ClusterIdOf(1, Second), options =>
-                options with
-                {
-                    Quorum = InitialQuorum.Standalone,
-                    IgnoreFormatted = true,
-                    ControllerListener = "PLAINTEXT",
-                    ControllerAddress = (incident[1].Host.Name, SimulatedNode.Port),
-                }
-            );
-            await incident.StartAsync(1);
-            await incident.Cluster.CreateAsync(Lines.Topic, 1);
-
-            await incident.AssertGoesOnAsync([], 0);
-            Assert.Equal(Numbers(0, 30), VolumeScenario.StrayNumbers(incident[1], Second));
         });
 
     [Fact]

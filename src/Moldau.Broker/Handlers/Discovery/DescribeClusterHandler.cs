@@ -82,6 +82,8 @@ internal sealed class DescribeClusterHandler(MetadataCache metadata, string clus
         else
         {
             Describe(context, request, response, listener.Name);
+            if (request.EndpointType == Controllers && metadata.Image.IsEmpty)
+                return AddStoredControllersAsync(response, listener.Name);
         }
 
         return ValueTask.CompletedTask;
@@ -100,15 +102,23 @@ internal sealed class DescribeClusterHandler(MetadataCache metadata, string clus
         if (request.IncludeClusterAuthorizedOperations)
             response.ClusterAuthorizedOperations = AuthorizedOperations.OfCluster(context.Access);
         if (request.EndpointType == Controllers)
-            AddControllers(response, image, listener);
+            AddControllers(response, image.Cluster.Controllers.Values, listener);
         else
             AddBrokers(response, image, listener, context.Version >= 2 && request.IncludeFencedBrokers);
     }
 
-    private void AddControllers(DescribeClusterResponse response, MetadataImage image, string listener)
+    // Before this node has heard from a leader, its log still tells an empty voter that it has had a disk before. Without this node itself,
+    // which shows that there may be more: see ClusterAnswer.IsInformed.
+    private async ValueTask AddStoredControllersAsync(DescribeClusterResponse response, string listener)
+    {
+        MetadataImage stored = await quorum().ReadCredentialsAsync();
+        AddControllers(response, stored.Cluster.Controllers.Values.Where(each => each.Id != quorum().NodeId), listener);
+    }
+
+    private void AddControllers(DescribeClusterResponse response, IEnumerable<ControllerRegistration> controllers, string listener)
     {
         response.ControllerId = metadata.ControllerId;
-        foreach (ControllerRegistration controller in image.Cluster.Controllers.Values)
+        foreach (ControllerRegistration controller in controllers)
         {
             foreach (Endpoint endpoint in controller.Listeners)
             {

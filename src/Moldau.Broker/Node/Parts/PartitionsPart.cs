@@ -122,7 +122,11 @@ internal sealed class PartitionsPart(
             storage.Partitions,
             assignments!,
             mover!,
-            new TopicSettings(node.DynamicConfig) { HasReadOnlyTier = StoreOptions.IsReadOnly(node.Options.Values) },
+            new TopicSettings(node.DynamicConfig)
+            {
+                HasTier = node.Store is not null,
+                HasReadOnlyTier = StoreOptions.IsReadOnly(node.Options.Values),
+            },
             node.Options,
             node.IncarnationId,
             hasTier: node.Store is not null,

@@ -1,11 +1,13 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Handlers;
+using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Quorum.Network;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Broker.Requests;
+using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -36,6 +38,8 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
             ];
         }
     }
+
+    public override IEnumerable<IMetadataObserver> MetadataObservers => [new RewindReport(node, storage.Store)];
 
     private VoterChangeForwarder Voters => new(Raft, storage.Identity.ClusterId);
 
@@ -78,9 +82,10 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
         await Raft.StartAsync(storage.Store, cancellation);
         _ = node.Scheduler.Start("quorum watch", WatchAsync);
         bool isNew = storage.Identity.Membership != ClusterMembership.Settled || Raft.LogEndOffset == 0;
-        if (!isNew || node.Options.Values.Get(QuorumKeys.ControllerQuorumVoters) is not { Count: > 1 })
+        VoterSet voters = options.ConfiguredVoters.Count > 0 ? options.ConfiguredVoters : Raft.Status.Voters;
+        if (!isNew || voters.Count <= 1)
             return;
-        membership = new MembershipWatch(Raft, node.Options.NodeId, new ClusterFinder(node).Inquire(), node.Scheduler, node.Logger);
+        membership = new MembershipWatch(Raft, node.Options.NodeId, ClusterFinder.Inquire(node, voters), node.Scheduler, node.Logger);
         _ = node.Scheduler.Start("cluster membership", () => WatchMembershipAsync(membership));
     }
 
@@ -164,6 +169,13 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
             DirectoryId = identity.MetadataDirectoryId,
             ClusterId = identity.ClusterId,
             Membership = identity.Membership,
+            Recovery = values.Get(MoldauKeys.MetadataRecover) is { Length: > 0 } recovery ? recovery : null,
+            InternalPartitions = new Dictionary<string, int>
+            {
+                [TopicNames.ConsumerOffsets] = values.Get(OffsetKeys.OffsetsTopicNumPartitions),
+                [TopicNames.TransactionState] = values.Get(TransactionKeys.TransactionStateLogNumPartitions),
+                [TopicNames.ShareGroupState] = values.Get(ShareGroupKeys.ShareCoordinatorStateTopicNumPartitions),
+            },
             // Other nodes cannot reach the quorum through a listener that serves clients too.
             RequiresOnlyVoter = own is [{ ServesBroker: true }, ..],
             Endpoints = [.. own.Select(static one => new VoterEndpoint(one.Name, one.AdvertisedHost, one.AdvertisedPort))],

@@ -38,7 +38,10 @@ internal sealed class RegistrationPart(
                 new MovedReplicas(storage.Partitions, node.Options.NodeId)
             )
             {
-                Previous = new PreviousRegistration(node, storage.Store, () => quorum.Raft.Status),
+                Previous = new PreviousRegistration(node, storage.Store, () => quorum.Raft.Status)
+                {
+                    IsDirectoryUnused = quorum.Raft.IsDirectoryUnused,
+                },
                 Tails = new TailRecovery(
                     new TailServices(node.Options, node.DynamicConfig, node.Metadata, node.Scheduler, node.Logger),
                     storage.Store,

@@ -17,13 +17,15 @@ internal sealed class DamageLedger(IFileSystem files, LogDirectory directory)
     /// <param name="flaws">The damage.</param>
     /// <param name="offset">The first offset that cannot be restored.</param>
     /// <param name="otherwise">The cause if none of the flaws is.</param>
-    public static MetadataLogCorruptException Beyond(IEnumerable<Flaw> flaws, long offset, Flaw otherwise)
+    /// <param name="plan">How the node would continue without the metadata; null if it has not looked.</param>
+    public static MetadataLogCorruptException Beyond(IEnumerable<Flaw> flaws, long offset, Flaw otherwise, string? plan = null)
     {
         Flaw cause = flaws.FirstOrDefault(flaw => flaw.Kind != FlawKind.Header && !(flaw.To <= offset)) ?? otherwise;
         return new MetadataLogCorruptException(
             cause.Path,
             $"{cause.Description}. The metadata from offset {offset} on has no intact copy, because this node is the only voter. "
-                + $"Replace the whole folder {RaftNode.Partition} by one from a backup, or restore the node with 'moldau restore'"
+                + $"Put the latest copy of the folder {RaftNode.Partition}, from a broker or a backup, in its place and start the node, or restore "
+                + $"the node with 'moldau restore'. {plan ?? $"To continue without a copy, start it with {MetadataRecovery.PlanSetting}"}"
         );
     }
 

@@ -34,4 +34,11 @@ internal static partial class HealingMessages
         "The metadata snapshot at offset {Offset} that node {LeaderId} has sent is damaged, and is fetched again: {Reason}"
     )]
     public static partial void FetchedSnapshotDamaged(this ILogger logger, long offset, int leaderId, string reason);
+
+    [LoggerMessage(
+        824,
+        LogLevel.Warning,
+        "{Key}={Value} has no effect, because it is not the value of the present plan. Remove the setting"
+    )]
+    public static partial void RecoveryNotAgreed(this ILogger logger, string key, string value);
 }

@@ -21,6 +21,7 @@ internal sealed class MetadataInspection
 
     private readonly IFileSystem files;
     private readonly RaftNodeOptions options;
+    private readonly LogDirectory directory;
     private readonly bool wasClean;
     private readonly PromiseStore promises;
     private readonly SnapshotSurvey snapshots;
@@ -29,9 +30,9 @@ internal sealed class MetadataInspection
     private readonly List<LogPiece> chain;
     private readonly Salvage salvage;
 
-    private MetadataInspection(IFileSystem files, RaftNodeOptions options, bool wasClean, PromiseStore promises)
+    private MetadataInspection(IFileSystem files, RaftNodeOptions options, LogDirectory directory, PromiseStore promises)
     {
-        (this.files, this.options, this.wasClean, this.promises) = (files, options, wasClean, promises);
+        (this.files, this.options, this.directory, this.promises, wasClean) = (files, options, directory, promises, directory.WasClean);
         OffsetAndEpoch[] ids = [.. SnapshotNames.In(files, Folder)];
         snapshots = new SnapshotSurvey(files, Folder, ids);
         epochs = ReadEpochs();
@@ -45,20 +46,45 @@ internal sealed class MetadataInspection
 
     private string Folder => options.Folder;
 
-    private OffsetAndEpoch IntactEnd => chain is [.., var last] ? last.End : snapshots.End;
+    private OffsetAndEpoch IntactEnd => EndOf(chain);
+
+    private List<LogPiece> Restorable => LogPiece.Chain(snapshots.End, [.. log.Pieces, .. salvage.Pieces]);
 
     /// <summary>
     /// Returns the action for <see cref="LogStoreOptions.Inspect"/>. It throws <see cref="MetadataLogCorruptException"/> before it has
-    /// removed anything if metadata is lost that no other voter can have.
+    /// removed anything if metadata is lost that no other voter can have, unless the operator has agreed to a
+    /// <see cref="MetadataRecovery"/>.
     /// </summary>
     public static Action<LogDirectory> For(IFileSystem files, RaftNodeOptions options) => directory => Run(files, options, directory);
 
     private static void Run(IFileSystem files, RaftNodeOptions options, LogDirectory directory)
     {
-        if (directory.Path != options.MetadataDirectory || !files.DirectoryExists(options.Folder))
+        if (directory.Path != options.MetadataDirectory)
             return;
+        if (!files.DirectoryExists(options.Folder))
+        {
+            if (!files.FileExists(Path.Join(directory.Path, PromiseFile.Name)))
+                return;
+            files.CreateDirectory(options.Folder);
+            files.FlushDirectory(directory.Path);
+        }
+
         using var promises = new PromiseStore(files, options);
-        new MetadataInspection(files, options, directory.WasClean, promises).Run(new DamageLedger(files, directory));
+        var inspection = new MetadataInspection(files, options, directory, promises);
+        if (options.Recovery is { } consent && inspection.PlanRecovery() is var recovery && recovery.RunIfAgreed(consent))
+            inspection = new MetadataInspection(files, options, directory, promises);
+        inspection.Run(new DamageLedger(files, directory));
+    }
+
+    private OffsetAndEpoch EndOf(List<LogPiece> pieces) => pieces is [.., var last] ? last.End : snapshots.End;
+
+    // What is known of the end is stored, so that the next start has the same plan without the clean stop as its proof.
+    private MetadataRecovery PlanRecovery()
+    {
+        OffsetAndEpoch reached = Reached([.. log.Flaws.Where(IsProven)]);
+        if (IntactEnd.CompareTo(reached) < 0)
+            promises.Save(reached, HasPeers());
+        return new MetadataRecovery(files, options, directory, snapshots.Latest, Restorable, OffsetAndEpoch.Later(reached, IntactEnd));
     }
 
     private void Run(DamageLedger ledger)
@@ -116,6 +142,16 @@ internal sealed class MetadataInspection
     // Returns how far the records reach that this replica may have acknowledged.
     private OffsetAndEpoch Reached(List<Flaw> proven)
     {
+        // If the whole directory is an older copy, the others know a later registration. The only voter had it before it was answered.
+        OffsetAndEpoch own = ReachedByOwnFiles(proven);
+        long registration = directory.OfSameNode.Max(static each => each.RecordedBrokerEpoch);
+        return registration >= Math.Max(own.Offset, IntactEnd.Offset) && !HasPeers()
+            ? new OffsetAndEpoch(registration + 1, Math.Max(own.Epoch, IntactEnd.Epoch))
+            : own;
+    }
+
+    private OffsetAndEpoch ReachedByOwnFiles(List<Flaw> proven)
+    {
         OffsetAndEpoch reached = promises.Current.Acknowledged;
         if (promises.IsComplete && (!wasClean || log.EndOffset <= reached.Offset))
             return reached;
@@ -152,11 +188,9 @@ internal sealed class MetadataInspection
     {
         bool hasPeers = HasPeers();
         promises.Save(reached, hasPeers);
-        OffsetAndEpoch restorable = LogPiece.Chain(snapshots.End, [.. log.Pieces, .. salvage.Pieces]) is [.., var last]
-            ? last.End
-            : snapshots.End;
+        OffsetAndEpoch restorable = EndOf(Restorable);
         if (!hasPeers && restorable.CompareTo(reached) < 0)
-            throw DamageLedger.Beyond(causes, restorable.Offset, log.Shortfall(Folder));
+            throw DamageLedger.Beyond(causes, restorable.Offset, log.Shortfall(Folder), PlanRecovery().Describe());
     }
 
     private bool HasPeers()

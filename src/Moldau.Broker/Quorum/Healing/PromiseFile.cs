@@ -18,26 +18,32 @@ internal readonly record struct Promises(
     int StoredEpoch,
     bool HasLostVotes,
     bool HasPeers
-);
+)
+{
+    /// <summary>Gets <see cref="RaftCore.Committed"/> at the time of the write.</summary>
+    public long Committed { get; init; }
+}
 
 /// <summary>
-/// Reads and writes <c>moldau.promises</c> in the folder of the metadata log. The file has two slots with checksums in different blocks,
-/// which are overwritten in turn: a write costs one flush and no descriptor, and a torn one leaves the other slot. Methods block.
+/// Reads and writes <c>moldau.promises</c>. The file has two slots with checksums in different blocks, which are overwritten in turn: a
+/// write costs one flush and no descriptor, and a torn one leaves the other slot. Methods block.
 /// </summary>
-internal sealed class PromiseFile(IFileSystem files, string folder, int nodeId) : IDisposable
+internal sealed class PromiseFile(IFileSystem files, string folder, ReplicaKey owner) : IDisposable
 {
     public const string Name = "moldau.promises";
 
-    private const int SlotBytes = 62,
+    // Version 1 has neither the directory id nor the committed offset.
+    private const int SlotBytes = 86,
+        Version1Bytes = 62,
         SlotDistance = 4096;
-    private const byte Version = 1;
+    private const byte Version = 2;
 
     private IFile? file;
     private long sequence;
 
     public string Path { get; } = System.IO.Path.Join(folder, Name);
 
-    /// <summary>Returns the latest promises; null if there are none of this node.</summary>
+    /// <summary>Returns the latest promises; null if there are none of this replica.</summary>
     /// <param name="isDamaged">Whether the file exists and has no intact slot.</param>
     public Promises? Read(out bool isDamaged)
     {
@@ -47,8 +53,8 @@ internal sealed class PromiseFile(IFileSystem files, string folder, int nodeId) 
         using IFile stored = files.OpenUncached(Path);
         SlotContent[] slots = [.. new[] { Read(stored, 0), Read(stored, SlotDistance) }.OfType<SlotContent>()];
         isDamaged = slots.Length == 0;
-        // An operator may have copied the folder from another node.
-        return slots.MaxBy(static slot => slot.Sequence) is { } latest && latest.NodeId == nodeId ? latest.Promises : null;
+        // An operator may have copied the file from another node, or formatted the directory again.
+        return slots.MaxBy(static slot => slot.Sequence) is { } latest && latest.Owner == owner ? latest.Promises : null;
     }
 
     /// <summary>Stores promises durably. The first write after <see cref="Dispose"/> replaces the whole file.</summary>
@@ -75,23 +81,27 @@ internal sealed class PromiseFile(IFileSystem files, string folder, int nodeId) 
         file = null;
     }
 
-    private static SlotContent? Read(IFile stored, long position)
+    private SlotContent? Read(IFile stored, long position)
     {
         byte[] bytes = new byte[SlotBytes];
-        if (
-            stored.Read(position, bytes) < SlotBytes
-            || BinaryPrimitives.ReadUInt32BigEndian(bytes) != Crc32C.Compute(bytes.AsSpan(sizeof(uint)))
-        )
-            return null;
+        int read = stored.Read(position, bytes);
         var reader = new WireReader(bytes.AsMemory(sizeof(uint)));
-        if (reader.ReadInt8() != Version)
+        sbyte version = reader.ReadInt8();
+        int length = version == 1 ? Version1Bytes : SlotBytes;
+        if (
+            version is not (1 or (sbyte)Version)
+            || read < length
+            || BinaryPrimitives.ReadUInt32BigEndian(bytes) != Crc32C.Compute(bytes.AsSpan(sizeof(uint)..length))
+        )
             return null;
         (long number, int node, sbyte flags) = (reader.ReadInt64(), reader.ReadInt32(), reader.ReadInt8());
         var acknowledged = new OffsetAndEpoch(reader.ReadInt64(), reader.ReadInt32());
         (int storedEpoch, int epoch, int leaderId) = (reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt32());
         var voted = new ReplicaKey(reader.ReadInt32(), reader.ReadUuid());
         var election = new ElectionState(epoch, leaderId, voted.Id < 0 ? null : voted);
-        return new SlotContent(number, node, new Promises(acknowledged, election, storedEpoch, (flags & 1) != 0, (flags & 2) != 0));
+        (Uuid directory, long committed) = version == 1 ? (owner.DirectoryId, 0) : (reader.ReadUuid(), reader.ReadInt64());
+        var promises = new Promises(acknowledged, election, storedEpoch, (flags & 1) != 0, (flags & 2) != 0) { Committed = committed };
+        return new SlotContent(number, new ReplicaKey(node, directory), promises);
     }
 
     private byte[] Encode(in Promises promises, long number)
@@ -100,7 +110,7 @@ internal sealed class PromiseFile(IFileSystem files, string folder, int nodeId) 
         writer.WriteInt32(0);
         writer.WriteInt8((sbyte)Version);
         writer.WriteInt64(number);
-        writer.WriteInt32(nodeId);
+        writer.WriteInt32(owner.Id);
         writer.WriteInt8((sbyte)((promises.HasLostVotes ? 1 : 0) | (promises.HasPeers ? 2 : 0)));
         writer.WriteInt64(promises.Acknowledged.Offset);
         writer.WriteInt32(promises.Acknowledged.Epoch);
@@ -109,11 +119,13 @@ internal sealed class PromiseFile(IFileSystem files, string folder, int nodeId) 
         writer.WriteInt32(promises.Election.LeaderId);
         writer.WriteInt32(promises.Election.Voted?.Id ?? -1);
         writer.WriteUuid(promises.Election.Voted?.DirectoryId ?? Uuid.Zero);
+        writer.WriteUuid(owner.DirectoryId);
+        writer.WriteInt64(promises.Committed);
         byte[] bytes = writer.ToArray();
         Invariant.That(bytes.Length == SlotBytes);
         BinaryPrimitives.WriteUInt32BigEndian(bytes, Crc32C.Compute(bytes.AsSpan(sizeof(uint))));
         return bytes;
     }
 
-    private sealed record SlotContent(long Sequence, int NodeId, Promises Promises);
+    private sealed record SlotContent(long Sequence, ReplicaKey Owner, Promises Promises);
 }

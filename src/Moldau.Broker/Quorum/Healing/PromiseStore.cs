@@ -5,7 +5,8 @@ namespace Moldau.Broker.Quorum.Healing;
 
 /// <summary>
 /// Stores the promises of a replica: its election state in <c>quorum-state</c>, and a copy with the end of its acknowledged records in
-/// the <see cref="PromiseFile"/>. Each of the files restores the other. The constructor and methods block. Not thread-safe.
+/// the <see cref="PromiseFile"/>. Each of the files restores the other. The copy is beside the folder of the log, so that it also
+/// shows if the whole folder is missing or an older one. The constructor and methods block. Not thread-safe.
 /// </summary>
 internal sealed class PromiseStore : IDisposable
 {
@@ -13,6 +14,9 @@ internal sealed class PromiseStore : IDisposable
     private readonly string electionPath;
     private readonly QuorumStateFile election;
     private readonly PromiseFile file;
+
+    // Earlier releases keep the file in the folder. It is the later one if such a release has run since.
+    private readonly PromiseFile inFolder;
     private readonly List<Flaw> flaws = [];
     private readonly bool isElectionOutdated;
 
@@ -21,8 +25,9 @@ internal sealed class PromiseStore : IDisposable
     {
         (this.files, electionPath) = (files, Path.Join(options.Folder, QuorumStateFile.Name));
         election = new QuorumStateFile(files, options.Folder);
-        file = new PromiseFile(files, options.Folder, options.NodeId);
-        Promises? copy = ReadCopy(flaws);
+        file = new PromiseFile(files, options.MetadataDirectory, options.Core.Local);
+        inFolder = new PromiseFile(files, options.Folder, options.Core.Local);
+        Promises? copy = new[] { ReadCopy(flaws), inFolder.Read(out _) }.MaxBy(static each => (each?.Election.Epoch, each?.Acknowledged));
         ElectionState? stored = ReadElection(out bool isDamaged);
         IsComplete = copy is not null && !(stored?.Epoch > copy.Value.Election.Epoch);
         // A replica stores its epoch before it gets records.
@@ -62,10 +67,12 @@ internal sealed class PromiseStore : IDisposable
             Rewrite(core.Voters);
         else
             Save(Current);
+        if (files.FileExists(inFolder.Path))
+            files.DeleteFile(inFolder.Path);
     }
 
-    /// <summary>Returns whether the promises of a core, apart from its election state, are stored.</summary>
-    public bool Covers(RaftCore core) => Of(core) == Current;
+    /// <summary>Returns whether the promises of a core, apart from its election state, are stored. Commits cause no write.</summary>
+    public bool Covers(RaftCore core) => Of(core) with { Committed = Current.Committed } == Current;
 
     /// <summary>Stores the promises of a core, apart from its election state.</summary>
     public void Save(RaftCore core) => Save(Of(core));
@@ -135,6 +142,7 @@ internal sealed class PromiseStore : IDisposable
         Current with
         {
             Acknowledged = core.Acknowledged,
+            Committed = core.Committed,
             HasPeers = core.Loss.LogEnd is null ? !core.IsOnlyVoter : Current.HasPeers,
         };
 

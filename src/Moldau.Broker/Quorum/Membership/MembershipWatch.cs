@@ -37,7 +37,7 @@ internal sealed class MembershipWatch(RaftNode raft, int nodeId, ClusterInquiry 
             if (raft.ProposesCluster && await FindAsync(answers) is { } found && found.Id != raft.ClusterId)
                 return found;
             foreach (ClusterAnswer answer in answers)
-                if (!answer.IsProposal && answer.ClusterId == raft.ClusterId && answer.IsInformed)
+                if (!answer.IsProposal && answer.ClusterId == raft.ClusterId && (answer.IsInformed || answer.Controllers.Contains(nodeId)))
                     raft.Introduced(answer.VoterId, answer.Controllers.Contains(nodeId));
             // A refusal has been logged, and is the reason why there is no leader.
             if (!isReported && raft is { Status.LeaderId: < 0, Refusal: null } && scheduler.Time.GetElapsedTime(begun) >= Patience)

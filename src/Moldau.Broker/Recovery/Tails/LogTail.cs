@@ -66,8 +66,9 @@ internal sealed class LogTail
     /// <summary>Gets the brokers whose replicas may still continue the log.</summary>
     public IReadOnlyList<int> Open => open;
 
-    /// <summary>Gets whether corruption may have taken acknowledged records of which this node does not even know the offsets.</summary>
-    public bool IsEndUnknown => Log.Directory.HasLostJournal || Log.Damage.Any(range => range.To >= Log.LogEndOffset);
+    /// <summary>Gets whether corruption or an older copy may have taken acknowledged records of which this node does not even know the offsets.</summary>
+    public bool IsEndUnknown =>
+        Log.Directory.HasLostJournal || Log.Directory.IsOutdated || Log.Damage.Any(range => range.To >= Log.LogEndOffset);
 
     /// <summary>Gets the range that follows the log.</summary>
     public ReplicaRange Next => new(Log.Partition, Log.TopicId, Log.LogEndOffset, LastEpoch, PartitionBytes);

@@ -1,3 +1,4 @@
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Replication;
 using Moldau.Metadata;
@@ -29,8 +30,10 @@ internal sealed class TailRecovery(
     // The quorum may learn what is committed after that was published.
     private static readonly TimeSpan MetadataCheck = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Gets whether the node has partitions whose ends are in doubt.</summary>
-    public bool IsDue => !store.WasClosedComplete && store.Logs.Any(static log => log.Partition.Topic != TopicNames.ClusterMetadata);
+    /// <summary>Gets whether the broker has run before, so that it may lack records.</summary>
+    public bool IsDue =>
+        store.Directories.Any(static directory => directory.RecordedBrokerEpoch >= 0)
+        || store.Logs.Any(static log => log.Partition.Topic != TopicNames.ClusterMetadata);
 
     /// <summary>Waits until the node knows the replicas and their addresses.</summary>
     public async Task WaitForMetadataAsync(CancellationToken cancellation)
@@ -40,9 +43,16 @@ internal sealed class TailRecovery(
     }
 
     /// <summary>Compares the logs. If one lacks records afterwards, the broker will register as one that may have lost some.</summary>
+    /// <exception cref="NodeStartException">A directory is an older copy, and the broker would lead with it.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
+        var outdated = new OutdatedDirectories(node, store);
+        outdated.RefuseToLead();
+        // Recovered metadata does not know which replicas are in sync.
+        if (store.WasClosedComplete && TopicSettings.RewindOf(node.Metadata.Image) is null)
+            return;
         await CompareAsync(cancellation);
+        outdated.RefuseToLead();
         foreach (PartitionLog log in store.Logs)
             log.ForgetBehindHole();
     }

@@ -91,6 +91,23 @@ public static class MoldauKeys
         Low(ClusterWide, "Written and removed by the active controller: the brokers and log directories that are demoted.").Internal()
     );
 
+    public static readonly ConfigKey<string?> MetadataRecover = Section.String(
+        "moldau.metadata.recover",
+        null,
+        null,
+        Low(
+            ReadOnly,
+            "Lets a controller continue the cluster after metadata is lost. With `plan` it prints what it would give up, and does not start; with the value that it prints, it does that once."
+        )
+    );
+
+    public static readonly ConfigKey<string?> MetadataRewound = Section.String(
+        "moldau.metadata.rewound",
+        null,
+        null,
+        Low(ClusterWide, "Set for the cluster by `moldau.metadata.recover`. Retention and compaction are suspended until you delete it.")
+    );
+
     public static readonly ConfigKey<bool> AutoBalanceEnable = Section.Bool(
         "moldau.auto.balance.enable",
         false,

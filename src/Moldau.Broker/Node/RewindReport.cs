@@ -1,0 +1,39 @@
+using Moldau.Broker.Configuration;
+using Moldau.Broker.Publishing;
+using Moldau.Broker.Quorum;
+using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
+using Moldau.Storage;
+using Moldau.Storage.Integrity;
+
+namespace Moldau.Broker.Node;
+
+/// <summary>
+/// Reports the metadata log as damaged, to the log, the metrics and the doctor, from a recovery that has given up metadata until the
+/// operator has checked what remains.
+/// </summary>
+internal sealed class RewindReport(NodeContext node, LogStore store) : IMetadataObserver
+{
+    private string? reported;
+
+    /// <inheritdoc/>
+    public void MetadataChanged(MetadataDelta delta, MetadataImage image)
+    {
+        string? rewind = TopicSettings.RewindOf(image);
+        if (rewind == reported)
+            return;
+        LogDirectory directory = store.AllDirectories.First(each => each.Path == node.Options.MetadataLogDir);
+        directory.Report(
+            new DamagedFile(
+                Path.Join(directory.Path, RaftNode.Partition.ToString()),
+                $"the metadata has gone back in time: {rewind ?? reported}",
+                IsRepaired: rewind is null,
+                rewind is null
+                    ? "retention and compaction are resumed"
+                    : "retention and compaction are suspended. Repeat the lost changes of topics, configs, ACLs, users and quotas, and then "
+                        + $"run 'moldau config delete cluster {MoldauKeys.MetadataRewound.Name}'"
+            )
+        );
+        reported = rewind;
+    }
+}

@@ -1,0 +1,70 @@
+using Microsoft.Extensions.Logging;
+using Moldau.Broker.Configuration;
+using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Storage;
+
+namespace Moldau.Broker.Recovery.Tails;
+
+/// <summary>
+/// Finds the log directories that are copies from before the broker's last run, and keeps the broker from leading with them: it would use
+/// offsets again, and have the other replicas truncated. Created when the node has caught up with the metadata, before it registers.
+/// </summary>
+internal sealed partial class OutdatedDirectories
+{
+    private readonly TailServices node;
+    private readonly IReadOnlyList<LogDirectory> directories;
+
+    public OutdatedDirectories(TailServices node, LogStore store)
+    {
+        this.node = node;
+        // Apache Kafka does not record its runs, and restored or recovered metadata has none.
+        directories =
+            node.Metadata.Image.Cluster.Broker(node.Options.NodeId) is { IsMoldau: true } last && last.IncarnationId != Uuid.Zero
+                ? store.FindOutdated(last.Epoch, last.IncarnationId, last.Directories)
+                : [];
+        foreach (LogDirectory directory in directories)
+            Found(node.Logger, directory.Path);
+    }
+
+    /// <summary>Throws if a replica in these directories is the only one that the controller could elect.</summary>
+    /// <exception cref="NodeStartException">There is such a replica, and neither its topic nor the broker allows unclean elections.</exception>
+    public void RefuseToLead()
+    {
+        // The broker's own file counts even for the topics of coordinators, which forbid unclean elections.
+        if (node.Options.Values.Get(TopicDefaultKeys.UncleanLeaderElectionEnable))
+            return;
+        MetadataImage image = node.Metadata.Image;
+        var settings = new TopicSettings(node.DynamicConfig);
+        int self = node.Options.NodeId;
+        (string Path, string Partition)[] needed =
+        [
+            .. from directory in directories
+            from topic in image.Topics.All
+            from partition in topic.Partitions
+            where partition.Value.DirectoryOf(self) == directory.Id && IsOnlyCandidate(partition.Value, self)
+            where !settings.AllowsUncleanElection(image, topic.Name)
+            select (directory.Path, $"{topic.Name}-{partition.Key}"),
+        ];
+        if (needed is [var first, ..])
+            throw new NodeStartException(
+                $"{first.Path} has gone back in time: it is a copy from before the last run of this broker, which is the only one that could lead "
+                    + $"{needed.Length} of its partitions, such as {first.Partition}. Put the latest directory back. Or empty it, start the broker, "
+                    + "and let other replicas lead with 'moldau topic elect --unclean'. Or, to give up the later records on all replicas, "
+                    + "start the broker once with unclean.leader.election.enable=true"
+            );
+    }
+
+    private static bool IsOnlyCandidate(PartitionRegistration partition, int self) =>
+        (partition.Isr.IsEmpty && partition.Elr.IsEmpty ? partition.LastKnownElr : partition.Isr.Concat(partition.Elr)).SequenceEqual([
+            self,
+        ]);
+
+    [LoggerMessage(
+        825,
+        LogLevel.Warning,
+        "{Directory} is a copy from before the last run of this broker, and lacks what was written since. Its replicas leave the ISRs until they have caught up"
+    )]
+    private static partial void Found(ILogger logger, string directory);
+}

@@ -1,0 +1,191 @@
+using Moldau.Simulation.Tests.Clusters;
+using static Moldau.Simulation.Tests.Rewinds.OperatedCluster;
+using static Moldau.Simulation.Tests.Rewinds.Remedies;
+
+namespace Moldau.Simulation.Tests.Rewinds;
+
+/// <summary>Runs what messages and pages advise for nodes whose disks are lost, formatted again or older copies.</summary>
+[Trait("category", "full")]
+public sealed class VoterRemedyTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_lost_node_is_replaced(bool isDynamic) => Play(Three, isDynamic, static async (cluster, business) =>
+        {
+            await business.WorkAsync();
+            await cluster.KillAsync(3);
+            await cluster.ReplaceAsync(3);
+        });
+
+    [Fact]
+    public void The_last_leader_is_refused_if_its_first_format_is_repeated_and_returns_as_a_new_disk() =>
+        Play(Three, isDynamic: true, static async (cluster, business) =>
+        {
+            await business.WorkAsync();
+            await cluster.StopAsync(2, 3, 1);
+            // rm -r * leaves the marker of the clean stop.
+            var before = new DiskCopy(cluster[1].Host.Disk);
+            cluster.Empty(1);
+            before.PutBack($"{Data}/.kafka_cleanshutdown");
+            await cluster.FormatAsync(1);
+            cluster.Launch(2, 3);
+            for (int start = 0; start < 2; start++)
+                Assert.Contains("formatted again with --initial-controllers", await cluster.RefusalAsync(1), StringComparison.Ordinal);
+            await cluster.ReplaceAsync(1);
+            await cluster.ElectAsync();
+        });
+
+    [Fact]
+    public void A_controller_whose_first_format_is_repeated_catches_up_and_votes_again() =>
+        Play(
+            [SimulatedCluster.Controller, SimulatedCluster.Controller, SimulatedCluster.Controller, SimulatedCluster.Broker],
+            isDynamic: true,
+            static async (cluster, business) =>
+            {
+                await business.WorkAsync();
+                await FormatAgainAsync(cluster, 2);
+                await cluster.StartAsync(2);
+                await cluster.WholeAsync();
+                await cluster.KillAsync(1);
+                await business.AddStreamAsync("later");
+                await cluster.StartAsync(1);
+            }
+        );
+
+    [Fact]
+    public void A_voter_whose_first_format_is_repeated_does_not_elect_one_that_lags() =>
+        Play(
+            [SimulatedCluster.Controller, SimulatedCluster.Controller, SimulatedCluster.Controller, SimulatedCluster.Broker],
+            isDynamic: true,
+            static async (cluster, business) =>
+            {
+                await cluster.KillAsync(3);
+                await business.AddStreamAsync("later");
+                await business.WorkAsync();
+                await cluster.KillAsync(1);
+                await FormatAgainAsync(cluster, 2);
+                cluster.Launch(2, 3);
+                await cluster.PauseAsync(TimeSpan.FromSeconds(20));
+                Assert.False(cluster[2].IsServing || cluster[3].IsServing);
+                await cluster.StartAsync(1);
+            }
+        );
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void Two_voters_whose_first_format_is_repeated_never_run_beside_the_third_which_recovers_the_cluster(
+        bool isDynamic,
+        bool isThirdUp
+    ) => Play(Three, isDynamic, async (cluster, business) =>
+        {
+            await business.WorkAsync();
+            await cluster.WholeAsync();
+            await FormatAgainAsync(cluster, 2, 3);
+            if (isThirdUp)
+            {
+                // Until node 1 has noticed that it has no majority.
+                await cluster.PauseAsync(TimeSpan.FromSeconds(10));
+                cluster.Launch(2, 3);
+                Assert.Contains("has lost metadata, or the disk", await cluster.EndAsync(2), StringComparison.Ordinal);
+                await cluster.EndAsync(3);
+                await cluster.KillAsync(1);
+            }
+            else
+            {
+                await cluster.KillAsync(1);
+                await cluster.StartAsync(2, 3);
+                Assert.Contains("gone back in time", await cluster.RefusalAsync(1), StringComparison.Ordinal);
+                await cluster.KillAsync(2, 3);
+            }
+
+            await RecoverFromFirstAsync(cluster);
+        });
+
+    [Fact]
+    public void The_last_leader_is_refused_with_an_older_directory_and_the_others_lead_once_it_is_emptied() =>
+        Play(Three, isDynamic: false, static async (cluster, business) =>
+        {
+            await business.WorkAsync();
+            DiskCopy backup = await cluster.BackUpAsync(1);
+            await business.WorkAsync();
+            await cluster.StopAsync(2, 3, 1);
+            Array.ForEach([.. cluster[1].Directories], directory => backup.PutBack(directory));
+            await cluster.StartAsync(2, 3);
+            Assert.Contains("has gone back in time", await cluster.RefusalAsync(1), StringComparison.Ordinal);
+            await cluster.ReplaceAsync(1);
+            await cluster.ElectAsync();
+        });
+
+    [Fact]
+    public void A_single_node_starts_with_an_older_data_directory_if_unclean_elections_are_allowed() =>
+        Play(One, isDynamic: true, static async (cluster, business) =>
+        {
+            await business.WorkAsync();
+            DiskCopy backup = await cluster.BackUpAsync(1);
+            await cluster.StopAsync(1);
+            backup.PutBack(SimulatedCluster.Removable);
+            Assert.Contains($"{Unclean}=true", await cluster.RefusalAsync(1), StringComparison.Ordinal);
+            cluster[1].Properties[Unclean] = "true";
+            await cluster.StartAsync(1);
+            cluster[1].Properties.Remove(Unclean);
+            await cluster.BackUpAsync(1);
+        });
+
+    [Fact]
+    public void A_single_node_is_refused_with_an_older_data_directory_until_the_latest_is_back() =>
+        Play(One, isDynamic: true, static async (cluster, business) =>
+        {
+            DiskCopy backup = await cluster.BackUpAsync(1);
+            await business.WorkAsync();
+            await cluster.StopAsync(1);
+            var latest = new DiskCopy(cluster[1].Host.Disk);
+            backup.PutBack(SimulatedCluster.Removable);
+            for (int start = 0; start < 2; start++)
+                Assert.Contains(
+                    $"{SimulatedCluster.Removable} has gone back in time",
+                    await cluster.RefusalAsync(1),
+                    StringComparison.Ordinal
+                );
+            latest.PutBack(SimulatedCluster.Removable);
+            await cluster.StartAsync(1);
+        });
+
+    private static async Task FormatAgainAsync(OperatedCluster cluster, params int[] ids)
+    {
+        await cluster.KillAsync(ids);
+        cluster.Empty(ids);
+        foreach (int id in ids)
+            await cluster.FormatAsync(id);
+    }
+
+    // "The KRaft quorum is lost" in docs/operations/clusters.md.
+    private static async Task RecoverFromFirstAsync(OperatedCluster cluster)
+    {
+        const string Voters = "controller.quorum.voters";
+        string[] voters = cluster.IsDynamic ? [] : cluster[1].Properties[Voters].Split(',');
+        void SetVoters(int count)
+        {
+            foreach (int id in cluster.IsDynamic ? [] : cluster.Ids)
+                cluster[id].Properties[Voters] = string.Join(',', voters.Take(count));
+        }
+
+        SetVoters(1);
+        cluster.Agree(1, await cluster.PlanAsync(1));
+        await cluster.StartAsync(1);
+        await cluster.ElectAsync();
+        for (int id = 2; id <= 3; id++)
+        {
+            int[] running = cluster.IsDynamic ? [] : cluster.Ids[..(id - 1)];
+            await cluster.StopAsync(running);
+            SetVoters(id);
+            cluster.Launch(running);
+            await cluster.ReplaceAsync(id);
+        }
+
+        await cluster.ResumeAsync();
+    }
+}
