@@ -53,7 +53,7 @@ internal abstract class ApiHandler(ApiKey key, short minVersion, short maxVersio
     public bool Describes { get; } =
         key is ApiKey.Metadata or ApiKey.OffsetFetch || ReadingVerbs.Any(verb => key.ToString().Contains(verb, StringComparison.Ordinal));
 
-    /// <summary>Gets whether a small request can have a large response: that of a fetch, or of an API that <see cref="Describes"/>.</summary>
+    /// <summary>Gets whether a small request can have a large response: that of a fetch, or of an API that lists or describes.</summary>
     public bool HasLargeResponses => Describes || fetches;
 
     /// <summary>Gets whether requests contain <see cref="RecordBytes"/>, which are slices of the received frame.</summary>

@@ -2,7 +2,7 @@ using Moldau.Coordinators.Runtime;
 
 namespace Moldau.Coordinators.Groups;
 
-/// <summary>Counts the members and the memory of the consumer, share and streams groups of a shard. Only replayed records change them.</summary>
+/// <summary>Counts the members and memory of the consumer, share and streams groups of a shard, as records are replayed.</summary>
 internal sealed class MemberCensus(UndoLog undo)
 {
     public int Count { get; private set; }

@@ -16,7 +16,7 @@ public sealed class DiskFaults
     /// </summary>
     public Func<string, DiskFailure?>? Opening { get; set; }
 
-    /// <summary>Called before each operation, which needs memory too, and may throw <see cref="OutOfMemoryException"/>; null for none.</summary>
+    /// <summary>Called before each operation, and may throw <see cref="OutOfMemoryException"/>; null for none.</summary>
     public Action<DiskOperation>? Allocating { get; set; }
 
     /// <summary>

@@ -7,7 +7,8 @@ namespace Moldau.Broker.Requests.Connections;
 
 /// <summary>
 /// Takes the memory of one connection from the budget: for a request that outgrows the receive buffer, for a response that is expected
-/// to be large, and for others that the socket does not take at once. The connections of nodes are counted, but wait only with the largest requests.
+/// to be large, and for others that the socket does not take at once. The connections of nodes are counted, but wait only
+/// with the largest requests.
 /// </summary>
 internal sealed class ConnectionLeases(ClientConnection connection, ServerParts parts)
 {
@@ -32,7 +33,7 @@ internal sealed class ConnectionLeases(ClientConnection connection, ServerParts 
     /// <summary>Gets the last send that has taken memory.</summary>
     public Transfer? Response => response;
 
-    /// <summary>Gets the memory of a response that is being built, or waits for earlier ones to be sent; null if it is being sent.</summary>
+    /// <summary>Gets the memory of a response that is being built, or waits for earlier ones; null once it is being sent.</summary>
     public Transfer? Reserved => reserved == response ? null : reserved;
 
     /// <summary>Gets the memory that the connection holds.</summary>
