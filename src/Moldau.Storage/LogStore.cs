@@ -155,10 +155,10 @@ public sealed class LogStore
     /// Gets the marks of the logs that were found although the cluster had given their directory up. Such a log may both lack records and
     /// have the only copy of others, until it has been compared with its leader or the backup.
     /// </summary>
-    public ReplicaMarks Returned { get; } = new("moldau.returned.");
+    public MarkedReplicas Returned { get; } = new("moldau.returned.");
 
     /// <summary>Gets the marks of the logs that are being filled from the backup, and have never been served.</summary>
-    public ReplicaMarks Refills { get; } = new("moldau.refill.");
+    public MarkedReplicas Refills { get; } = new("moldau.refill.");
 
     /// <summary>
     /// Gets the logs that this node leaves as they are for Apache Kafka: those of topics with tiered storage, whose older segments are

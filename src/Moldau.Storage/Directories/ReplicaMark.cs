@@ -2,7 +2,7 @@ using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Directories;
 
-/// <summary>Represents a mark of <see cref="ReplicaMarks"/>.</summary>
+/// <summary>Represents a mark of <see cref="MarkedReplicas"/>.</summary>
 public sealed class ReplicaMark
 {
     private readonly LogDirectory directory;

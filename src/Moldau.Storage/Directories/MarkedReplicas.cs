@@ -8,7 +8,7 @@ namespace Moldau.Storage.Directories;
 /// A mark is the empty file <c>PREFIX.TOPICID.PARTITION</c> in a log directory, where it outlives the folder of the log. Apache Kafka
 /// ignores it. Blocking, and not thread-safe.
 /// </remarks>
-public sealed class ReplicaMarks(string prefix)
+public sealed class MarkedReplicas(string prefix)
 {
     private readonly Dictionary<(Uuid TopicId, int Partition), ReplicaMark> marks = [];
 
