@@ -4,35 +4,32 @@ namespace Moldau.ObjectStores;
 /// Represents the store of a restored cluster. Segments that it does not have are read from the stores of its origins; everything else
 /// concerns only its own store, so that it can do no harm to an origin. Disposing it disposes none of them.
 /// </summary>
-/// <param name="own">The store of the cluster; null if it has none. Writes then fail, and deletions do nothing.</param>
+/// <param name="own">The store of the cluster; null if it has none.</param>
 /// <param name="origins">The stores to read from, in order.</param>
 public sealed class ReadThroughStore(IObjectStore? own, IReadOnlyList<IObjectStore> origins) : IObjectStore
 {
     // What a cluster keeps about itself, such as the marker of the owner and the backup.
     private const string OwnPrefix = "moldau/";
 
-    private readonly IObjectStore[] all = own is null ? [.. origins] : [own, .. origins];
+    /// <summary>
+    /// Gets a store of this node that takes the segments while the cluster has none, and is read before the origins. Other writes fail
+    /// meanwhile.
+    /// </summary>
+    public IObjectStore? Local { get; init; }
 
     /// <inheritdoc/>
     public string Address => own?.Address ?? $"{origins[0].Address} (read-only)";
 
-    private IObjectStore Writable =>
-        own
-        ?? throw new ObjectStoreException(
-            ObjectStoreFailure.Denied,
-            $"a restored cluster does not write to {origins[0].Address}; give it an object store of its own"
-        );
-
     /// <inheritdoc/>
     public async Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
-        await Writable.PutAsync(key, content, cancellation);
+        await WritableFor(key).PutAsync(key, content, cancellation);
 
     /// <inheritdoc/>
     public async Task<bool> PutIfAbsentAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
-        await Writable.PutIfAbsentAsync(key, content, cancellation);
+        await WritableFor(key).PutIfAbsentAsync(key, content, cancellation);
 
     /// <inheritdoc/>
-    public IObjectUpload BeginUpload(string key) => Writable.BeginUpload(key);
+    public IObjectUpload BeginUpload(string key) => WritableFor(key).BeginUpload(key);
 
     /// <inheritdoc/>
     public async Task<int> ReadAsync(string key, long position, Memory<byte> target, CancellationToken cancellation)
@@ -71,17 +68,25 @@ public sealed class ReadThroughStore(IObjectStore? own, IReadOnlyList<IObjectSto
 
     /// <inheritdoc/>
     public Task DeleteAsync(IReadOnlyList<string> keys, CancellationToken cancellation) =>
-        own?.DeleteAsync(keys, cancellation) ?? Task.CompletedTask;
+        (own ?? Local)?.DeleteAsync(keys, cancellation) ?? Task.CompletedTask;
 
     /// <inheritdoc/>
     public Task AbortUploadsAsync(string key, CancellationToken cancellation) =>
-        own?.AbortUploadsAsync(key, cancellation) ?? Task.CompletedTask;
+        (own ?? Local)?.AbortUploadsAsync(key, cancellation) ?? Task.CompletedTask;
 
     /// <inheritdoc/>
     public void Dispose() { }
 
+    private IObjectStore WritableFor(string key) =>
+        own
+        ?? (key.StartsWith(OwnPrefix, StringComparison.Ordinal) ? null : Local)
+        ?? throw new ObjectStoreException(
+            ObjectStoreFailure.Denied,
+            $"a restored cluster does not write to {origins[0].Address}; give it an object store of its own"
+        );
+
     private IObjectStore[] SourcesOf(string key) =>
-        !key.StartsWith(OwnPrefix, StringComparison.Ordinal) ? all
+        !key.StartsWith(OwnPrefix, StringComparison.Ordinal) ? [.. new[] { own, Local }.OfType<IObjectStore>(), .. origins]
         : own is null ? []
         : [own];
 }

@@ -172,6 +172,44 @@ public sealed class RestoreTests : IAsyncDisposable
 
     [Fact]
     [Trait("category", "full")]
+    public async Task A_drill_accepts_the_gap_of_a_lost_segment_as_the_salvage_advises()
+    {
+        NodeProcess old = (await StartAsync(Single("old") with { Settings = BackupSettings }))[0];
+        (await RunAsync(old, new string('x', 20_000) + "\n", "produce", "lines", "--compression", "none")).Succeeded();
+        await old.StopAsync();
+        File.Delete(
+            Directory.GetFiles(Assert.Single(Directory.GetDirectories(Store, "lines-*")), "*.log", SearchOption.AllDirectories).Single()
+        );
+        NodeSetup setup = Single("drill");
+        Finished restore = await RunAsync(
+            old,
+            null,
+            "restore",
+            "--from",
+            Store,
+            "--data",
+            setup.DataFolder,
+            "--salvage",
+            "--download",
+            "0"
+        );
+        Assert.Contains("'moldau topic accept-gap lines:0'", restore.Succeeded().Errors, StringComparison.Ordinal);
+        string[] stored = Directory.GetFiles(Store, "*", SearchOption.AllDirectories);
+        NodeProcess drill = (await StartAsync(setup))[0];
+        (await RunAsync(drill, "a\n", "produce", "lines")).Succeeded();
+        Assert.Equal(1, (await RunAsync(drill, null, "consume", "lines", "--from", "beginning", "--exit-at-end")).ExitCode);
+
+        (await RunAsync(drill, null, "topic", "accept-gap", "lines:0", "--yes")).Succeeded();
+
+        await drill.StopAsync();
+        drill = (await StartAsync(setup))[0];
+        (await RunAsync(drill, "b\n", "produce", "lines")).Succeeded();
+        Assert.Equal(["a", "b"], await ConsumeAsync(drill));
+        Assert.Equal(stored, Directory.GetFiles(Store, "*", SearchOption.AllDirectories));
+    }
+
+    [Fact]
+    [Trait("category", "full")]
     public async Task The_wait_for_a_topic_ends_when_it_is_deleted()
     {
         NodeProcess node = (await StartAsync(Single("old") with { Settings = BackupSettings }))[0];

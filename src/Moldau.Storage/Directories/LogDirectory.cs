@@ -135,7 +135,8 @@ public sealed class LogDirectory
 
     internal Producers.NewProducers NewProducers => store.NewProducers;
 
-    internal IFileSystem Files => store.Files;
+    /// <summary>Gets the file system of the directory.</summary>
+    public IFileSystem Files => store.Files;
 
     internal FileHandleCache Handles => store.Handles;
 

@@ -6,14 +6,15 @@ using Moldau.Protocol.Batches;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Recovery;
 
 namespace Moldau.Storage.Extracts;
 
 /// <summary>
-/// Represents consecutive batches of a <see cref="LogExtract"/> as the file of one segment, with the indexes that it would have. Reads
-/// return the bytes that have passed the validator, or fail. Readable until the extract is disposed.
+/// Represents consecutive batches as the file of one segment, with the indexes that it would have. Those of a <see cref="LogExtract"/> are
+/// readable until it is disposed, and reads return the bytes that have passed the validator, or fail.
 /// </summary>
 public sealed class BatchRun : IRegionFile
 {
@@ -48,6 +49,9 @@ public sealed class BatchRun : IRegionFile
     /// <summary>Gets whether records are missing, because a cleaner has removed them.</summary>
     public bool HasGaps { get; private set; }
 
+    /// <summary>Gets whether there is an abort marker, also of a transaction without a batch in the run.</summary>
+    public bool HasAborts { get; private set; }
+
     /// <summary>Gets the transactions that are open at the start, as a producer snapshot; empty if there are none.</summary>
     public byte[] OpenAtStart { get; }
 
@@ -56,6 +60,27 @@ public sealed class BatchRun : IRegionFile
 
     /// <inheritdoc/>
     SafeFileHandle? IRegionFile.Handle => null;
+
+    /// <summary>Joins regions of whole batches. It is not known which transactions are open before them. Blocking.</summary>
+    /// <exception cref="IOException">The regions cannot be read, or are damaged.</exception>
+    public static BatchRun Join(IReadOnlyList<FileRegion> regions, SegmentBounds bounds)
+    {
+        var run = new BatchRun(bounds.BaseOffset, []);
+        run.regions.AddRange(regions);
+        using var batches = new SegmentValidator(run, bounds with { Size = regions.Sum(static each => each.Length) });
+        while (batches.MoveNext())
+        {
+            if (batches.Damage is { } damage)
+                throw new RecordFormatException(RecordFormatError.Checksum, $"the temporary copy of the segment is damaged: {damage}");
+            run.Add(batches.Header, ProducerReplay.Marker(run, batches.Header, batches.Position, batches.Header.SizeInBytes));
+        }
+
+        run.Finish(null);
+        // With a last stable offset of 0, a search for aborted transactions goes on, which is always correct.
+        foreach (ref AbortedTransaction each in CollectionsMarshal.AsSpan(run.aborted))
+            each = each with { LastStableOffset = 0 };
+        return run;
+    }
 
     /// <summary>Returns the content of a snapshot file that has the open transactions of <see cref="OpenAtStart"/> or the like.</summary>
     public static byte[] SnapshotFile(byte[] openTransactions) =>
@@ -156,6 +181,7 @@ public sealed class BatchRun : IRegionFile
             IndexTime();
         }
 
+        HasAborts |= marker is { Commit: false };
         if (batch.IsTransactional && producers.Apply(batch, marker) is { } transaction)
             aborted.Add(transaction);
         SizeBytes += batch.SizeInBytes;

@@ -54,11 +54,14 @@ internal sealed class Replacement(LogState log, LogSegment segment, DamagedRange
     /// <exception cref="DiskException">The volume is full.</exception>
     public void Write(ReplacementPart part, ReadOnlySpan<byte> batch)
     {
+        // Only damaged offsets are replaced, each of them once.
+        var header = new RecordBatchHeader(batch);
+        Invariant.That(header.BaseOffset >= part.NextOffset && header.LastOffset < part.Range.To);
         RequireRoom(batch.Length);
         file ??= log.Files.Open(FilePath, FileOpen.CreateEmpty);
         file.Write(Bytes, batch);
         log.Directory.Written(batch.Length);
-        part.Add(Bytes, batch.Length, new RecordBatchHeader(batch).LastOffset + 1);
+        part.Add(Bytes, batch.Length, header.LastOffset + 1);
         Bytes += batch.Length;
     }
 

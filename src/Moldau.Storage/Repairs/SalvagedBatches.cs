@@ -1,11 +1,7 @@
 using System.Buffers.Binary;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
-using Moldau.Storage.Logs;
-using Moldau.Storage.Manifests;
-using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Repairs;
 
@@ -13,20 +9,31 @@ namespace Moldau.Storage.Repairs;
 /// Finds batches among the bytes of a damaged range: the first one if only fields outside its checksum are wrong, and intact ones that the
 /// validator did not trust between two damaged places. The page cache may also still have what the disk has lost. Blocking.
 /// </summary>
-internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedRange range)
+/// <param name="file">The segment, on the disk or downloaded. It may end before the range does.</param>
+/// <param name="range">The range.</param>
+/// <param name="epoch">The leader epoch that the first batch gets; <see cref="LeaderEpoch.None"/> if it keeps its own.</param>
+/// <param name="mayBeCompacted">Returns whether the offsets of the range may have gaps.</param>
+public sealed class SalvagedBatches(IRegionFile file, DamagedRange range, LeaderEpoch epoch, Func<bool> mayBeCompacted)
 {
     // The end of the last batch that was taken. Only a batch that begins there may follow a gap.
     private int position = range.Position;
+
+    /// <summary>Sets the length and the magic of a batch, which its checksum does not cover.</summary>
+    public static void RestoreFraming(Span<byte> batch)
+    {
+        BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchLayout.Length..], batch.Length - RecordBatchLayout.LogOverhead);
+        batch[RecordBatchLayout.Magic] = 2;
+    }
 
     /// <summary>Returns the batch that follows an offset; null if there is none.</summary>
     /// <param name="next">The offset after the last batch.</param>
     /// <param name="wanted">The first offset that is needed, which is later if the log starts there.</param>
     public byte[]? Take(long next, long wanted)
     {
-        if (next == range.From && position == range.Position && Mend() is { } mended)
+        if (next == range.From && position == range.Position && RestoreFirst() is { } restored)
         {
-            position += mended.Length;
-            return mended;
+            position += restored.Length;
+            return restored;
         }
 
         if (Find(wanted) is not { } batch || (batch.BaseOffset > wanted && batch.Position != position))
@@ -41,42 +48,31 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
     /// <summary>Returns whether an intact batch ends at or after an offset.</summary>
     public bool HasIntact(long offset) => Find(offset) is not null;
 
-    /// <summary>Returns whether the range is a batch that only contradicts the table of epochs, and equals another one, as far as is known.</summary>
-    public bool Has(in RecordBatchHeader other) =>
-        range.Kind == DamageKind.Epoch
-        && Read(range.Position, RecordBatchLayout.HeaderBytes) is { } head
-        && new RecordBatchHeader(head) is var own
-        && own.Crc == other.Crc
-        && (
-            own.LeaderEpoch == other.LeaderEpoch
-            || (other.LeaderEpoch > log.Epochs.EpochAt(range.From) && log.Damage.MayLackEpochAt(range.From))
-        );
+    /// <summary>Returns the header of the first batch as it is stored; null if the range is shorter.</summary>
+    public byte[]? ReadFirstHeader() => Read(range.Position, RecordBatchLayout.HeaderBytes);
 
-    private byte[]? Mend()
+    private byte[]? RestoreFirst()
     {
-        if (range.Kind == DamageKind.Foreign || Read(position, RecordBatchLayout.HeaderBytes) is not { } head)
+        if (range.Kind == DamageKind.Foreign || ReadFirstHeader() is not { } head)
             return null;
         long stated = RecordBatchLayout.LogOverhead + (long)BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(RecordBatchLayout.Length));
         long[] sizes = [stated, range.EndPosition - position, (Find(range.From + 1)?.Position ?? 0) - position];
-        return sizes.Distinct().Select(Mend).FirstOrDefault(static batch => batch is not null);
+        return sizes.Distinct().Select(RestoreFirst).FirstOrDefault(static batch => batch is not null);
     }
 
-    private byte[]? Mend(long size)
+    private byte[]? RestoreFirst(long size)
     {
         if (size is < RecordBatchLayout.HeaderBytes or > Limits.WholeBatchBytesMax || Read(position, (int)size) is not { } batch)
             return null;
-        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(RecordBatchLayout.Length), batch.Length - RecordBatchLayout.LogOverhead);
-        batch[RecordBatchLayout.Magic] = 2;
+        RestoreFraming(batch);
         if (!RecordBatch.IsValid(batch))
             return null;
-        if (range.Kind == DamageKind.Offsets)
-        {
-            if (!BelongsAtStart(new RecordBatchHeader(batch)))
-                return null;
+        // Damage to the length or the magic may reach into the base offset.
+        if (range.Kind is DamageKind.Offsets or DamageKind.Header && BelongsAtStart(new RecordBatchHeader(batch)))
             RecordBatch.SetBaseOffset(batch, (Offset)range.From);
-        }
-
-        if (log.Epochs.EpochAt(range.From) is { Value: >= 0 } epoch && range.Kind == DamageKind.Epoch)
+        else if (range.Kind == DamageKind.Offsets)
+            return null;
+        if (epoch.Value >= 0)
             RecordBatch.SetLeaderEpoch(batch, epoch);
         return batch;
     }
@@ -86,7 +82,7 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
     private bool BelongsAtStart(in RecordBatchHeader batch)
     {
         (long next, int end) = (range.From + batch.LastOffsetDelta + 1, position + batch.SizeInBytes);
-        if (next != range.To && Adoption.MayBeCompacted(log, range.From))
+        if (next != range.To && mayBeCompacted())
             return false;
         return end == range.EndPosition
             ? next == range.To
@@ -98,38 +94,20 @@ internal sealed class SalvagedBatches(LogState log, LogSegment segment, DamagedR
     {
         if (range.Kind == DamageKind.Foreign || (range.Kind == DamageKind.Offsets && position == range.Position))
             return null;
-        OpenFile file = segment.Log.Acquire();
-        try
+        using var reader = new BatchReader(file, range.EndPosition, Limits.WalkWindowBytes);
+        for (int at = position; (at = reader.Search(at, range.From, range.To - 1)) >= 0; )
         {
-            using var reader = new BatchReader(file, range.EndPosition, Limits.WalkWindowBytes);
-            for (int at = position; (at = reader.Search(at, range.From, range.To - 1)) >= 0; )
-            {
-                bool isIntact = reader.TryRead(at, out PlacedBatch batch);
-                if (isIntact && batch.LastOffset >= offset && batch.LastOffset < range.To)
-                    return batch;
-                at += isIntact ? batch.Size : 1;
-            }
+            bool isIntact = reader.TryRead(at, out PlacedBatch batch);
+            if (isIntact && batch.LastOffset >= offset && batch.LastOffset < range.To)
+                return batch;
+            at += isIntact ? batch.Size : 1;
+        }
 
-            return null;
-        }
-        finally
-        {
-            file.Release();
-        }
+        return null;
     }
 
-    private byte[]? Read(int from, int bytes)
-    {
-        if (bytes > range.EndPosition - from)
-            return null;
-        OpenFile file = segment.Log.Acquire();
-        try
-        {
-            return from + (long)bytes <= file.File.Length ? new FileRegion(file, from, bytes).ReadAll() : null;
-        }
-        finally
-        {
-            file.Release();
-        }
-    }
+    private byte[]? Read(int from, int bytes) =>
+        bytes <= range.EndPosition - from && file.Read(from + (long)bytes - 1, stackalloc byte[1]) > 0
+            ? new FileRegion(file, from, bytes).ReadAll()
+            : null;
 }

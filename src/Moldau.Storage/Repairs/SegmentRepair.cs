@@ -150,7 +150,15 @@ public sealed class SegmentRepair : IDisposable
     /// <inheritdoc/>
     public void Dispose() => replacement.Dispose();
 
-    private SalvagedBatches Salvaged => salvaged ??= new SalvagedBatches(log, replacement.Segment, Current!.Range);
+    private SalvagedBatches Salvaged => salvaged ??= SalvageOf(Current!.Range);
+
+    private SalvagedBatches SalvageOf(DamagedRange range) =>
+        new(
+            new SegmentBytes(replacement.Segment),
+            range,
+            range.Kind == DamageKind.Epoch ? log.Epochs.EpochAt(range.From) : LeaderEpoch.None,
+            () => Adoption.MayBeCompacted(log, range.From)
+        );
 
     // Returns true if the work has made progress or the range has ended, which it also does when the log start passes it.
     private bool Step(Func<bool> work) =>
@@ -205,11 +213,22 @@ public sealed class SegmentRepair : IDisposable
             : own.Value < 0 ? isCommitted || isOwnBytes
             : isCommitted && FitsBetween(part.Range, epoch, own, standing != CopyStanding.Unknown);
         // If the batch here is the same, the table is wrong and not the batch.
-        if (!isBelieved && !Salvaged.Has(batch))
+        if (!isBelieved && !IsStored(part.Range, batch))
             return false;
         replacement.CorrectEpoch(epoch, batch.BaseOffset, batch.LastOffset + 1);
         return true;
     }
+
+    // Returns whether the range is a batch that only contradicts the table of epochs, and equals another one, as far as is known.
+    private bool IsStored(DamagedRange range, in RecordBatchHeader other) =>
+        range.Kind == DamageKind.Epoch
+        && Salvaged.ReadFirstHeader() is { } head
+        && new RecordBatchHeader(head) is var own
+        && own.Crc == other.Crc
+        && (
+            own.LeaderEpoch == other.LeaderEpoch
+            || (other.LeaderEpoch > log.Epochs.EpochAt(range.From) && log.Damage.MayLackEpochAt(range.From))
+        );
 
     private bool IsEpochConfirmed(DamagedRange range, LeaderEpoch own) => range.To < log.End.Offset && log.Epochs.EpochAt(range.To) == own;
 
@@ -235,55 +254,44 @@ public sealed class SegmentRepair : IDisposable
         return true;
     }
 
-    // Without its marker, an aborted transaction would extend to the producer's next one: readers would drop committed records, and new
-    // replicas would commit the aborted ones.
     private bool FillGap(ReplacementPart part, long to)
     {
         part.HasFillers |= part.NextOffset < to;
-        foreach (AbortedTransaction aborted in replacement.Segment.Transactions.Entries)
-        {
-            if (aborted.LastOffset < part.NextOffset || aborted.LastOffset >= to)
-                continue;
-            FillEmpty(part, aborted.LastOffset);
-            replacement.Write(part, AbortMarker(aborted));
-        }
-
-        FillEmpty(part, to);
+        IEnumerable<LostAbort> aborts = replacement
+            .Segment.Transactions.Entries.Where(each => each.LastOffset >= part.NextOffset && each.LastOffset < to)
+            .Select(AbortOf);
+        foreach (byte[] batch in GapBatch.Fill(part.NextOffset, to, log.Epochs.Entries, aborts))
+            replacement.Write(part, batch);
         return true;
     }
 
     // The latest epochs of the producer are those of the marker, unless later batches set their own anyway.
-    private byte[] AbortMarker(in AbortedTransaction aborted)
+    private LostAbort AbortOf(AbortedTransaction aborted)
     {
-        short epoch;
-        int coordinatorEpoch;
         lock (log.Gate)
-            (epoch, coordinatorEpoch) = log.Producers.Find(aborted.ProducerId) is { } known
-                ? (known.Epoch, known.CoordinatorEpoch)
-                : default;
-        var offset = (Offset)aborted.LastOffset;
-        return ControlBatch.EndTxnMarker(
-            aborted.ProducerId,
-            epoch,
-            committed: false,
-            coordinatorEpoch,
-            -1,
-            offset,
-            log.Epochs.EpochAt(offset)
-        );
+            return log.Producers.Find(aborted.ProducerId) is { } known
+                ? new LostAbort(aborted.LastOffset, aborted.ProducerId, known.Epoch, known.CoordinatorEpoch)
+                : new LostAbort(aborted.LastOffset, aborted.ProducerId);
     }
 
-    // One batch for each epoch, so that followers learn them all.
-    private void FillEmpty(ReplacementPart part, long to)
+    // Keeps the file open only while it reads, since a repair waits for other nodes in between.
+    private sealed class SegmentBytes(LogSegment segment) : IRegionFile
     {
-        while (part.NextOffset < to)
+        public Microsoft.Win32.SafeHandles.SafeFileHandle? Handle => null;
+
+        public int Read(long position, Span<byte> target)
         {
-            long from = part.NextOffset,
-                nextEpoch = log.Epochs.Entries.Select(static entry => entry.StartOffset).FirstOrDefault(start => start > from, to);
-            replacement.Write(
-                part,
-                GapBatch.Create(from, Math.Min(Math.Min(to, nextEpoch), from + int.MaxValue), log.Epochs.EpochAt(from))
-            );
+            OpenFile file = segment.Log.Acquire();
+            try
+            {
+                return file.Read(position, target);
+            }
+            finally
+            {
+                file.Release();
+            }
         }
+
+        public void Release() { }
     }
 }

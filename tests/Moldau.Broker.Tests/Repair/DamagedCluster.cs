@@ -1,6 +1,5 @@
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Recovery;
-using Moldau.Broker.Recovery.Replicas;
 using Moldau.Broker.Tests.Node;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -168,8 +167,12 @@ internal sealed class DamagedCluster(ClusterWorld cluster)
         Watch(node);
     }
 
-    public Task<IReadOnlyList<DamageStatus>> AcceptAsync(int node, AcceptedGap gap) =>
-        cluster.Node(node).Part<RepairPart>().Repair.AcceptAsync(Topic, gap);
+    /// <summary>Returns the ranges that are damaged afterwards.</summary>
+    public async Task<IReadOnlyList<DamageStatus>> AcceptAsync(int node, AcceptedGap gap)
+    {
+        await cluster.Node(node).Part<RepairPart>().Repair.AcceptAsync(Topic, gap);
+        return Open(node);
+    }
 
     /// <summary>Waits until the replicas know of no damage, and asserts that their files have the same batches.</summary>
     public async Task AssertEqualAsync(params int[] nodes)

@@ -1,6 +1,7 @@
 using System.Text;
+using Moldau.Broker.Partitions;
 using Moldau.Broker.Recovery;
-using Moldau.Broker.Recovery.Replicas;
+using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Tests.Coordination.Failover;
 using Moldau.Broker.Tests.Node;
 using Moldau.Protocol;
@@ -320,7 +321,8 @@ public sealed class ReplicaRepairTests
             Assert.Empty(await cluster.AcceptAsync(1, new AcceptedGap(10, 20, IsForced: false)));
 
             await cluster.AssertEqualAsync(1, 2);
-            Assert.Equal(DamagedCluster.Values(0, 41).Where(static value => value != "015"), await cluster.ConsumeAsync());
+            await cluster.WriteAsync(1);
+            Assert.Equal(DamagedCluster.Values(0, 42).Where(static value => value != "015"), await cluster.ConsumeAsync());
             Assert.Contains(cluster.Changes, static each => each is { Node: 1, Status.State: DamageState.Accepted });
         });
 
@@ -391,6 +393,25 @@ public sealed class ReplicaRepairTests
 
             await cluster.World.StartAsync(2);
             await cluster.AssertEqualAsync(2, 1);
+            await cluster.WriteAsync(1);
+            Assert.Equal(DamagedCluster.Values(0, 41), await cluster.ConsumeAsync());
+        });
+
+    [Fact]
+    public void A_loss_is_not_certain_if_a_source_stops_answering_while_it_is_probed() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1);
+            cluster.World.Node(1).Context.RepairSources.Add(new FadingCopy(lacks: 10));
+            string path = cluster.PlaceOf(1, 10).Path;
+            cluster.Disk(1).Zero(path, 0, cluster.Disk(1).Read(path).Length);
+            cluster.Disk(1).Evict(path);
+            await cluster.InspectAsync(1, 10);
+            await cluster.PassAsync(10);
+
+            DamageStatus left = Assert.Single(await cluster.AcceptAsync(1, new AcceptedGap(0, 40, IsForced: false)));
+            Assert.Equal((DamageState.Waiting, 10, 20, "a copy: it is down"), (left.State, left.Range.From, left.Range.To, left.Reason));
+            Assert.DoesNotContain(cluster.Changes, static each => each.Status.State == DamageState.Lost);
         });
 
     [Theory]
@@ -629,5 +650,14 @@ public sealed class ReplicaRepairTests
             Topics = [new() { Name = "t", Partitions = [new() { Replicas = [.. replicas] }] }],
         };
         Assert.Equal(0, (await cluster.World.AskAsync(1, request, 0)).Responses[0].Partitions[0].ErrorCode);
+    }
+
+    // Answers only for one offset, which it lacks.
+    private sealed class FadingCopy(long lacks) : IRepairSource
+    {
+        public string Name => "a copy";
+
+        public Task<RepairRead> ReadAsync(HostedPartition partition, long offset, int maxBytes, CancellationToken cancellation) =>
+            Task.FromResult(offset == lacks ? RepairRead.Absent("it is damaged too") : RepairRead.Unreachable("it is down"));
     }
 }

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Recovery;
-using Moldau.Broker.Recovery.Replicas;
 using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Tests.Node;
 using Moldau.Broker.Tiering;
@@ -61,6 +60,7 @@ public sealed class TierRepairTests
                 await PassAsync();
                 Assert.Equal(rest, await ReadAsync(0, Written));
                 Assert.Equal(3, KeysOfFirst().Count());
+                await AssertWritableAsync();
             },
             compresses: damage == "compressed"
         );
@@ -68,6 +68,7 @@ public sealed class TierRepairTests
     [Theory]
     [InlineData("base offset")]
     [InlineData("magic")]
+    [InlineData("header")]
     [InlineData("manifest")]
     public void A_segment_whose_records_are_intact_is_replaced_without_a_gap(string damage) =>
         Run(async () =>
@@ -82,15 +83,26 @@ public sealed class TierRepairTests
             Assert.Equal(intact, Stored());
         });
 
-    [Fact]
-    public void A_compressed_log_without_its_manifest_is_not_called_lost() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_compressed_log_without_its_manifest_waits_until_that_is_put_back_or_the_gap_is_forced(bool isForced) =>
         Run(
             async () =>
             {
+                (string key, byte[] manifest) = (KeyOf("manifest"), world.Store!.Memory.Find(KeyOf("manifest"))!);
                 await DamageAsync("manifest");
                 await MeetAsync(0);
                 await AcceptAsync(0, PerSegment);
                 Assert.Equal([(DamageState.Waiting, 0, PerSegment)], Open);
+
+                await (
+                    isForced ? AcceptAsync(0, PerSegment, isForced) : world.Store.Memory.PutAsync(key, manifest, CancellationToken.None)
+                );
+                await RecheckAsync();
+                Assert.Empty(Open);
+                Assert.Equal(Enumerable.Range(0, Written).Skip(isForced ? PerSegment : 0), await ReadAsync(0, Written));
+                await AssertWritableAsync();
             },
             compresses: true
         );
@@ -176,6 +188,7 @@ public sealed class TierRepairTests
             Assert.Equal([DamageState.Repairing, DamageState.Lost, DamageState.Repaired], changes);
             Assert.Equal(Enumerable.Range(0, Written), await ReadAsync(0, Written));
             Assert.Equal(key, KeyOf(".log"));
+            await AssertWritableAsync();
         });
 
     [Fact]
@@ -265,6 +278,8 @@ public sealed class TierRepairTests
                         : 6
                     )
             ] ^= 4;
+        else if (damage == "header")
+            Array.Fill<byte>(Stored(), 0x55, 20 * BatchBytes, RecordBatchLayout.Crc);
         else if (damage == "compressed")
         {
             // The magic of the frame of the third chunk.
@@ -293,8 +308,8 @@ public sealed class TierRepairTests
 
     private Task OnNodeAsync(Func<Task> work) => world.Machine.Process!.Scheduler.Start("operator", work);
 
-    private Task AcceptAsync(long from, long to) =>
-        OnNodeAsync(() => world.Node.Part<RepairPart>().TierRepair!.AcceptAsync(Topic, new AcceptedGap(from, to, IsForced: false)));
+    private Task AcceptAsync(long from, long to, bool isForced = false) =>
+        OnNodeAsync(() => world.Node.Part<RepairPart>().TierRepair!.AcceptAsync(Topic, new AcceptedGap(from, to, isForced)));
 
     private async Task RecheckAsync()
     {
@@ -304,6 +319,12 @@ public sealed class TierRepairTests
             return Task.CompletedTask;
         });
         await PassAsync();
+    }
+
+    private async Task AssertWritableAsync()
+    {
+        await (await world.ConnectAsync()).AskAsync(Batches.Produce("t", 0, Batches.Of(world.Now(), ValueOf(Written))), 9);
+        Assert.Equal([Written], await ReadAsync(Written, Written + 1));
     }
 
     // The first read that fails starts the examination, and its client tries again.

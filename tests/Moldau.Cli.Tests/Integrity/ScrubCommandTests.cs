@@ -85,8 +85,9 @@ public sealed class ScrubCommandTests(MoldauCli cli)
         (await cli.RunAsync("topic", "accept-gap", "orders:0", "--yes", "--bootstrap", ward.Bootstrap)).Succeeded();
         Assert.Empty((await ClusterStatus.ReadAsync(access)).Problems);
         Assert.Equal(["damage-found", "records-lost", "gap-accepted"], KindsAbout(await ReadAsync(ward), SegmentOf(ward, 1)));
-        Finished read = await cli.RunAsync("consume", "orders", "--from", "beginning", "--max", "20", "--bootstrap", ward.Bootstrap);
-        Assert.Equal(Enumerable.Range(0, 30).Where(static i => i / 10 != 1).Select(static i => $"record {i}"), read.Succeeded().Lines);
+        (await cli.RunWithInputAsync("record 30\n", "produce", "orders", "--bootstrap", ward.Bootstrap)).Succeeded();
+        Finished read = await cli.RunAsync("consume", "orders", "--from", "beginning", "--max", "21", "--bootstrap", ward.Bootstrap);
+        Assert.Equal(Enumerable.Range(0, 31).Where(static i => i / 10 != 1).Select(static i => $"record {i}"), read.Succeeded().Lines);
     }
 
     [Fact]

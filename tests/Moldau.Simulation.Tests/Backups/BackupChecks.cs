@@ -1,6 +1,11 @@
 using System.Globalization;
 using Moldau.Broker.Backups;
+using Moldau.Broker.Recovery;
+using Moldau.Client;
+using Moldau.Client.Consuming;
+using Moldau.Protocol;
 using Moldau.Restore;
+using Moldau.Simulation.Tests.Clients;
 using Moldau.Tiering.Backups;
 using Moldau.Tiering.Objects;
 
@@ -39,6 +44,31 @@ internal static class BackupChecks
     /// <summary>Returns the numbers of the committed records.</summary>
     public static async Task<IEnumerable<int>> NumbersAsync(SavedCluster cluster) =>
         (await cluster.ReadAsync("lines")).Select(static each => int.Parse(each.Value!, CultureInfo.InvariantCulture));
+
+    /// <summary>Writes two records, and asserts that the topic then has some numbers and these.</summary>
+    public static async Task AssertWritableAsync(SavedCluster cluster, IEnumerable<int> numbers)
+    {
+        await cluster.ProduceAsync("lines", 1000, 2);
+        Assert.Equal([.. numbers, 1000, 1001], await NumbersAsync(cluster));
+    }
+
+    /// <summary>Reads as a consumer that gives up after a time, and returns the damage that the brokers know afterwards.</summary>
+    public static async Task<DamageStatus> MeetDamageAsync(SavedCluster cluster)
+    {
+        await using var consumer = new Consumer(cluster.Client, new ConsumerOptions { OffsetReset = OffsetReset.Earliest });
+        consumer.Assign([new TopicPartition("lines", 0)]);
+        try
+        {
+            while (!cluster.Damage.Any(static each => each.State != DamageState.Repairing))
+                await ManagedClient.PollAsync(consumer, TimeSpan.FromMilliseconds(100));
+        }
+        catch (KafkaException failure) when (failure.Code == ErrorCode.CorruptMessage)
+        {
+            // The records are known to be lost.
+        }
+
+        return Assert.Single(cluster.Damage);
+    }
 
     /// <summary>Verifies a backup, as <c>moldau backup verify</c> does.</summary>
     public static Task<AuditReport> AuditAsync(SimulatedWorld world, SimulatedObjectStore store) =>

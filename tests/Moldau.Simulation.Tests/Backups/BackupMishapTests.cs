@@ -70,7 +70,9 @@ public sealed class BackupMishapTests
                 await store.Inner.PutAsync(state.Logs.Values.First().Round.Key, new byte[40], default);
                 BackupException refusal = await Assert.ThrowsAsync<BackupException>(() => SavedCluster.RestoreAsync(world, store, "no", 1));
                 Assert.Contains("--salvage", refusal.Message, StringComparison.Ordinal);
-                RestoreReport report = (await SavedCluster.RestoreAsync(world, store, "new", 1, Salvage)).Report;
+                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, Salvage);
+                await BackupChecks.AssertWritableAsync(restored, []);
+                RestoreReport report = restored.Report;
                 Assert.Equal((0L, 0), (report.Topics.Single().Offsets, report.Coverage.UnsavedPartitions));
                 Assert.InRange(report.Coverage.CompleteAtMs, 1, beforeMs);
                 Assert.Contains("earlier state", report.Warnings.Single(), StringComparison.Ordinal);
@@ -96,7 +98,10 @@ public sealed class BackupMishapTests
                 string named = (await BackupChecks.AuditAsync(world, store)).Problems.Single().Reason;
                 Assert.Contains(BackupKeys.AllMetadata, named, StringComparison.Ordinal);
                 await Assert.ThrowsAsync<BackupException>(() => SavedCluster.RestoreAsync(world, store, "no", 1));
-                RestoreReport report = (await SavedCluster.RestoreAsync(world, store, "new", 1, Salvage)).Report;
+                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, Salvage);
+                await restored.ProduceAsync("first", 5, 1);
+                Assert.Equal(6, (await restored.ReadAsync("first")).Count);
+                RestoreReport report = restored.Report;
                 Assert.Equal([("first", 5L)], report.Topics.Select(static topic => (topic.Name, topic.Offsets)));
                 Assert.Contains("latest changes", report.Warnings.Single(), StringComparison.Ordinal);
             }

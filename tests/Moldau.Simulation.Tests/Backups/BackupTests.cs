@@ -396,7 +396,7 @@ public sealed class BackupTests
                         Salvages = true,
                     }
                 );
-                Assert.Equal(log.Tail[0].StartOffset, (await restored.ReadAsync("lines")).Count);
+                await BackupChecks.AssertWritableAsync(restored, Enumerable.Range(0, (int)log.Tail[0].StartOffset));
             }
         );
 

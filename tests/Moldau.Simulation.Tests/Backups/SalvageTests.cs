@@ -1,10 +1,7 @@
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Client.Admin;
-using Moldau.Client.Clusters;
-using Moldau.Client.Connections;
 using Moldau.Client.Producing;
 using Moldau.Insight;
-using Moldau.Protocol;
 using Moldau.Restore;
 using Moldau.Tiering.Backups;
 using Moldau.Tiering.Objects;
@@ -50,18 +47,14 @@ public sealed class SalvageTests
                 RestoreDamage gap = Assert.Single(restored.Report.Damage);
                 Assert.Equal((lost.StartOffset, lost.EndOffset, true), (gap.From, gap.To, gap.StaysInTier));
                 Assert.Equal(0, await restored.OffsetAsync("lines", 0, OffsetSpec.Earliest));
-                // A reader waits at the gap until it is accepted.
-                Task accepting = AcceptWhenFoundAsync(restored, gap);
-                List<int> read = [];
-                while (read.Count == 0)
-                    read = await TryReadAsync(restored);
-                await accepting;
-                Assert.Equal(Enumerable.Range(0, 60).Where(each => each < gap.From || each >= gap.To), read);
+                await MeetDamageAsync(restored);
+                await restored.OrderAsync(new IntegrityOrder { Gap = new GapOrder("lines", 0, gap.From, gap.To) });
+                await AssertWritableAsync(restored, Enumerable.Range(0, 60).Where(each => each < gap.From || each >= gap.To));
             }
         );
 
     [Fact]
-    public void A_salvage_keeps_every_intact_segment_and_its_take_over_deletes_nothing_until_it_is_told() =>
+    public void A_salvage_keeps_every_intact_batch_and_its_take_over_deletes_nothing_until_it_is_told() =>
         Play(
             static async (world, store) =>
             {
@@ -70,10 +63,12 @@ public sealed class SalvageTests
                 string damaged = KeyOf(lost, SegmentKey.LogSuffix);
                 await HalveAsync(store, damaged);
                 SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, SalvageAndTakeOver);
-                int[] intact = [.. Enumerable.Range(0, 105).Where(each => each < lost.StartOffset || each >= lost.EndOffset)];
+                long from = Assert.Single(restored.Report.Damage).From;
+                Assert.InRange(from - ((lost.StartOffset + lost.EndOffset) / 2), -1, 1);
+                int[] intact = [.. Enumerable.Range(0, 105).Where(each => each < from || each >= lost.EndOffset)];
                 Assert.Equal(intact, await NumbersAsync(restored));
                 Assert.Contains(restored.Report.Warnings, warning =>
-                    warning.Contains($"lacks the offsets {lost.StartOffset} to {lost.EndOffset - 1}", StringComparison.Ordinal)
+                    warning.Contains($"lacks the offsets {from} to {lost.EndOffset - 1}", StringComparison.Ordinal)
                 );
                 await restored.PauseAsync(TwoSweeps);
                 Assert.NotNull(store.Memory.Find(damaged));
@@ -85,6 +80,7 @@ public sealed class SalvageTests
                 );
                 await restored.PauseAsync(TwoSweeps);
                 Assert.Null(store.Memory.Find(damaged));
+                await AssertWritableAsync(restored, intact);
             }
         );
 
@@ -112,9 +108,9 @@ public sealed class SalvageTests
                     lost.Select(static each => (each.StartOffset, each.EndOffset)).Prepend((0L, 0L)),
                     restored.Report.Damage.Select(static each => (each.From, each.To))
                 );
-                Assert.Equal(
-                    Enumerable.Range(0, 65).Where(number => !lost.Any(each => number >= each.StartOffset && number < each.EndOffset)),
-                    await NumbersAsync(restored)
+                await AssertWritableAsync(
+                    restored,
+                    Enumerable.Range(0, 65).Where(number => !lost.Any(each => number >= each.StartOffset && number < each.EndOffset))
                 );
             }
         );
@@ -196,23 +192,4 @@ public sealed class SalvageTests
             (await Assert.ThrowsAsync<BackupException>(() => SavedCluster.RestoreAsync(world, store, name, 1))).Message,
             StringComparison.Ordinal
         );
-
-    private static async Task<List<int>> TryReadAsync(SavedCluster cluster)
-    {
-        try
-        {
-            return [.. await NumbersAsync(cluster)];
-        }
-        catch (Client.KafkaException failure) when (failure.Code == ErrorCode.CorruptMessage)
-        {
-            return [];
-        }
-    }
-
-    private static async Task AcceptWhenFoundAsync(SavedCluster cluster, RestoreDamage gap)
-    {
-        await cluster.PauseAsync(2 * SavedCluster.Age);
-        KafkaConnection broker = await cluster.Client.Cluster.BrokerAsync(1, LinkPurpose.Reports, default);
-        await broker.SendAsync(InsightTag.Ask(InsightParts.None, new IntegrityOrder { Gap = new GapOrder("lines", 0, gap.From, gap.To) }));
-    }
 }

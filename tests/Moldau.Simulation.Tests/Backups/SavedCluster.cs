@@ -2,10 +2,13 @@ using System.Text;
 using Moldau.Broker.Backups;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum.Formatting;
+using Moldau.Broker.Recovery;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.Insight;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Restore;
@@ -66,6 +69,9 @@ internal sealed class SavedCluster
         from node in Nodes
         where node.IsServing && node.Running is not null
         select node.Running!.Part<BackupPart>().Backup;
+
+    /// <summary>The ranges that the nodes know to be damaged.</summary>
+    public IEnumerable<DamageStatus> Damage => Nodes.SelectMany(static node => node.Running?.Context.Damage.Open ?? []);
 
     public long NowMs => world.Driver.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -131,7 +137,8 @@ internal sealed class SavedCluster
         string[] settings = [.. cluster.Report.Settings.Select(static each => $"{each.Key}={each.Value}")];
         return await cluster.StartAsync(
             options.TakesOver ? origin
-                : settings.Length > 0 || own is not null ? new ReadThroughStore(own, [origin])
+                : settings.Length > 0 || own is not null
+                    ? new ReadThroughStore(own, [origin]) { Local = new MemoryObjectStore(world.Driver.Scheduler.Time) }
                 : null,
             own is null ? [.. settings, .. more] : [.. settings, .. more, "moldau.store=own", "moldau.backup.enable=true"]
         );
@@ -261,6 +268,15 @@ internal sealed class SavedCluster
         }
 
         return records;
+    }
+
+    /// <summary>Gives an order to each broker, as <c>moldau topic accept-gap</c> and <c>moldau cluster scrub</c> do.</summary>
+    public async Task OrderAsync(IntegrityOrder order)
+    {
+        for (int broker = 1; broker <= Nodes.Count; broker++)
+            await (await Client.Cluster.BrokerAsync(broker, LinkPurpose.Reports, default)).SendAsync(
+                InsightTag.Ask(InsightParts.None, order)
+            );
     }
 
     public Task PauseAsync(TimeSpan time) => world.Driver.Scheduler.Delay(time);

@@ -143,7 +143,7 @@ public sealed class VerificationTests
         );
 
     [Fact]
-    public void Damage_that_only_old_points_have_is_reported_with_its_offsets_and_times() =>
+    public void Damage_that_only_old_points_have_is_reported_with_its_offsets_and_times_until_the_object_is_put_back() =>
         Play(
             static async (world, store) =>
             {
@@ -152,6 +152,7 @@ public sealed class VerificationTests
                 await cluster.ProduceAsync("lines", 0, 5);
                 long beforeMs = await cluster.PointAsync();
                 string key = await KeyAsync("bundle", store);
+                byte[] intact = store.Memory.Find(key)!;
                 await cluster.Client.Admin.Partitions.DeleteRecordsAsync(
                     new Dictionary<Protocol.TopicPartition, long> { [new("lines", 0)] = 5 }
                 );
@@ -162,6 +163,17 @@ public sealed class VerificationTests
                 Assert.Equal((0, 5, false), (problem.From, problem.To, problem.IsInNewest));
                 Assert.InRange(problem.Points[^1].TimeMs, 1, beforeMs);
                 Assert.Equal(problem.Points.Count, cluster.Backup.Report().DamagedPoints);
+
+                await store.Inner.PutAsync(key, intact, default);
+                await cluster.PauseAsync(TwoSweeps);
+                Assert.Equal(0, cluster.Backup.Report().DamagedPoints);
+                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, options =>
+                    options with
+                    {
+                        AtMs = beforeMs,
+                    }
+                );
+                await AssertWritableAsync(restored, Enumerable.Range(0, 5));
             }
         );
 

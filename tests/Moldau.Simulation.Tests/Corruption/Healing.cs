@@ -1,6 +1,6 @@
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Partitions;
-using Moldau.Broker.Recovery.Replicas;
+using Moldau.Broker.Recovery;
 using Moldau.Protocol;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Nodes;

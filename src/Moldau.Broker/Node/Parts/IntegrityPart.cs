@@ -2,7 +2,7 @@ using Moldau.Broker.Handlers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Node.Integrity;
 using Moldau.Broker.Publishing;
-using Moldau.Broker.Recovery.Replicas;
+using Moldau.Broker.Recovery;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Security;

@@ -1,6 +1,5 @@
 using Moldau.Broker.Recovery.Remote;
 using Moldau.Broker.Recovery.Replicas;
-using Moldau.Broker.Recovery.Sources;
 
 namespace Moldau.Broker.Node.Parts;
 
@@ -13,7 +12,6 @@ internal sealed class RepairPart(
     TieringPart? tiering
 ) : NodePart
 {
-    private readonly RepairSources sources = replication.NewRepairSources();
     private ReplicaRepair? repair;
 
     /// <summary>Gets the repairs of replicas. Set by the start.</summary>
@@ -27,7 +25,7 @@ internal sealed class RepairPart(
         repair = new ReplicaRepair(
             storage.Store,
             storage.Partitions,
-            new RepairServices(sources.Of, suspension.Check, node.Damage, node.Scheduler)
+            new RepairServices(replication.NewRepairSources(), suspension.Check, node.Damage, node.Scheduler)
         );
         return Task.CompletedTask;
     }
@@ -44,10 +42,6 @@ internal sealed class RepairPart(
         if (repair is null)
             return;
         storage.Events.LogDamaged -= repair.Wake;
-        Task ended = repair.StopAsync(),
-            tierEnded = TierRepair?.StopAsync() ?? Task.CompletedTask;
-        await sources.CloseAsync();
-        await ended;
-        await tierEnded;
+        await Task.WhenAll(repair.StopAsync(), TierRepair?.StopAsync() ?? Task.CompletedTask);
     }
 }

@@ -17,8 +17,12 @@ internal sealed class StorePart : NodePart
     /// <summary>How long a store that hangs delays the start. A connection that is refused delays it far less.</summary>
     public static readonly TimeSpan ProbeTime = TimeSpan.FromSeconds(10);
 
+    // Where a drill without an object store keeps the new copies of damaged segments. A log directory allows no other folder.
+    private const string RepairedSegments = Storage.LogDirectory.TierCacheFolder + "/repaired/";
+
     private readonly NodeContext node;
     private readonly IObjectStore? opened;
+    private readonly DirectoryObjectStore? local;
     private readonly IObjectStore[] origins;
     private readonly StoreMetrics metrics;
 
@@ -36,7 +40,8 @@ internal sealed class StorePart : NodePart
             throw new NodeStartException(e.Message, e);
         }
 
-        IObjectStore? whole = origins.Length > 0 ? new ReadThroughStore(opened, origins) : opened;
+        local = origins.Length > 0 ? new DirectoryObjectStore(node.Options.MetadataLogDir, node.Scheduler, RepairedSegments) : null;
+        IObjectStore? whole = origins.Length > 0 ? new ReadThroughStore(opened, origins) { Local = local } : opened;
         node.Store = (node.ReadyStore ?? whole) is { } store ? new MeteredStore(store, metrics) : null;
     }
 
@@ -55,6 +60,7 @@ internal sealed class StorePart : NodePart
     public override Task StopAsync(bool clean)
     {
         opened?.Dispose();
+        local?.Dispose();
         Array.ForEach(origins, static origin => origin.Dispose());
         return Task.CompletedTask;
     }

@@ -3,6 +3,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
+using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Quorum.Healing;
 
@@ -91,8 +92,7 @@ internal sealed class BatchScanner(IFile file, long next, long due, long end) : 
         var header = new RecordBatchHeader(batch);
         IsMended = header.BaseOffset != baseOffset || header.SizeInBytes != size || batch[RecordBatchLayout.Magic] != Magic;
         RecordBatch.SetBaseOffset(batch, (Offset)baseOffset);
-        BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchLayout.Length..], size - RecordBatchLayout.LogOverhead);
-        batch[RecordBatchLayout.Magic] = Magic;
+        SalvagedBatches.RestoreFraming(batch);
         (next, due, previous) = (position + size, header.LastOffset + 1, (header.Crc, header.MaxTimestamp));
         return true;
     }

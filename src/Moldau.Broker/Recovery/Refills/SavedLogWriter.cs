@@ -1,6 +1,8 @@
 using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Recovery.Remote;
 using Moldau.Broker.Tiering;
+using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
@@ -9,6 +11,7 @@ using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Extracts;
+using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Tiers;
 using Moldau.Tiering.Backups;
@@ -59,13 +62,23 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
 
     private long StartOffset => source.Log.StartOffset;
 
+    // The segments of a rebuilt catalog may overlap.
+    private long WantedFrom => hasBegun ? Math.Max(StartOffset, replicas[0].LogEndOffset) : StartOffset;
+
+    private EpochStart[] SavedEpochs =>
+        [.. source.Log.Epochs.Select(static each => new EpochStart((LeaderEpoch)each.Epoch, each.StartOffset))];
+
     /// <summary>Downloads the records.</summary>
     /// <exception cref="ObjectStoreException">The store has failed.</exception>
     /// <exception cref="IOException">The disk has failed.</exception>
     public async Task DownloadAsync(BackupReader reader, SegmentObjects objects, CancellationToken cancellation)
     {
         foreach (SavedSegment segment in source.Downloads.Where(each => each.EndOffset > ResumeOffset))
-            await TakeAsync(source.EndOf(segment), () => DownloadAsync(segment, objects, cancellation));
+            await TakeAsync(
+                source.EndOf(segment),
+                () => DownloadAsync(segment, objects, cancellation),
+                problem => SalvageAsync(segment, problem, objects, cancellation)
+            );
         foreach (TailPiece[] some in source.Log.Tail.Where(each => each.EndOffset > ResumeOffset).Chunk(4))
         {
             Task<byte[]>[] reads = Array.ConvertAll(some, piece => reader.ReadAsync(piece, cancellation));
@@ -98,13 +111,13 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
         {
             Begin(StartOffset);
             EndOffset = replicas[0].LogEndOffset;
-            // The next epoch fences the producer, should it still run.
             foreach (ProducerInfo open in OpenTransactions().Where(each => stayOpen?.Contains(each.ProducerId) != true))
-                Abort(open, (short)Math.Min(open.ProducerEpoch + 1, short.MaxValue), (LeaderEpoch)source.LeaderEpoch, nowMs);
+                Abort(open, nowMs);
             if (Supplement is not null)
                 AppendSupplement(Supplement, nowMs);
             foreach (PartitionLog log in replicas)
             {
+                Invariant.That(log.LogEndOffset == replicas[0].LogEndOffset);
                 log.SetHighWatermark(log.LogEndOffset);
                 Require(log, log.DeleteRecords((Offset)Math.Min(StartOffset, log.LogEndOffset)));
             }
@@ -116,25 +129,13 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
             throw new IOException($"{log.FolderPath} cannot be written: {reason ?? log.Directory.Failure?.Message ?? error.KafkaName()}");
     }
 
-    private Task OnDiskAsync(Action work) => scheduler.RunBlockingOn(replicas[0].Directory.Path, work);
-
-    private IEnumerable<ProducerInfo> OpenTransactions() =>
-        replicas[0].ActiveProducers().Where(static producer => producer.CurrentTransactionStartOffset.Value >= 0);
-
-    private void Abort(ProducerInfo open, short producerEpoch, LeaderEpoch leaderEpoch, long timeMs)
+    // Returns what is wrong with the objects that some work reads; null if it succeeds.
+    private static async Task<string?> FindDamageAsync(Func<Task> work)
     {
-        int coordinator = Math.Max(0, open.CoordinatorEpoch);
-        Write(ControlBatch.EndTxnMarker(open.ProducerId, producerEpoch, false, coordinator, timeMs, replicas[0].LogEndOffset, leaderEpoch));
-        Aborted++;
-    }
-
-    // Takes a segment or a piece. What cannot be read of it becomes a gap, so that the records after it keep their offsets.
-    private async Task TakeAsync(long endOffset, Func<Task> take)
-    {
-        wantedTo = endOffset;
         try
         {
-            await take();
+            await work();
+            return null;
         }
         catch (TierException failure)
             when (failure.InnerException is ObjectStoreException { Failure: not ObjectStoreFailure.NoSuchObject } store)
@@ -150,30 +151,116 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
                         or UnexpectedAppendOffsetException
             )
         {
-            await OnDiskAsync(() => Begin(StartOffset));
-            // The damage is behind the end of a restore point.
-            if (replicas[0].LogEndOffset >= endOffset)
-                return;
-            Damaged(new RestoreDamage(source.Log.Partition, failure.Message, Math.Max(StartOffset, replicas[0].LogEndOffset), endOffset));
-            await OnDiskAsync(() => FillGap(endOffset));
+            return failure.Message;
         }
     }
+
+    private Task OnDiskAsync(Action work) => scheduler.RunBlockingOn(replicas[0].Directory.Path, work);
+
+    private IEnumerable<ProducerInfo> OpenTransactions() =>
+        replicas[0].ActiveProducers().Where(static producer => producer.CurrentTransactionStartOffset.Value >= 0);
+
+    // The next epoch fences the producer, should it still run.
+    private void Abort(ProducerInfo open, long timeMs)
+    {
+        (short epoch, int coordinator) = ((short)Math.Min(open.ProducerEpoch + 1, short.MaxValue), Math.Max(0, open.CoordinatorEpoch));
+        Write(
+            ControlBatch.EndTxnMarker(
+                open.ProducerId,
+                epoch,
+                false,
+                coordinator,
+                timeMs,
+                replicas[0].LogEndOffset,
+                (LeaderEpoch)source.LeaderEpoch
+            )
+        );
+        Aborted++;
+    }
+
+    // Takes a segment or a piece. What cannot be read or salvaged of it becomes a gap, so that the records after it keep their offsets.
+    private async Task TakeAsync(long endOffset, Func<Task> take, Func<string, Task<bool>>? salvage = null)
+    {
+        wantedTo = endOffset;
+        // The damage may be behind the end of a restore point.
+        if (await FindDamageAsync(take) is not { } problem || WantedFrom >= endOffset || (salvage is not null && await salvage(problem)))
+            return;
+        await OnDiskAsync(() => Begin(StartOffset));
+        if (WantedFrom >= endOffset)
+            return;
+        Damaged(new RestoreDamage(source.Log.Partition, problem, WantedFrom, endOffset));
+        await OnDiskAsync(() => FillGap(endOffset));
+    }
+
+    // Takes the rest of a damaged segment as a repair would. Returns false without its log, or without its transaction index, which tells
+    // the abort markers in the gaps.
+    private async Task<bool> SalvageAsync(SavedSegment saved, string problem, SegmentObjects objects, CancellationToken cancellation)
+    {
+        await using ScratchFile scratch = await scheduler.OnDiskOfAsync(replicas[0], CreateScratch);
+        var staged = new StagedSegment(saved.Segment, objects, scratch);
+        if (
+            await FindDamageAsync(() => staged.DownloadAsync(cancellation)) is not null
+            || staged is not { HasLog: true, StagedBytes: > 0, Aborted: not null }
+        )
+            return false;
+        var target = new StagedTarget(staged, [WantedFrom, wantedTo]);
+        RangeFetch fetch = await target.CollectAsync([], isForced: false, cancellation);
+        IEnumerable<RestoreDamage> gaps =
+            from missing in fetch.Missing
+            where missing.From >= WantedFrom && missing.To <= wantedTo
+            select new RestoreDamage(source.Log.Partition, problem, missing.From, missing.To);
+        // Before the gaps are written: a restore that is resumed would take them for records.
+        foreach (RestoreDamage damage in gaps.DefaultIfEmpty(new RestoreDamage(source.Log.Partition, problem) { IsSalvaged = true }))
+            Damaged(damage);
+        return await FindDamageAsync(async () => await AppendAsync(await target.JoinAsync())) is null;
+    }
+
+    // The next start deletes the file if it is left.
+    private ScratchFile CreateScratch()
+    {
+        (LogDirectory directory, string path) = (replicas[0].Directory, Path.Join(replicas[0].FolderPath, "salvage.tmp"));
+        IFileSystem files = directory.Files;
+        return new(
+            files.Open(path, FileOpen.CreateEmpty),
+            directory.Path,
+            () => !directory.IsFull,
+            () => files.DeleteFile(path),
+            scheduler
+        );
+    }
+
+    private Task AppendAsync(BatchRun log) =>
+        OnDiskAsync(() =>
+        {
+            using var batches = new SegmentValidator(log, new SegmentBounds(log.StartOffset, log.EndOffset, log.SizeBytes));
+            while (batches.MoveNext())
+                Append(new FileRegion(log, batches.Position, batches.EndPosition - batches.Position).ReadAll());
+        });
 
     // The gap may have had the markers of open transactions. Without one, an aborted transaction would be committed with its successor.
     private void FillGap(long to)
     {
-        PartitionLog log = replicas[0];
-        foreach (ProducerInfo open in OpenTransactions().TakeWhile(_ => log.LogEndOffset < to))
-            Abort(open, open.ProducerEpoch, EpochAt(log.LogEndOffset), open.LastTimestampMs);
-        while (log.LogEndOffset.Value is var from && from < to)
-        {
-            long nextEpoch = source.Log.Epochs.Select(static each => each.StartOffset).FirstOrDefault(start => start > from, to);
-            Write(GapBatch.Create(from, Math.Min(Math.Min(to, nextEpoch), from + int.MaxValue), EpochAt(from)));
-        }
+        long from = replicas[0].LogEndOffset;
+        LostAbort[] aborts =
+        [
+            .. OpenTransactions()
+                .Select(
+                    (open, index) =>
+                        new LostAbort(
+                            from + index,
+                            open.ProducerId,
+                            open.ProducerEpoch,
+                            Math.Max(0, open.CoordinatorEpoch),
+                            open.LastTimestampMs
+                        )
+                )
+                .TakeWhile(each => each.Offset < to),
+        ];
+        Aborted += aborts.Length;
+        foreach (byte[] batch in GapBatch.Fill(from, to, Rewrite is null ? SavedEpochs : [new((LeaderEpoch)source.LeaderEpoch, 0)], aborts))
+            Write(batch);
+        Invariant.That(replicas[0].LogEndOffset == to);
     }
-
-    private LeaderEpoch EpochAt(long offset) =>
-        (LeaderEpoch)(Rewrite is null ? SavePlan.EpochAt(source.Log.Epochs, offset).Epoch : source.LeaderEpoch);
 
     private void AppendSupplement(ILogSupplement supplement, long nowMs)
     {
@@ -205,8 +292,7 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
 
     private void Append(ReadOnlyMemory<byte> batches)
     {
-        // The segments of a rebuilt catalog may overlap.
-        long wantedFrom = hasBegun ? Math.Max(StartOffset, replicas[0].LogEndOffset) : StartOffset;
+        long wantedFrom = WantedFrom;
         var walk = new RecordBatchEnumerator(batches.Span);
         (int from, long firstOffset) = (0, -1);
         while (walk.MoveNextOrThrow())
@@ -268,10 +354,5 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
 
     // One for each log, which takes over the state of its producers and changes it.
     private TieredStart NewTieredStart() =>
-        new(
-            StartOffset,
-            source.LocalStart,
-            BatchRun.EpochFile(source.Log.Epochs.Select(static each => new EpochStart((LeaderEpoch)each.Epoch, each.StartOffset))),
-            BatchRun.SnapshotFile(source.OpenAtLocalStart)
-        );
+        new(StartOffset, source.LocalStart, BatchRun.EpochFile(SavedEpochs), BatchRun.SnapshotFile(source.OpenAtLocalStart));
 }

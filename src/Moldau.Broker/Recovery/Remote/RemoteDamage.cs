@@ -1,4 +1,3 @@
-using Moldau.Broker.Recovery.Replicas;
 using Moldau.Broker.Tiering;
 using Moldau.Storage.Integrity;
 using Moldau.Tiering;

@@ -16,17 +16,11 @@ internal static class RemoteReplacement
 {
     /// <summary>Uploads a log for a segment, and begins the deletion of that segment, which the leader completes.</summary>
     /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
-    public static async Task RunAsync(
-        TieredPartition partition,
-        StagedSegment staged,
-        PatchedLog log,
-        RebuiltIndexes indexes,
-        CancellationToken cancellation
-    )
+    public static async Task RunAsync(TieredPartition partition, StagedSegment staged, BatchRun log, CancellationToken cancellation)
     {
         (TierServices services, RemoteSegment damaged) = (partition.Services, staged.Segment);
         LeaderEpoch epoch = partition.Hosted.Leadership.Epoch;
-        SegmentContent content = ContentOf(partition, staged, log, indexes);
+        SegmentContent content = ContentOf(partition, staged, log);
         TierView view = await partition.ReadLatestAsync(cancellation);
         RemoteSegment copy = damaged with
         {
@@ -49,21 +43,19 @@ internal static class RemoteReplacement
             throw new TierException("the leader has given up the new copy of the segment");
         }
 
+        Invariant.That(copy.StartOffset <= damaged.StartOffset && copy.EndOffset == damaged.EndOffset && copy.Id != damaged.Id);
         partition.Counts.Copies.Succeeded(copy.SizeBytes);
         await services.RecordAsync(damaged, RemoteSegmentState.DeleteStarted, epoch, cancellation);
     }
 
-    private static SegmentContent ContentOf(TieredPartition partition, StagedSegment staged, PatchedLog log, RebuiltIndexes indexes)
-    {
-        byte[] aborted = staged.IndexOf(SegmentIndexKind.Transaction) ?? indexes.TransactionIndex();
-        return new SegmentContent(
+    private static SegmentContent ContentOf(TieredPartition partition, StagedSegment staged, BatchRun log) =>
+        new(
             log,
-            indexes.OffsetIndex(),
-            indexes.TimeIndex(),
+            log.OffsetIndex(),
+            log.TimeIndex(),
             staged.IndexOf(SegmentIndexKind.ProducerSnapshot) ?? [],
             staged.IndexOf(SegmentIndexKind.LeaderEpochs)
                 ?? BatchRun.EpochFile(partition.Log.Epochs.Where(each => each.StartOffset <= staged.Segment.EndOffset)),
-            aborted.Length > 0 ? aborted : null
+            (staged.IndexOf(SegmentIndexKind.Transaction) ?? log.TransactionIndex()) is { Length: > 0 } aborted ? aborted : null
         );
-    }
 }

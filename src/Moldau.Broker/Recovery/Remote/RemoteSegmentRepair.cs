@@ -1,9 +1,9 @@
-using Moldau.Broker.Recovery.Replicas;
 using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Insight;
 using Moldau.Protocol.Transport;
+using Moldau.Storage.Extracts;
 using Moldau.Storage.Integrity;
 using Moldau.Tiering;
 using Moldau.Tiering.Objects;
@@ -31,6 +31,10 @@ internal sealed class RemoteSegmentRepair(
         IntactPauseMs = 60_000;
 
     private const string Gone = "its object has been replaced or deleted";
+
+    // A drill without an object store keeps the new copy on its disk, where other leaders would not find it.
+    private const string NoSharedStore =
+        "the replicas of this drill have no object store for a new copy of the segment. Start its nodes with --store and a place of their own";
 
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(2),
         LongestRetry = TimeSpan.FromMinutes(5);
@@ -84,20 +88,20 @@ internal sealed class RemoteSegmentRepair(
     }
 
     /// <summary>Examines the segment, replaces it if possible, and sets <see cref="DueMs"/>.</summary>
-    /// <param name="sourcesOf">Returns the places that may have a copy.</param>
+    /// <param name="sources">The places that may have a copy, besides the disk of this replica.</param>
     /// <param name="accepted">The gaps that may be given up.</param>
     /// <param name="cancellation">Ends the attempt when the node stops.</param>
-    public async Task AttemptAsync(
-        Func<TieredPartition, IReadOnlyList<IRepairSource>> sourcesOf,
-        IReadOnlyList<AcceptedGap> accepted,
-        CancellationToken cancellation
-    )
+    public async Task AttemptAsync(RepairSources sources, IReadOnlyList<AcceptedGap> accepted, CancellationToken cancellation)
     {
         // The partition may stop following the metadata meanwhile.
         using IDisposable following = services.Metadata.Follow(partition.Name);
         try
         {
-            await ExamineAsync(sourcesOf(partition), accepted, cancellation);
+            await ExamineAsync(
+                [new(new OwnDiskSource(partition), partition.Hosted), .. sources.Of(partition.Hosted)],
+                accepted,
+                cancellation
+            );
         }
         catch (TierException failure) when (damage.Open.Count == 0)
         {
@@ -122,11 +126,7 @@ internal sealed class RemoteSegmentRepair(
 
     private bool IsIn(TierView view) => view.Remote.Find(segment.Id)?.State == RemoteSegmentState.CopyFinished;
 
-    private async Task ExamineAsync(
-        IReadOnlyList<IRepairSource> sources,
-        IReadOnlyList<AcceptedGap> accepted,
-        CancellationToken cancellation
-    )
+    private async Task ExamineAsync(RangeSource[] sources, IReadOnlyList<AcceptedGap> accepted, CancellationToken cancellation)
     {
         if (!await IsExpectedAsync(cancellation))
             return;
@@ -145,14 +145,38 @@ internal sealed class RemoteSegmentRepair(
         }
 
         damage.Locate(staged.Damage);
-        if (staged.MayBeEncoded && Holds(staged, accepted, "the records may be intact, but compressed or encrypted"))
-            return;
-        var refill = new RemoteRefill(staged, partition, sources, accepted.Any(static gap => gap.IsForced));
-        await refill.RunAsync(cancellation);
-        if (refill.Missing.TrueForAll(each => Covers(accepted, each.From, each.To, needsForce: !each.IsCertain)))
-            await ReplaceAsync(staged, refill, accepted, cancellation);
-        else
-            damage.List(refill.Missing.Select(each => damage.EntryOf(each)));
+        if (services.Claim.IsReadOnly && partition.Hosted.HasOtherReplicas)
+            damage.List(
+                staged.Damage.DefaultIfEmpty(damage.Whole).Select(range => damage.EntryOf(range, DamageState.Waiting, NoSharedStore))
+            );
+        else if (!staged.MayBeEncoded || !Holds(staged, accepted, "the records may be intact, but compressed or encrypted"))
+            await RepairAsync(staged, sources, accepted, cancellation);
+    }
+
+    private async Task RepairAsync(
+        StagedSegment staged,
+        RangeSource[] sources,
+        IReadOnlyList<AcceptedGap> accepted,
+        CancellationToken cancellation
+    )
+    {
+        long start = partition.Log.LogStartOffset;
+        IEnumerable<RemoteSegment> copies = partition.View?.CopiesOf(segment.StartOffset, segment.EndOffset + 1) ?? [];
+        var target = new StagedTarget(staged, [.. copies.Select(static each => each.StartOffset)]);
+        RangeFetch fetch = await target.CollectAsync(sources, accepted.Any(static gap => gap.IsForced), cancellation);
+        MissingRecords[] missing =
+        [
+            .. fetch.Missing.Where(each => each.To > start).Select(each => each with { From = Math.Max(each.From, start) }),
+        ];
+        if (!missing.All(each => Covers(accepted, each.From, each.To, needsForce: !each.IsCertain)))
+            damage.List(missing.Select(each => damage.EntryOf(each)));
+        else if (await ReplaceAsync(staged, await target.JoinAsync(), accepted, cancellation))
+        {
+            if (missing.Length > 0)
+                End(DamageState.Accepted, "the operator has accepted the gap");
+            else
+                End(DamageState.Repaired, $"from {fetch.Origin}");
+        }
     }
 
     // Neither an empty mount point nor the work of retention may pass for the loss of the objects.
@@ -175,29 +199,25 @@ internal sealed class RemoteSegmentRepair(
         return true;
     }
 
-    private async Task ReplaceAsync(
+    // Returns false if the segment stays as it is.
+    private async Task<bool> ReplaceAsync(
         StagedSegment staged,
-        RemoteRefill refill,
+        BatchRun log,
         IReadOnlyList<AcceptedGap> accepted,
         CancellationToken cancellation
     )
     {
-        RebuiltIndexes indexes = null!;
-        await staged.Scratch.RunAsync(() => indexes = new RebuiltIndexes(refill.Log, staged.Bounds with { Size = refill.Log.SizeBytes }));
-        if (staged.Aborted is null && indexes.HasAborts && Holds(staged, accepted, "it is not known where aborted transactions begin"))
-            return;
+        if (staged.Aborted is null && log.HasAborts && Holds(staged, accepted, "it is not known where aborted transactions begin"))
+            return false;
         bool lacksProducers = staged.DamagedObject is not null && staged.IndexOf(SegmentIndexKind.ProducerSnapshot) is null;
-        if (lacksProducers && indexes.HasOpenTransactions && Holds(staged, accepted, "it is not known which transactions are open"))
-            return;
+        if (lacksProducers && log.OpenAtEnd.Length > 0 && Holds(staged, accepted, "it is not known which transactions are open"))
+            return false;
         if (damage.Open.Count == 0)
             damage.List(staged.Damage.Select(range => damage.EntryOf(range, DamageState.Repairing, "")));
-        await RemoteReplacement.RunAsync(partition, staged, refill.Log, indexes, cancellation);
+        await RemoteReplacement.RunAsync(partition, staged, log, cancellation);
         if (staged.DamagedObject is var (key, problem))
             table.Report(new DamagedFile(key, problem, IsRepaired: true, "the segment was copied again, with new indexes"));
-        if (refill.Missing.Count > 0)
-            End(DamageState.Accepted, "the operator has accepted the gap");
-        else
-            End(DamageState.Repaired, $"from {string.Join(" and ", refill.Used.DefaultIfEmpty(RemoteRefill.OwnBytes))}");
+        return true;
     }
 
     private void End(DamageState state, string reason, long pauseMs = 0)

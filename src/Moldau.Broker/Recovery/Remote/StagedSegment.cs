@@ -22,16 +22,21 @@ internal sealed class StagedSegment(RemoteSegment segment, SegmentObjects object
         OffsetEntryBytes = 8;
 
     private readonly Dictionary<SegmentIndexKind, byte[]> indexes = [];
-    private bool hasLog = true,
-        isShort;
+    private bool isShort;
 
     public RemoteSegment Segment => segment;
 
     /// <summary>Gets the file, which begins with the log. Bytes that the store has not returned are zeros.</summary>
     public ScratchFile Scratch => scratch;
 
+    /// <summary>Gets the size of the log in the file, which is less than that of the segment if its object is missing.</summary>
+    public int StagedBytes { get; private set; }
+
     /// <summary>Gets the offsets, size and epochs of the log.</summary>
     public SegmentBounds Bounds { get; private set; } = new DownloadedBatches(default).BoundsOf(segment, segment.SizeBytes);
+
+    /// <summary>Gets whether the object of the log exists.</summary>
+    public bool HasLog { get; private set; } = true;
 
     /// <summary>Gets the damaged ranges of the log.</summary>
     public List<DamagedRange> Damage { get; } = [];
@@ -74,7 +79,7 @@ internal sealed class StagedSegment(RemoteSegment segment, SegmentObjects object
         }
 
         await scratch.RunAsync(Validate);
-        MayBeEncoded = manifest is null && hasLog && Damage is [{ Position: 0 } all] && all.EndPosition == segment.SizeBytes;
+        MayBeEncoded = manifest is null && HasLog && Damage is [{ Position: 0 } all] && all.EndPosition == segment.SizeBytes;
     }
 
     // Returns the cause if an object is damaged or missing.
@@ -109,17 +114,17 @@ internal sealed class StagedSegment(RemoteSegment segment, SegmentObjects object
     private async Task DownloadLogAsync(ChunkIndex chunks, CancellationToken cancellation)
     {
         byte[] window = new byte[Math.Min(segment.SizeBytes, chunks.IsCompressed ? chunks.ChunkBytes : WindowBytes)];
-        for (int position = 0; hasLog && position < segment.SizeBytes; )
+        while (HasLog && StagedBytes < segment.SizeBytes)
         {
-            int start = position;
+            int start = StagedBytes;
             Memory<byte> piece = window.AsMemory(0, Math.Min(window.Length, segment.SizeBytes - start));
             piece.Span.Clear();
             Exception? damage = await TryAsync(() => objects.ReadLogAsync(segment, chunks, start, piece, cancellation));
-            (hasLog, isShort) = (damage is not ObjectStoreException, damage is not null && !chunks.IsCompressed);
+            (HasLog, isShort) = (damage is not ObjectStoreException, damage is not null && !chunks.IsCompressed);
             if (start == 0)
                 Bounds = new DownloadedBatches(piece).BoundsOf(segment, segment.SizeBytes);
             await scratch.AppendAsync(piece);
-            position += piece.Length;
+            StagedBytes += piece.Length;
         }
     }
 
@@ -133,7 +138,7 @@ internal sealed class StagedSegment(RemoteSegment segment, SegmentObjects object
             ShowsCompaction |= validator.Damage is null && LacksOffsets(validator.Header, next);
             if (validator.Damage is { } range)
                 Damage.Add(
-                    (isShort || !hasLog) && range.EndPosition == segment.SizeBytes ? range with { Kind = DamageKind.Missing } : range
+                    (isShort || !HasLog) && range.EndPosition == segment.SizeBytes ? range with { Kind = DamageKind.Missing } : range
                 );
             while (entries.TryPeek(out (long Offset, int Position) entry) && entry.Position < validator.EndPosition)
             {

@@ -1,4 +1,3 @@
-using Moldau.Broker.Recovery.Replicas;
 using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Tiering;
 using Moldau.Protocol;
@@ -12,7 +11,7 @@ namespace Moldau.Broker.Recovery.Remote;
 /// of the replicas, which must not wait for the store. Thread-safe.
 /// </summary>
 internal sealed class TierRepair(DamageTable table, RepairSources sources, IScheduler scheduler, MemoryBudget memory)
-    : BackgroundLoop(scheduler, "tier-repair", memory),
+    : RepairLoop("tier-repair", sources, scheduler, memory),
         IRemoteRepair
 {
     // Further segments are examined when a read meets them after one of these has ended.
@@ -24,9 +23,6 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
     private readonly Lock gate = new();
     private readonly List<RemoteSegmentRepair> repairs = [];
     private readonly HashSet<RemoteSegmentRepair> rechecked = [];
-    private readonly Queue<Acceptance> acceptances = new();
-
-    private long NowMs => Scheduler.Time.MonotonicMs;
 
     /// <inheritdoc/>
     public bool Suspect(TieredPartition partition, RemoteSegment segment, TierException cause, long from, long to)
@@ -56,41 +52,15 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
         Wake();
     }
 
-    /// <summary>
-    /// Asks all sources once more for the lost records of a partition within a gap, and gives up those that none has. Cancelled if the node
-    /// stops.
-    /// </summary>
-    public Task AcceptAsync(TopicPartition partition, AcceptedGap gap)
-    {
-        var acceptance = new Acceptance(partition, gap, new(TaskCreationOptions.RunContinuationsAsynchronously));
-        lock (gate)
-        {
-            if (IsStopped || !repairs.Exists(each => each.Partition.Hosted.Name == partition))
-                return Task.CompletedTask;
-            acceptances.Enqueue(acceptance);
-        }
-
-        Wake();
-        return acceptance.Done.Task;
-    }
-
-    /// <summary>Begins nothing more. Completes when the loop has ended.</summary>
-    public override async Task StopAsync()
-    {
-        Task ended = base.StopAsync();
-        await sources.CloseAsync();
-        await ended;
-        lock (gate)
-        {
-            while (acceptances.TryDequeue(out Acceptance? left))
-                left.Done.TrySetCanceled(Stopping);
-        }
-    }
+    /// <inheritdoc/>
+    /// <remarks>A partition without damage does not wait for the downloads of others.</remarks>
+    public override Task AcceptAsync(TopicPartition partition, AcceptedGap gap) =>
+        Array.Exists(Snapshot(), each => each.Partition.Hosted.Name == partition) ? base.AcceptAsync(partition, gap) : Task.CompletedTask;
 
     protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
         Review();
-        await AcceptAllAsync();
+        await AcceptAllAsync(GiveUpAsync);
         if (NextDue() is not { } repair)
             return Review() ? NextTurn.WithinMs(ReviewMs) : NextTurn.WhenWoken;
         await AttemptAsync(repair, []);
@@ -117,32 +87,19 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
 
     private async Task AttemptAsync(RemoteSegmentRepair repair, IReadOnlyList<AcceptedGap> accepted)
     {
-        await repair.AttemptAsync(partition => [new OwnDiskSource(partition), .. sources.Of(partition.Hosted)], accepted, Stopping);
+        await repair.AttemptAsync(Sources, accepted, Stopping);
         lock (gate)
             rechecked.Remove(repair);
         Publish(repair.Partition.Hosted.Name, []);
     }
 
-    private async Task AcceptAllAsync()
+    private async Task GiveUpAsync(TopicPartition partition, AcceptedGap gap)
     {
-        while (NextAcceptance() is { } next)
+        foreach (RemoteSegmentRepair repair in Snapshot().Where(each => each.Partition.Hosted.Name == partition))
         {
-            foreach (RemoteSegmentRepair repair in Snapshot().Where(each => each.Partition.Hosted.Name == next.Partition))
-            {
-                if (repair.Accept(next.Gap) is [_, ..] accepted)
-                    await AttemptAsync(repair, accepted);
-            }
-
-            next.Done.SetResult();
-            lock (gate)
-                acceptances.Dequeue();
+            if (repair.Accept(gap) is [_, ..] accepted)
+                await AttemptAsync(repair, accepted);
         }
-    }
-
-    private Acceptance? NextAcceptance()
-    {
-        lock (gate)
-            return acceptances.TryPeek(out Acceptance? next) ? next : null;
     }
 
     private RemoteSegmentRepair[] Snapshot()
@@ -165,6 +122,4 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
             table.Update(partition, [.. open], changes, isInTier: true);
         }
     }
-
-    private sealed record Acceptance(TopicPartition Partition, AcceptedGap Gap, TaskCompletionSource Done);
 }

@@ -9,16 +9,11 @@ using Moldau.Storage.Repairs;
 namespace Moldau.Broker.Recovery.Replicas;
 
 /// <summary>Represents what the repairs of a node use.</summary>
-/// <param name="SourcesOf">Returns the places that may have a copy of a replica, the best one first.</param>
+/// <param name="Sources">The places that may have a copy of a replica.</param>
 /// <param name="HandOver">Called when a partition has set <see cref="ReplicaDamage.WantsOtherLeader"/>.</param>
 /// <param name="Table">Lists the damage.</param>
 /// <param name="Scheduler">The scheduler.</param>
-internal sealed record RepairServices(
-    Func<HostedPartition, IEnumerable<IRepairSource>> SourcesOf,
-    Action HandOver,
-    DamageTable Table,
-    IScheduler Scheduler
-);
+internal sealed record RepairServices(RepairSources Sources, Action HandOver, DamageTable Table, IScheduler Scheduler);
 
 /// <summary>Repairs one damaged replica, in attempts that each go through all of its damaged segments. Used by one loop.</summary>
 internal sealed class PartitionRepair(HostedPartition partition, RepairServices services)
@@ -26,7 +21,9 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     // Most repairs take less time than an election would, and then no client notices them.
     private const long HandOverMs = 1_000;
 
-    // A replica that is damaged in the same place may be about to mend its own copy.
+    private const int HeadBytes = 16 * 1024;
+
+    // A replica that is damaged in the same place may be about to repair its own copy.
     private const long LostAfterMs = 3_000;
 
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250),
@@ -41,8 +38,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     /// <summary>Gets the time of the next attempt on the monotonic clock.</summary>
     public long DueMs { get; private set; }
 
-    /// <summary>Gets the ranges that are damaged.</summary>
-    public IReadOnlyList<DamageStatus> Open => account.Open;
+    private IReadOnlyList<DamageStatus> Open => account.Open;
 
     private PartitionLog Log => partition.Log;
 
@@ -91,21 +87,20 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
 
     private async Task RepairAsync(long segment, AcceptedGap? accepted, bool mayMix, CancellationToken cancellation)
     {
-        var refill = new SegmentRefill(partition, services.SourcesOf(partition), services.Scheduler)
-        {
-            Accepted = accepted,
-            Answered = Answered,
-        };
-        long? wholeEnd;
-        await refill.CheckHeadAsync(segment, cancellation);
+        RangeSource[] sources = services.Sources.Of(partition);
+        await CheckHeadAsync(segment, sources, cancellation);
         if (await OnDiskAsync(() => SegmentRepair.Begin(Log, segment)) is not { } repair)
             return;
+        var target = new ReplicaTarget(partition, repair, Answered, services.Scheduler) { Accepted = accepted };
+        var fetch = new RangeFetch(target, sources, accepted is { IsForced: true });
+        long? wholeEnd;
         try
         {
-            bool isFilled = await refill.FillAsync(repair, cancellation);
-            wholeEnd = mayMix || !isFilled ? null : repair.WholeSegmentsEnd;
-            if (isFilled && wholeEnd is null)
-                await CommitAsync(repair, refill);
+            bool mayCommit = await fetch.RunAsync(cancellation);
+            wholeEnd = mayMix || !mayCommit ? null : repair.WholeSegmentsEnd;
+            Invariant.That(accepted is not null || !target.HasGivenUp);
+            if (mayCommit && wholeEnd is null)
+                await CommitAsync(repair, target.HasGivenUp, fetch.Origin);
         }
         finally
         {
@@ -113,20 +108,39 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         }
 
         if (wholeEnd is null)
-            await JudgeAsync(refill);
-        else if (await CopyCompactedAsync(segment, wholeEnd.Value, refill.Used[0], cancellation))
+            await JudgeAsync(fetch.Missing);
+        else if (await CopyCompactedAsync(segment, wholeEnd.Value, fetch.Used[0], cancellation))
             await RepairAsync(segment, accepted, mayMix: true, cancellation);
     }
 
-    private async Task CommitAsync(SegmentRepair repair, SegmentRefill refill)
+    // Adds the head of a segment to its damage if a source has other batches there, and none has the same.
+    private async Task CheckHeadAsync(long segment, RangeSource[] sources, CancellationToken cancellation)
+    {
+        if (sources.Length == 0 || await OnDiskAsync(() => SegmentHead.Read(Log, segment)) is not { } head)
+            return;
+        bool differs = false;
+        foreach (RangeSource source in sources)
+        {
+            RepairRead read = await source.ReadAsync(Math.Max(segment, Log.LogStartOffset), HeadBytes, cancellation);
+            bool? matches = head.Matches(read.Batches.Span);
+            if (matches == true)
+                return;
+            differs |= matches == false;
+        }
+
+        if (differs)
+            await services.Scheduler.RunBlockingOn(Log.Directory.Path, head.Reject);
+    }
+
+    private async Task CommitAsync(SegmentRepair repair, bool hasGivenUp, string origin)
     {
         Notice();
         if (!await OnDiskAsync(repair.Commit))
             return;
-        if (refill.HasGivenUp)
+        if (hasGivenUp)
             Update(DamageState.Accepted, "the operator has accepted the gap");
         else
-            Repaired(refill.Used.Count == 0 ? "its own bytes" : string.Join(" and ", refill.Used.Select(static source => source.Name)));
+            Repaired(origin);
         // There may be more than one repair takes, and another source may have what follows.
         DueMs = NowMs;
     }
@@ -134,7 +148,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     // Takes the compacted part of the log from one source (see SegmentRepair.WholeSegmentsEnd). The damaged segment comes last: until then
     // the cleaner waits, and a crash begins the copy again. Returns whether the source lacks a part of that segment, so that only its
     // damaged ranges can be replaced.
-    private async Task<bool> CopyCompactedAsync(long damaged, long end, IRepairSource source, CancellationToken cancellation)
+    private async Task<bool> CopyCompactedAsync(long damaged, long end, RangeSource source, CancellationToken cancellation)
     {
         foreach (long segment in Log.SegmentsBelow(end).Where(each => each != damaged))
         {
@@ -147,15 +161,18 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     }
 
     // Returns Unreachable if the copy is worth another attempt.
-    private async Task<RepairOutcome> CopyAsync(long segment, IRepairSource source, CancellationToken cancellation)
+    private async Task<RepairOutcome> CopyAsync(long segment, RangeSource source, CancellationToken cancellation)
     {
         if (await OnDiskAsync(() => SegmentRepair.Begin(Log, segment, isWhole: true)) is not { } repair)
             return RepairOutcome.Read;
         try
         {
-            var refill = new SegmentRefill(partition, [source], services.Scheduler) { Answered = Answered };
-            if (await refill.CopyAsync(repair, cancellation) is { } failure)
+            var fetch = new RangeFetch(new ReplicaTarget(partition, repair, Answered, services.Scheduler), [source]);
+            if (await fetch.CopyAsync(cancellation) is { } failure)
                 return failure;
+            // The segment is larger than one repair takes.
+            if (repair.Range is not null)
+                return RepairOutcome.Absent;
             Notice();
             if (!await OnDiskAsync(repair.Commit))
                 return RepairOutcome.Unreachable;
@@ -168,19 +185,20 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         }
     }
 
-    private async Task JudgeAsync(SegmentRefill refill)
+    private async Task JudgeAsync(List<MissingRecords> all)
     {
-        if (refill.Missing is [var first, ..] && await DropStartAsync(first, refill.OtherLogStart))
+        if (all is [var first, ..] && await DropStartAsync(first))
             return;
         bool mayChange = NowMs - foundMs < LostAfterMs && partition.HasOtherReplicas;
-        foreach (MissingRecords missing in refill.Missing.Where(each => !each.IsCertain || !mayChange))
+        foreach (MissingRecords missing in all.Where(each => !each.IsCertain || !mayChange))
             account.Judge(missing.From, missing.To, missing.IsCertain ? DamageState.Lost : DamageState.Waiting, missing.Reason);
         Publish();
     }
 
     // Records at the start of the log are not lost if retention has removed them from another replica: they were due here too.
-    private async Task<bool> DropStartAsync(MissingRecords first, long otherLogStart)
+    private async Task<bool> DropStartAsync(MissingRecords first)
     {
+        long otherLogStart = first.From <= Log.LogStartOffset ? first.OtherLogStart : -1;
         bool isDue = otherLogStart > first.From;
         if (
             Log.Damage is [{ Kind: DamageKind.Start } doubtful, ..]

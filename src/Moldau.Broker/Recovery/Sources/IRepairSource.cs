@@ -59,3 +59,14 @@ internal interface IRepairSource
     /// <param name="cancellation">Ends the read when the node stops.</param>
     Task<RepairRead> ReadAsync(HostedPartition partition, long offset, int maxBytes, CancellationToken cancellation);
 }
+
+/// <summary>Represents an <see cref="IRepairSource"/> for one replica.</summary>
+internal sealed record RangeSource(IRepairSource Source, HostedPartition Partition)
+{
+    /// <inheritdoc cref="IRepairSource.Name"/>
+    public string Name => Source.Name;
+
+    /// <inheritdoc cref="IRepairSource.ReadAsync"/>
+    public Task<RepairRead> ReadAsync(long offset, int maxBytes, CancellationToken cancellation) =>
+        Source.ReadAsync(Partition, offset, maxBytes, cancellation);
+}

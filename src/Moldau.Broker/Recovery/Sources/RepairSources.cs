@@ -26,13 +26,13 @@ internal sealed class RepairSources(
     private bool isStopping;
 
     /// <summary>Returns the places that may have a copy of a replica, the best one first.</summary>
-    public IEnumerable<IRepairSource> Of(HostedPartition partition)
+    public RangeSource[] Of(HostedPartition partition)
     {
         // The image is published after the partitions of a change have been opened.
         if (RegistrationOf(partition) is not { } known)
             throw new Storage.LogUnavailableException(partition.Name);
         IEnumerable<int> others = known.Replicas.Where(id => id != nodeId).OrderBy(id => (id != known.Leader, !known.Isr.Contains(id)));
-        return [.. others.Select(SourceOn), .. stores];
+        return [.. others.Select(SourceOn).Concat(stores).Select(source => new RangeSource(source, partition))];
     }
 
     /// <summary>Closes the connections, which ends requests to brokers that do not answer.</summary>

@@ -161,6 +161,8 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<LogTail> t
     // Returns why the records were not appended, or null.
     private async Task<string?> AppendAsync(LogTail tail, ReadOnlyMemory<byte> records)
     {
+        // Leaders of later epochs have not counted on this replica.
+        Invariant.That(!records.IsEmpty && new RecordBatchHeader(records.Span).LeaderEpoch <= tail.Epoch);
         AppendResult result = default;
         try
         {

@@ -37,9 +37,6 @@ internal sealed class CacheFolder
     /// <summary>Gets the path of the folder for new files.</summary>
     public string Path => options.OtherFolder() ?? options.Folder;
 
-    /// <summary>Gets whether the volume is far enough from being full.</summary>
-    public bool HasSpace => options.HasSpace();
-
     /// <summary>Runs work on the threads of this folder, so that it delays no log directory.</summary>
     public Task RunAsync(Action work) => scheduler.RunBlockingOn(Path, work);
 
@@ -88,7 +85,7 @@ internal sealed class CacheFolder
             files.CreateDirectory(folder);
             file = files.Open(path, FileOpen.CreateEmpty);
         });
-        return new ScratchFile(file, this, () => Delete(path));
+        return new ScratchFile(file, folder, options.HasSpace, () => Delete(path), scheduler);
     }
 
     /// <summary>

@@ -1,25 +1,39 @@
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tiering.Cache;
 
-/// <summary>Represents a temporary file in the folder of the cache, which its disposal deletes. Used by one caller at a time.</summary>
-internal sealed class ScratchFile(IFile file, CacheFolder folder, Action delete) : IAsyncDisposable
+/// <summary>Represents a temporary file, which its disposal deletes. Used by one caller at a time.</summary>
+/// <param name="file">The file.</param>
+/// <param name="folder">The folder on whose threads it is used.</param>
+/// <param name="hasSpace">Returns whether the file may grow.</param>
+/// <param name="delete">Deletes the closed file.</param>
+/// <param name="scheduler">The scheduler.</param>
+internal sealed class ScratchFile(IFile file, string folder, Func<bool> hasSpace, Action delete, IScheduler scheduler) : IAsyncDisposable
 {
     private long length;
 
-    /// <summary>Gets the file. Its reads block, and belong within <see cref="RunAsync"/>.</summary>
+    /// <summary>Gets the file. Its reads block, and belong within <see cref="RunAsync(Action)"/>.</summary>
     public IFile Content => file;
 
     /// <summary>Runs work on the threads of the folder.</summary>
-    public Task RunAsync(Action work) => folder.RunAsync(work);
+    public Task RunAsync(Action work) => scheduler.RunBlockingOn(folder, work);
+
+    /// <summary>Runs work on the threads of the folder, and returns its result.</summary>
+    public async Task<T> RunAsync<T>(Func<T> work)
+    {
+        T result = default!;
+        await scheduler.RunBlockingOn(folder, () => result = work());
+        return result;
+    }
 
     /// <summary>Appends bytes, and returns their region.</summary>
     /// <exception cref="IOException">The disk has failed or is short of space.</exception>
     public async Task<FileRegion> AppendAsync(ReadOnlyMemory<byte> bytes)
     {
-        if (!folder.HasSpace)
-            throw new IOException($"the volume of {folder.Path} has too little free space for a temporary copy of the segment");
+        if (!hasSpace())
+            throw new IOException($"the volume of {folder} has too little free space for a temporary copy of the segment");
         var region = new FileRegion(file, length, bytes.Length);
         await RunAsync(() => file.Write(region.Position, bytes.Span));
         length += bytes.Length;

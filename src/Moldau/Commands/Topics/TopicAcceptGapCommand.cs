@@ -134,7 +134,9 @@ internal static class TopicAcceptGapCommand
         if (integrity.Reports.Values.Any(static report => report.OmittedRanges > 0))
             failures.Add("the brokers have more damaged ranges than they list: deal with those of 'moldau cluster scrub --status' first");
         if (failures.Count == 0)
-            Console.Error.WriteLine("No damaged records are known there. Nothing was changed.");
+            Console.Error.WriteLine(
+                "No damaged records are known there. Nothing was changed. Damage in tiered storage is known only after a consumer has met it."
+            );
         return failures;
     }
 

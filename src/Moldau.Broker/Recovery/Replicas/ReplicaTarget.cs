@@ -1,0 +1,114 @@
+using Moldau.Broker.Partitions;
+using Moldau.Broker.Recovery.Sources;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Protocol.Transport;
+using Moldau.Storage;
+using Moldau.Storage.Repairs;
+
+namespace Moldau.Broker.Recovery.Replicas;
+
+/// <summary>
+/// Collects the batches for a segment of a replica in a <see cref="SegmentRepair"/>, which judges them by the epochs of the log. Adds what
+/// only the partition knows: its leader, its ISR and the operator's consent. Methods throw <see cref="LogUnavailableException"/>.
+/// </summary>
+/// <param name="partition">The replica.</param>
+/// <param name="repair">The repair of the segment.</param>
+/// <param name="answered">Called with each answer of a source, and the offset that it was asked for.</param>
+/// <param name="scheduler">Runs the work on the disk.</param>
+internal sealed class ReplicaTarget(
+    HostedPartition partition,
+    SegmentRepair repair,
+    Action<long, RepairRead> answered,
+    IScheduler scheduler
+) : IRangeTarget
+{
+    /// <summary>Gets the gap that may be given up; null if none may.</summary>
+    public AcceptedGap? Accepted { get; init; }
+
+    /// <summary>Gets whether records were given up.</summary>
+    public bool HasGivenUp { get; private set; }
+
+    /// <inheritdoc/>
+    public (long Offset, long End)? Wanted => repair is { Range: { } range, IsFull: false } ? (repair.NextOffset, range.To) : null;
+
+    private PartitionLog Log => partition.Log;
+
+    private bool IsLeader => partition.CheckLeader(-1) == ErrorCode.None;
+
+    /// <inheritdoc/>
+    public LeaderEpoch EpochAt(long offset) => Log.EpochForOffset((Offset)offset);
+
+    /// <inheritdoc/>
+    public async Task<RepairRead> OfferAsync(long offset, RepairRead read)
+    {
+        CopyStanding standing =
+            !read.IsInSync ? CopyStanding.Unknown
+            : IsLeader ? CopyStanding.Undisputed
+            : CopyStanding.InSync;
+        if (read.Outcome == RepairOutcome.Read && !await OnDiskAsync(() => repair.Add(read.Batches, read.CommittedEnd, standing)))
+            read = Refuse(offset, read);
+        answered(offset, read);
+        return read;
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>A leader takes a batch that all sources with a batch have in the same epoch. They cannot join the ISR before the repair.</remarks>
+    public async Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals, bool isCertain) =>
+        IsLeader
+        && isCertain
+        && refusals
+            .Where(static each => !FirstBatchOf(each.Read).IsEmpty)
+            .DistinctBy(static each => new RecordBatchHeader(each.Read.Batches.Span).LeaderEpoch)
+            .ToArray()
+            is [var only]
+        && await OnDiskAsync(() => repair.Add(FirstBatchOf(only.Read), 0, CopyStanding.Unanimous))
+            ? only
+            : null;
+
+    /// <inheritdoc/>
+    public Task<bool> HasDoubtfulBatchesAsync() => OnDiskAsync(repair.HasDoubtfulBatches);
+
+    /// <inheritdoc/>
+    public Task<bool> SalvageAsync() => OnDiskAsync(repair.Salvage);
+
+    /// <inheritdoc/>
+    public Task<long> NextKnownAsync() => OnDiskAsync(repair.NextSalvageable);
+
+    /// <inheritdoc/>
+    public async Task<MissingRecords?> PassAsync(MissingRecords missing)
+    {
+        AcceptedGap? gap =
+            Accepted is { } accepted && (missing.IsCertain || accepted.IsForced) && missing.From < accepted.To ? accepted : null;
+        if (gap?.From <= missing.From)
+        {
+            long end = Math.Min(missing.To, gap.To);
+            if (end > partition.HighWatermark)
+                partition.Damage.GiveUp(missing.From, end, partition.Leadership.Epoch);
+            await scheduler.RunBlockingOn(Log.Directory.Path, () => repair.GiveUp(end));
+            HasGivenUp = true;
+            return null;
+        }
+
+        missing = missing with { To = Math.Min(missing.To, gap?.From ?? long.MaxValue) };
+        await scheduler.RunBlockingOn(Log.Directory.Path, () => repair.Skip(missing.To));
+        return missing;
+    }
+
+    private static ReadOnlyMemory<byte> FirstBatchOf(in RepairRead read)
+    {
+        var walk = new RecordBatchEnumerator(read.Batches.Span);
+        return walk.MoveNext() ? read.Batches[..walk.CurrentBytes.Length] : default;
+    }
+
+    // Without the epoch, a replica that does not lead has to wait until a leader has committed the batch.
+    private RepairRead Refuse(long offset, in RepairRead read) =>
+        offset >= read.CommittedEnd && !IsLeader && Log.MayLackEpochAt(offset)
+            ? RepairRead.Unreachable($"its batch at offset {offset} is not known to be committed")
+            : RepairRead.Absent($"its batch at offset {offset} is damaged, or is not the one that this replica had") with
+            {
+                Batches = read.Batches,
+            };
+
+    private Task<T> OnDiskAsync<T>(Func<T> work) => scheduler.OnDiskOfAsync(Log, work);
+}

@@ -1,0 +1,72 @@
+using Moldau.Broker.Recovery;
+using Moldau.Broker.Tests.Node;
+using Moldau.Protocol.Batches;
+using Moldau.Storage.Files;
+
+namespace Moldau.Broker.Tests.Repair;
+
+/// <summary>Runs what the doctor and the manual advise for a range of a replica that has no intact copy, and then writes and reads.</summary>
+public sealed class LostRangeRemedyTests
+{
+    [Theory]
+    [InlineData("flipped", 15)]
+    [InlineData("flipped", 41)]
+    [InlineData("short", 15)]
+    [InlineData("missing", 15)]
+    [InlineData("partly repaired", 15)]
+    public void An_intact_file_that_is_put_back_while_the_node_is_stopped_ends_the_loss(string damage, int offset) =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1);
+            await cluster.WriteAsync(3);
+            (string path, int position) = cluster.PlaceOf(1, offset);
+            byte[] intact = cluster.Disk(1).Read(path);
+            await cluster.RestartAsync(1, Damage);
+            await cluster.InspectAsync(1, offset);
+            await cluster.World.UntilAsync(() => cluster.Open(1) is [{ State: DamageState.Lost }]);
+
+            await cluster.RestartAsync(1, () =>
+            {
+                using IFile file = cluster.World.Machines[0].Disk.Open(path, FileOpen.CreateEmpty);
+                file.Write(0, intact);
+            });
+            await cluster.PassAsync(5);
+
+            Assert.Empty(cluster.Open(1));
+            await cluster.WriteAsync(2);
+            await cluster.ScrubAsync(1);
+            Assert.Equal(DamagedCluster.Values(0, 45), await cluster.ConsumeAsync());
+            Assert.Empty(cluster.Open(1));
+
+            void Damage()
+            {
+                if (damage == "missing")
+                    cluster.Disk(1).Lose(path);
+                else if (damage == "short")
+                    cluster.Disk(1).Shorten(path, position);
+                else
+                    cluster.Flip(1, offset);
+                // This batch is salvaged, for which the segment is written again.
+                if (damage == "partly repaired")
+                    cluster.Flip(1, offset - 1, RecordBatchLayout.Magic);
+            }
+        });
+
+    [Fact]
+    public void A_forced_gap_lets_consumers_go_on_while_the_replica_with_the_copy_is_down_and_that_one_rejoins() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            await cluster.World.StopAsync(2);
+            cluster.Flip(1, 15);
+            await cluster.InspectAsync(1, 15);
+
+            Assert.Empty(await cluster.AcceptAsync(1, new AcceptedGap(15, 16, IsForced: true)));
+
+            await cluster.WriteAsync(1);
+            await cluster.World.StartAsync(2);
+            await cluster.World.UntilAsync(() => cluster.Registration.Isr.Length == 2);
+            await cluster.WriteAsync(1);
+            Assert.Equal(DamagedCluster.Values(0, 42).Where(static value => value != "015"), await cluster.ConsumeAsync());
+        });
+}
