@@ -1,4 +1,3 @@
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Tiering.Metadata;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Commands.Storage;
 using Moldau.ObjectStores;
 using Moldau.Operations.Formats;

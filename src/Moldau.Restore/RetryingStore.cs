@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
 
-namespace Moldau.Broker.Backups.Restoring;
+namespace Moldau.Restore;
 
 /// <summary>
 /// Repeats the requests of a restore while a store is unavailable. A store that has never answered may have a wrong address, and gets less
