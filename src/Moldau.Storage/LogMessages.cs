@@ -102,12 +102,8 @@ internal static partial class LogMessages
     )]
     public static partial void SegmentSplit(ILogger logger, TopicPartition partition, long segment, long next);
 
-    [LoggerMessage(
-        174,
-        LogLevel.Warning,
-        "{Partition}: the manifest is outdated: it has the log compacted to offset {Recorded}, and the cleaner's checkpoint to {Cleaned}. The segments are recorded as they are"
-    )]
-    public static partial void ManifestOutdated(ILogger logger, TopicPartition partition, long recorded, long cleaned);
+    [LoggerMessage(174, LogLevel.Warning, "{Partition}: the manifest is outdated: {Evidence}. The segments are recorded as they are")]
+    public static partial void ManifestOutdated(ILogger logger, TopicPartition partition, string evidence);
 
     [LoggerMessage(109, LogLevel.Information, "{Partition}: the indexes of segment {Segment} are missing or damaged and are rebuilt")]
     public static partial void IndexRebuilt(ILogger logger, TopicPartition partition, long segment);

@@ -17,6 +17,12 @@ internal static class OffsetCheckpoints
         WriteRecoveryPointFile(directory, store);
         WriteLogStarts(directory, store);
         WriteHighWatermarks(directory, store);
+        // A start may have taken an offset from a manifest.
+        lock (directory.CheckpointGate)
+        {
+            if (LogsIn(directory, store, null).Exists(static log => log.CleanedTo >= 0))
+                WriteCleaned(directory, store);
+        }
     }
 
     /// <summary>
@@ -85,8 +91,6 @@ internal static class OffsetCheckpoints
         }
 
         WriteAll(directory, store);
-        if (copy.State.CleanedTo >= 0)
-            WriteCleaned(directory, store);
     }
 
     /// <summary>Writes one of the files.</summary>

@@ -30,6 +30,13 @@ internal static class ManifestCheck
         Manifest recorded = log.Manifest.Load();
         if (names.Any(EarlierMarks.HasName))
             recorded = EarlierMarks.Read(log, names, isClean);
+        else if (
+            recorded.First > 0
+            && SegmentNames.OffsetsIn(names, SegmentNames.Log) is [var lowest, ..] logs
+            && lowest < recorded.First
+            && !logs.Contains(recorded.First)
+        )
+            recorded = Outdated(log, $"the log begins at offset {lowest}, and has no segment {recorded.First}");
         else if (recorded.First >= 0)
         {
             // The checkpoints may be older, or those of the directory from which the folder was moved by hand.
@@ -41,9 +48,8 @@ internal static class ManifestCheck
             // The cleaner writes its checkpoint last.
             if (cleanedTo > recorded.CleanedTo)
             {
-                LogMessages.ManifestOutdated(log.Directory.Logger, log.Partition, recorded.CleanedTo, cleanedTo);
                 log.CleanedTo = Math.Max(0, log.CleanedTo);
-                recorded = Manifest.None;
+                recorded = Outdated(log, $"the log was compacted to offset {cleanedTo} since");
             }
         }
 
@@ -152,6 +158,12 @@ internal static class ManifestCheck
     {
         log.Files.Open(PathOf(log, offset), FileOpen.CreateEmpty).Dispose();
         log.Flush.HasNewNames = log.Touched = true;
+    }
+
+    private static Manifest Outdated(LogState log, string evidence)
+    {
+        LogMessages.ManifestOutdated(log.Directory.Logger, log.Partition, evidence);
+        return Manifest.None;
     }
 
     private static bool IsAsRecorded(LogState log, RecordedSegment segment) =>

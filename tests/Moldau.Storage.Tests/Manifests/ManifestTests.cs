@@ -92,6 +92,22 @@ public sealed class ManifestTests
         Assert.Equal(contents, new CompactedLog(store, store["t", 0]).Contents());
     }
 
+    [Fact]
+    public async Task Yesterdays_manifest_does_not_delete_a_log_that_has_started_over_below_it()
+    {
+        CompactedLog log = await WriteAsync(disk, "a");
+        Trim(log.Log, 8);
+        SimulatedDisk yesterday = disk.Clone(1);
+        Assert.Equal(ErrorCode.None, log.Log.TruncateFullyAndStartAt((Offset)2));
+        log.Write(("k", "new"));
+        await log.Store.Close();
+        PutBack(yesterday, TestStore.Manifest);
+
+        await using TestStore store = await TestStore.Open(disk, "/data", Plain);
+
+        Assert.Equal(["2:k=new"], new CompactedLog(store, store["t", 0]).Contents());
+    }
+
     [Theory]
     [InlineData("scrub")]
     [InlineData("cleaner")]
