@@ -131,6 +131,16 @@ internal sealed class AssignedPartition(TopicPartition partition, Uuid topicId =
     /// <summary>Gets or sets the log start offset; -1 before the first fetch.</summary>
     public long LogStart { get; set; } = -1;
 
+    /// <summary>Gets or sets what <see cref="Consumer.TakeGap"/> returns next.</summary>
+    public LogGap? Gap { get; set; }
+
+    /// <summary>Notes that the log has no record at the position.</summary>
+    public void NoteGap(bool isCompacted)
+    {
+        if (Gap is not { } known || (known.IsCompacted && !isCompacted))
+            Gap = new LogGap(Position, isCompacted, LogStart);
+    }
+
     /// <summary>Sets the position. All records before it count as finished.</summary>
     public void SeekTo(long offset, int epoch = -1)
     {

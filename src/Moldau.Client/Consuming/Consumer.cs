@@ -265,6 +265,19 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     }
 
     /// <summary>
+    /// Returns the first gap that polls have passed in a partition since the last call; null if they have passed none. A gap of retention or
+    /// truncation takes precedence over one of compaction.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The partition is not assigned.</exception>
+    public LogGap? TakeGap(TopicPartition partition)
+    {
+        using CallGuard.Scope call = calls.Enter();
+        AssignedPartition known = assigned[partition];
+        (LogGap? gap, known.Gap) = (known.Gap, null);
+        return gap;
+    }
+
+    /// <summary>
     /// Returns the next records, up to <see cref="ConsumerOptions.PollRecordsMax"/>, or an empty list after the timeout. The records
     /// count as finished at the next poll or <see cref="CommitAsync(CancellationToken)"/>.
     /// </summary>

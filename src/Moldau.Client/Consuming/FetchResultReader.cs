@@ -180,6 +180,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
             return;
         }
 
+        partition.NoteGap(isCompacted: false);
         cluster.Logger.PositionTruncated(partition.Partition, partition.Position, end);
         partition.SeekTo(end, epoch);
     }
@@ -238,6 +239,7 @@ internal sealed class FetchResultReader(Cluster cluster, ConsumerOptions options
             return;
         }
 
+        partition.NoteGap(isCompacted: false);
         partition.ResetOutOfRange();
         // The current poll has already started its position look-ups.
         metadata.WakeIn(TimeSpan.Zero);

@@ -105,6 +105,8 @@ internal sealed class FetchedPartition
                     // The first batch may start before the requested position.
                     if (record.Offset.Value < Partition.Position)
                         continue;
+                    if (record.Offset.Value > Partition.Position)
+                        Partition.NoteGap(isCompacted: true);
                     target.Add(new ConsumedRecord(Partition, revision, record, timestampType, batchEpoch));
                     Partition.HandOut(record.Offset.Value, batchEpoch);
                     bytesLeft -= record.SizeInBytes;
@@ -166,6 +168,8 @@ internal sealed class FetchedPartition
             if (IsSkipped(batch))
             {
                 RecordBatchHeader skipped = new(batch.Span);
+                if (skipped.BaseOffset.Value > Partition.Position)
+                    Partition.NoteGap(isCompacted: true);
                 Partition.Advance(Math.Max(Partition.Position, skipped.LastOffset.Value + 1), skipped.LeaderEpoch.Value);
                 continue;
             }
@@ -191,8 +195,10 @@ internal sealed class FetchedPartition
         reader.Dispose();
         reader = default;
         // Compaction can remove the last records of a batch.
-        if (batchEnd > Partition.Position)
-            Partition.Advance(batchEnd, batchEpoch);
+        if (batchEnd <= Partition.Position)
+            return;
+        Partition.NoteGap(isCompacted: true);
+        Partition.Advance(batchEnd, batchEpoch);
     }
 
     private void ReleaseMemory()
