@@ -120,7 +120,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         620,
         LogLevel.Information,
-        "{Application}: windows and timers wait for {Partition}, which gets no records but has lagged or has pending results. IdlePartitionsAfter sets for how long"
+        "{Application}: windows and timers wait for {Partition}, which gets no records but may be behind the others. IdlePartitionsAfter sets for how long"
     )]
     public static partial void InputAwaited(this ILogger logger, string application, TopicPartition partition);
 }

@@ -254,7 +254,7 @@ public sealed class RecordStream<TKey, TValue>
     /// <param name="keySelector">Returns the key.</param>
     /// <param name="name">
     /// The name of a repartition topic, which brings the records to the partitions of their new keys. Joins, aggregates and processors need
-    /// that; <see cref="To"/> does not.
+    /// that; <see cref="To(string)"/> does not.
     /// </param>
     public RecordStream<TNewKey, TValue> KeyBy<TNewKey>(Func<TValue, TNewKey> keySelector, string? name = null) =>
         KeyBy((_, value) => keySelector(value), name);
@@ -407,6 +407,24 @@ public sealed class RecordStream<TKey, TValue>
 
     /// <summary>Writes the records to a topic, with their times and headers, in the partitions that Java's partitioner chooses.</summary>
     public void To(string topic) => Graph.Sink(stream.Port, topic, stream.Keys, stream.Values);
+
+    /// <summary>Writes each record to the topic that a function chooses for it, with its time and headers. Drops tombstones.</summary>
+    /// <param name="topicSelector">Returns the topic. If that does not exist and the brokers do not create it, the instance waits for it.</param>
+    public void To(Func<TValue, string> topicSelector) => To((_, value) => topicSelector(value));
+
+    /// <summary>Writes each record to the topic that a function chooses for it, with its time and headers.</summary>
+    /// <param name="topicSelector">Returns the topic. If that does not exist and the brokers do not create it, the instance waits for it.</param>
+    /// <param name="tombstones">Returns the topic of a tombstone. Without it, tombstones are dropped and reported.</param>
+    public void To(Func<TKey, TValue, string> topicSelector, Func<TKey, string>? tombstones = null) =>
+        Graph.Sink(
+            stream.Port,
+            message =>
+                message.Value.HasValue ? topicSelector(message.Key.Value, message.Value.Value) ?? ""
+                : tombstones is null ? null
+                : tombstones(message.Key.Value) ?? "",
+            stream.Keys,
+            stream.Values
+        );
 
     private static void RefuseAsyncVoid(Delegate? action, string what)
     {

@@ -50,6 +50,29 @@ public sealed record TaskReport
     public long RecordsToRestore { get; }
 }
 
+/// <summary>Describes how far event time has come at an operator of a task, which closes windows or fires timers by it.</summary>
+public sealed record WatermarkReport
+{
+    internal WatermarkReport(string task, string @operator, long timeMs, string? heldBy) =>
+        (Task, Operator, Time, HeldBy) = (task, @operator, timeMs < 0 ? null : Formats.EpochTime.ToTime(timeMs), heldBy);
+
+    /// <summary>Gets the <see cref="TaskReport.Id"/> of the task.</summary>
+    public string Task { get; }
+
+    /// <summary>Gets the name of the operator, as in <see cref="Topology.ToString"/>.</summary>
+    public string Operator { get; }
+
+    /// <summary>Gets the time; null if the operator has none yet.</summary>
+    public DateTimeOffset? Time { get; }
+
+    /// <summary>Gets what holds the time back, such as a partition or an open transaction; null if the operator only waits for later records.</summary>
+    public string? HeldBy { get; }
+
+    /// <summary>Returns a line for people.</summary>
+    public override string ToString() =>
+        $"'{Operator}' of task {Task} {(Time is null ? "has no time yet" : $"is at {Time:u}")}{(HeldBy is null ? "" : $", held back by {HeldBy}")}";
+}
+
 /// <summary>Describes an instance at one moment.</summary>
 public sealed class StreamsStatus
 {
@@ -59,11 +82,14 @@ public sealed class StreamsStatus
     /// <summary>Gets the phase.</summary>
     public StreamsPhase Phase { get; }
 
-    /// <summary>Gets why the instance waits or has failed; empty if nothing is wrong.</summary>
+    /// <summary>Gets why the instance waits or has failed, and which records its results lack; empty if nothing is wrong.</summary>
     public IReadOnlyList<string> Problems { get; }
 
     /// <summary>Gets the tasks and standbys.</summary>
     public IReadOnlyList<TaskReport> Tasks { get; }
+
+    /// <summary>Gets the watermarks of the running tasks, the earliest first.</summary>
+    public IReadOnlyList<WatermarkReport> Watermarks { get; internal init; } = [];
 
     /// <summary>Gets the offsets that remain to be read until all tasks run, including those of global tables.</summary>
     public long RecordsToRestore { get; }
@@ -75,6 +101,7 @@ public sealed class StreamsStatus
             [
                 $"{Phase}: {Count(TaskRole.Running)} tasks run, {Count(TaskRole.Restoring)} restore {RecordsToRestore} records, {Count(TaskRole.Standby)} standbys",
                 .. Problems,
+                .. Watermarks.Where(static each => each.HeldBy is not null).Take(1).Select(static each => $"{each}"),
             ]
         );
 

@@ -48,6 +48,12 @@ public static class StreamsTelemetry
     {
         var meter = new Meter(Name);
         meter.CreateObservableGauge("kafka.streams.tasks", TasksByRole, "{task}", "Tasks by their role.");
+        meter.CreateObservableGauge(
+            "kafka.streams.watermark",
+            WatermarksByOperator,
+            "s",
+            "The earliest event time of an operator, since 1970."
+        );
         Observe("kafka.streams.restore.remaining", "{record}", "Offsets to read until all tasks run.", static each =>
             each.Status.RecordsToRestore
         );
@@ -68,6 +74,13 @@ public static class StreamsTelemetry
 
     private static IEnumerable<IGrouping<string, StreamsInstance>> ByApplication() =>
         Running.Select(static each => each.Key).GroupBy(static instance => instance.Topology.ApplicationId);
+
+    private static IEnumerable<Measurement<long>> WatermarksByOperator() =>
+        from instances in ByApplication()
+        from same in instances.SelectMany(static instance => instance.Status.Watermarks).GroupBy(static each => each.Operator)
+        let earliest = same.Min(static each => each.Time)
+        where earliest is not null
+        select new Measurement<long>(earliest.Value.ToUnixTimeSeconds(), Application(instances.Key), new("operator", same.Key));
 
     private static IEnumerable<Measurement<long>> TasksByRole() =>
         from instances in ByApplication()

@@ -67,6 +67,9 @@ public sealed class Topology
     internal IEnumerable<string> ExternalSourceTopics =>
         SubTopologies.SelectMany(static sub => sub.SourceTopics).Except(RepartitionTopics.Select(static topic => topic.Name));
 
+    /// <summary>Gets the topics that are read as tables or global tables.</summary>
+    internal IEnumerable<string> TableTopics => GlobalStores.Select(static store => store.Topic).Concat(Graph.TableTopics);
+
     /// <summary>Gets the topics that the application writes and that are not internal, including that for dead letters.</summary>
     internal IEnumerable<string> OutputTopics =>
         SubTopologies

@@ -19,7 +19,7 @@ public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = nul
 
     /// <summary>Reads a topic as a stream.</summary>
     /// <param name="topic">The topic.</param>
-    /// <param name="time">Returns the event time of a value; by default, and for tombstones, it is the timestamp of the record.</param>
+    /// <param name="time">Returns the event time of a value; by default it is the timestamp of the record. With it, a tombstone has the time of its partition.</param>
     public RecordStream<TKey, TValue> Stream<TKey, TValue>(string topic, Func<TValue, DateTimeOffset>? time = null)
     {
         (SerdeChoice<TKey> keys, SerdeChoice<TValue> values) = (new(topic), new(topic));
@@ -29,7 +29,7 @@ public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = nul
     /// <summary>Reads a topic as a table: each record replaces the row of its key, and a tombstone deletes it.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="name">The name of the store; by default that of the topic.</param>
-    /// <param name="time">Returns the event time of a value; by default, and for tombstones, it is the timestamp of the record.</param>
+    /// <param name="time">Returns the event time of a value; by default it is the timestamp of the record. With it, a tombstone has the time of its partition.</param>
     public Table<TKey, TValue> Table<TKey, TValue>(string topic, string? name = null, Func<TValue, DateTimeOffset>? time = null)
     {
         (SerdeChoice<TKey> keys, SerdeChoice<TValue> values) = (new(topic), new(topic));
@@ -62,8 +62,8 @@ public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = nul
     }
 
     /// <summary>
-    /// Sets how far the time of a record may be ahead of the wall clock; by default one minute. A record beyond that gets the current time of its
-    /// partition and is reported, so that it does not close the windows of all others.
+    /// Sets how far the time of a record may be ahead of its timestamp and of the wall clock; by default one minute. A record beyond that gets the
+    /// time of its partition and is reported, so that it does not close the windows of all others.
     /// </summary>
     /// <param name="tolerance">The duration; <see cref="TimeSpan.MaxValue"/> accepts all times.</param>
     public TopologyBuilder AcceptFutureTimes(TimeSpan tolerance)
@@ -74,9 +74,23 @@ public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = nul
     }
 
     /// <summary>
-    /// Sets after how long without a record an input partition stops holding back the windows and timers behind a repartition topic. If its
-    /// producer is only behind the others, its next records may then be late. By default 10 s, and 10 minutes for a partition whose records have
-    /// lagged, or whose own windows or timers are pending.
+    /// Declares that the records of an input topic may be written later than those of other topics and partitions with the same time. No record
+    /// within that lag is late or misses a partner. While a partition is quiet, results wait that much longer, and its own windows and timers
+    /// then follow the other partitions.
+    /// </summary>
+    /// <param name="topic">A topic of <see cref="Stream"/> or <see cref="Table"/>.</param>
+    /// <param name="lag">The longest lag; by default none.</param>
+    public TopologyBuilder AllowLag(string topic, TimeSpan lag)
+    {
+        graph.CheckOpen();
+        graph.Lags[Graph.CheckName(topic, "a topic")] = EpochTime.ToMs(lag, nameof(lag));
+        return this;
+    }
+
+    /// <summary>
+    /// Sets after how long without a record an input partition is idle, and follows the time that the others had so long ago. If its producer is
+    /// further behind, its next records may be late. By default 10 s; a partition whose records have lagged, or whose own windows or timers are
+    /// pending, stays active for 10 minutes.
     /// </summary>
     /// <param name="time">The duration; with <see cref="Timeout.InfiniteTimeSpan"/> results wait for a record in each partition.</param>
     public TopologyBuilder IdlePartitionsAfter(TimeSpan time)
@@ -108,6 +122,9 @@ public sealed class TopologyBuilder(string applicationId, SerdeSet? serdes = nul
             throw new TopologyException(
                 $"the application reads its own dead letters, which could fail for ever: read '{deadLetterTopic}' in another"
             );
+        IEnumerable<string?> inputs = graph.Steps.Select(static step => step.SourceTopic).Except(graph.RepartitionNames.Keys);
+        if (graph.Lags.Keys.Except(inputs).FirstOrDefault() is { } unread)
+            throw new TopologyException($"AllowLag names '{unread}', which the application does not read with Stream or Table");
         graph.Seal();
         return new Topology(graph, forgotten)
         {

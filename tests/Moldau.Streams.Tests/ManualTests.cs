@@ -80,6 +80,23 @@ public sealed class ManualTests
     }
 
     [Fact]
+    public async Task A_record_chooses_its_topic_and_fails_for_one_that_it_cannot_have()
+    {
+        app.DeadLetters("failed");
+        // <routing>
+        app.Stream<string, string>("events").To((tenant, _) => $"events.{tenant}", tombstones: tenant => $"events.{tenant}");
+        // </routing>
+        app.Table<string, string>("routes").ToStream().To(topic => topic);
+        TopologyDriver driver = await RunAsync("events a 1", "events b 2", "events a ~", "events a/b 3");
+        await driver.SendAsync("routes x shop-routes-changelog", "routes y out", "routes y ~");
+        Assert.Equal(["a 1", "a ~"], await driver.TakeAsync("events.a"));
+        Assert.Equal(["b 2"], await driver.TakeAsync("events.b"));
+        Assert.Equal(["y out"], await driver.TakeAsync());
+        Assert.Equal(["a/b 3", "x shop-routes-changelog"], await driver.TakeAsync("failed"));
+        Assert.StartsWith("NullKeyOrValue", driver.Warnings[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Branch_splits_and_Merge_unites()
     {
         // <branch>

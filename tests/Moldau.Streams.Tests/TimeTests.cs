@@ -145,9 +145,10 @@ public sealed class TimeTests
         TopologyDriver driver = Drive(app => Minutes(app), new() { Start = At(1000) });
         await driver.SendAsync(["in a x 10", .. Enumerable.Repeat("in a x 5000", 11)]);
         await driver.AdvanceAsync(Seconds(60));
+        await driver.RestartAsync();
         await driver.SendAsync("in a x 5060");
         Assert.Equal(["a 0-60 12"], await driver.TakeWindowsAsync<long>());
-        Assert.Equal(1_060_000, driver.Application.Tasks[0].Core.StreamTimeMs);
+        Assert.Equal(70_000, driver.Application.Tasks[0].Core.StreamTimeMs);
     }
 
     [Fact]

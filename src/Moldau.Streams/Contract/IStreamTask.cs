@@ -13,6 +13,12 @@ internal readonly record struct TaskId(int SubTopology, int Partition)
 /// <summary>Represents the next offset to read in a partition, and the clocks of the task in the format of Kafka Streams.</summary>
 internal readonly record struct TaskOffset(TopicPartition Partition, long Offset, string? Metadata);
 
+/// <summary>Describes where an input partition ends.</summary>
+/// <param name="Known">An offset below which all records existed before the end was looked up.</param>
+/// <param name="End">The high watermark. Records of open transactions lie before it.</param>
+/// <param name="AsOfMs">The wall time before the lookup.</param>
+internal readonly record struct PartitionEnd(long Known, long End, long AsOfMs);
+
 /// <summary>
 /// Processes one partition of each source topic of a sub-topology. It has no thread, clock or I/O, and is called by one thread at a time,
 /// never from within a call of its <see cref="ITaskHost"/>.
@@ -61,7 +67,7 @@ internal interface IStreamTask
     /// <summary>Gets whether a watermark waits for other tasks, and the task for <see cref="Follow"/>.</summary>
     bool AwaitsProgress { get; }
 
-    /// <summary>Gets whether a record waits for <see cref="ConfirmEnds"/>, because another partition may have an earlier one by now.</summary>
+    /// <summary>Gets whether a record waits for <see cref="ConfirmEnd"/>, because another partition may have an earlier one by now.</summary>
     bool AwaitsEnds { get; }
 
     /// <summary>Gets whether an operator has paused its calls. The task cannot be committed until a probe succeeds.</summary>
@@ -70,8 +76,11 @@ internal interface IStreamTask
     /// <summary>Gets whether the task is between two parts of final results. <see cref="Process"/> sends the next one.</summary>
     bool HasUnsentResults { get; }
 
-    /// <summary>Gets why calls are paused or keep failing.</summary>
+    /// <summary>Gets why calls are paused or keep failing, which input has lost records, and which one is awaited for long.</summary>
     IEnumerable<string> Problems { get; }
+
+    /// <summary>Gets the clocks of the operators.</summary>
+    IEnumerable<WatermarkReport> Watermarks { get; }
 
     /// <summary>Gets the number of calls that were started and not completed.</summary>
     int RunningCalls { get; }
@@ -91,6 +100,15 @@ internal interface IStreamTask
     /// </param>
     void SetPosition(TopicPartition partition, long? position, bool atEnd);
 
+    /// <summary>Tells that a partition lacked records, after those around the gap were added and before any is processed.</summary>
+    void NoteGap(TopicPartition partition, LogGap gap);
+
+    /// <summary>
+    /// Returns once the offset from which a partition has to be read next; null if it is read on. The shell asks after <see cref="Process"/>, before
+    /// it adds further records. Only a task that was told of a gap has one.
+    /// </summary>
+    long? TakeSeek(TopicPartition partition);
+
     /// <summary>Confirms that all records which were on their way to the task at a wall time have been added. Idle clocks run up to that time.</summary>
     /// <param name="asOfMs">The wall time.</param>
     /// <param name="afterOutage">Whether the brokers were out of reach before. Producers may have been cut off too, and get another idle time.</param>
@@ -100,10 +118,7 @@ internal interface IStreamTask
     void Follow(UpstreamProgress progress);
 
     /// <summary>Tells where a partition ends. The shell calls it for all partitions of the task together.</summary>
-    /// <param name="partition">An input partition.</param>
-    /// <param name="known">An offset below which all records existed before the ends were looked up.</param>
-    /// <param name="end">The end.</param>
-    void ConfirmEnds(TopicPartition partition, long known, long end);
+    void ConfirmEnd(TopicPartition partition, PartitionEnd end);
 
     /// <summary>Processes buffered records, after the next part of a burst of timers or results of joins, if one has begun.</summary>
     /// <returns>Their number, or the maximum if a burst goes on; below the maximum if the task waits for records or for calls.</returns>

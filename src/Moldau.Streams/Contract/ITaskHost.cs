@@ -25,7 +25,7 @@ internal interface ITaskHost
 
     /// <summary>
     /// Takes a record for a sink, repartition, changelog or dead-letter topic. Its bytes and headers are valid during the call only. The
-    /// partition is set as Kafka Streams chooses it; it is null for records without a key and for dead letters.
+    /// partition is set as Kafka Streams chooses it; it is null for records without a key, for dead letters and for chosen topics.
     /// </summary>
     /// <param name="record">The record.</param>
     /// <param name="changelogOf">The store, if this is a record of its changelog.</param>
@@ -52,7 +52,7 @@ internal enum IncidentKind
     /// <summary>A record was dropped because its time is negative.</summary>
     InvalidTime,
 
-    /// <summary>A record was processed with the time of its partition, because its own is too far ahead of the wall time.</summary>
+    /// <summary>A record was processed with the time of its partition, because its own is too far ahead of when it was written.</summary>
     FutureTime,
 
     /// <summary>A key is in another partition than Java's partitioner chooses. It was processed, but joins and queries may miss it.</summary>
@@ -67,8 +67,14 @@ internal enum IncidentKind
     /// <summary>A record was not processed, because the options name it.</summary>
     Skipped,
 
-    /// <summary>A delayed record is older than the row of its key. An inner join has taken that row, and a left join none.</summary>
+    /// <summary>A record is older than the rows of its key. An inner join has taken a later row, and a left join none.</summary>
     OlderThanRow,
+
+    /// <summary>Retention or a truncation has removed input records before they were read.</summary>
+    Deleted,
+
+    /// <summary>Compaction has removed input records before they were read, and results may depend on them.</summary>
+    Compacted,
 }
 
 /// <summary>Describes what happened to a record. Has neither its key nor its value.</summary>

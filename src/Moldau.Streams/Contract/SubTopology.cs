@@ -66,9 +66,15 @@ internal sealed record TaskStart(TaskId Id, IReadOnlyList<TaskOffset> Committed,
     /// <summary>Gets the stores of replaced rows that have no changelog. Their joins take the current rows.</summary>
     public IReadOnlyCollection<StoreDescription> MissingStores { get; init; } = [];
 
+    /// <summary>Gets what returns how long compaction keeps the tombstones of an input topic.</summary>
+    public Func<string, long> TombstoneMs { get; init; } = static _ => 0;
+
     /// <summary>Gets the latest gap in the stores; null if they are complete.</summary>
     public StateGap? Gap { get; init; }
 
-    /// <summary>Gets whether time ignores records in flight, as in Kafka Streams. Only the comparison with Kafka Streams sets this.</summary>
+    /// <summary>
+    /// Gets whether time ignores records in flight, and tombstones always have their timestamps, as in Kafka Streams. Only the comparison with
+    /// Kafka Streams sets this.
+    /// </summary>
     public bool IgnoresWatermarks { get; init; }
 }

@@ -11,17 +11,20 @@ namespace Moldau.Streams.Contract;
 /// </summary>
 /// <remarks>
 /// The ends must be looked up after the offsets. Then all that the committed input has caused lies before the ends, and so does every input
-/// record that was written before the latest time in the offsets. An idle partition is promised that time from its end on.
+/// record that was written before the latest time in the offsets. From its end on, an idle partition is promised the latest time of one idle
+/// timeout ago, less its allowed lag. So its producer has that timeout to follow the others, also when all of them return from an outage.
 /// </remarks>
 internal sealed class UpstreamProgress
 {
-    private const long ReportedQuietMs = 30_000;
-
     private readonly TimePlan time;
     private readonly long? idleMs;
     private readonly Dictionary<(WatermarkPlan, TopicPartition), InputActivity> activities = [];
     private readonly Dictionary<string, TopicPartition[]> partitions;
     private readonly Dictionary<(WatermarkPlan, TopicPartition), PromiseQueue> promises = [];
+    private readonly Dictionary<(WatermarkPlan, string), TopicPartition?> slowest = [];
+
+    // The latest times, by the wall time from which idle partitions follow them.
+    private readonly Dictionary<WatermarkPlan, PromiseQueue> latest;
 
     /// <summary>Initializes the progress of an application.</summary>
     /// <param name="topology">The topology.</param>
@@ -37,6 +40,7 @@ internal sealed class UpstreamProgress
                 static topic => topic,
                 topic => Enumerable.Range(0, layout.Partitions[topic]).Select(number => new TopicPartition(topic, number)).ToArray()
             );
+        latest = time.Shared.ToDictionary(static plan => plan, static _ => new PromiseQueue());
         Partitions = [.. partitions.Values.SelectMany(static each => each)];
     }
 
@@ -66,6 +70,9 @@ internal sealed class UpstreamProgress
     /// <summary>Returns the latest promise for a source partition of a watermark.</summary>
     public Promise PromiseFor(WatermarkPlan plan, TopicPartition partition) => QueueOf(plan, partition).Last;
 
+    /// <summary>Returns the partition whose task or producer holds back the promises for a repartition topic; null if none is behind.</summary>
+    public TopicPartition? SlowestBefore(WatermarkPlan plan, string topic) => slowest.GetValueOrDefault((plan, topic));
+
     private void AddPromises(
         WatermarkPlan plan,
         Dictionary<TopicPartition, Commit> commits,
@@ -74,30 +81,46 @@ internal sealed class UpstreamProgress
     )
     {
         long latestMs = plan.Topics.SelectMany(topic => partitions[topic]).Max(each => commits[each].Metadata.PartitionTimeMs);
+        latest[plan].Add(new Promise(nowMs + (idleMs ?? InputActivity.ShortIdleMs), latestMs));
+        long followedMs = latest[plan].TimeAt(nowMs);
         foreach (string topic in plan.Topics)
         {
-            long timeMs = latestMs;
-            foreach (TopicPartition input in time.Feeds.GetValueOrDefault(topic, []).SelectMany(source => partitions[source]))
-            {
-                long reachedMs = TimeReached(plan, input, commits[input], topic);
-                timeMs = Math.Min(timeMs, reachedMs);
-                if (reachedMs < latestMs - plan.GraceMs && commits[input].Offset >= ends[input] && IsQuiet(plan, input))
-                    AwaitedInputs.Add(input);
-            }
-
+            long lagMs = time.LagOf(topic);
+            long timeMs = time.Feeds.ContainsKey(topic) ? TimeWritten(plan, topic, commits, ends, latestMs) : latestMs - lagMs;
             foreach (TopicPartition partition in partitions[topic])
             {
-                var state = new InputState(
-                    commits[partition].Offset,
-                    commits[partition].Metadata.PartitionTimeMs,
-                    ends[partition],
-                    latestMs
-                );
-                if (ActivityOf(plan, partition, commits)?.Review(state, nowMs) != false)
-                    QueueOf(plan, partition).Add(new Promise(state.End, timeMs));
-                QueueOf(plan, partition).TimeAt(state.Offset);
+                (long offset, OffsetMetadata metadata) = commits[partition];
+                if (ActivityOf(plan, partition, commits) is not { } activity)
+                    QueueOf(plan, partition).Add(new Promise(ends[partition], timeMs));
+                else if (activity.Review(new InputState(offset, metadata.PartitionTimeMs, ends[partition], timeMs), nowMs))
+                    QueueOf(plan, partition).Add(new Promise(ends[partition], followedMs - lagMs));
+                QueueOf(plan, partition).TimeAt(offset);
             }
         }
+    }
+
+    /// <summary>Returns the time up to which all tasks have written to a repartition topic, and notes which one is the slowest.</summary>
+    private long TimeWritten(
+        WatermarkPlan plan,
+        string topic,
+        Dictionary<TopicPartition, Commit> commits,
+        IReadOnlyDictionary<TopicPartition, long> ends,
+        long latestMs
+    )
+    {
+        (long timeMs, TopicPartition? holder) = (latestMs, null);
+        foreach (TopicPartition input in time.Feeds[topic].SelectMany(source => partitions[source]))
+        {
+            long reachedMs = TimeReached(plan, input, commits[input], topic);
+            bool isRead = commits[input].Offset >= ends[input];
+            if (reachedMs < timeMs)
+                (timeMs, holder) = (reachedMs, (isRead ? SlowestBefore(plan, input.Topic) : null) ?? input);
+            if (isRead && activities.GetValueOrDefault((plan, input)) is { IsAwaited: true } && reachedMs < latestMs - plan.GraceMs)
+                AwaitedInputs.Add(input);
+        }
+
+        slowest[(plan, topic)] = holder;
+        return timeMs;
     }
 
     /// <summary>Returns the time up to which the task of a partition has written to a repartition topic.</summary>
@@ -108,9 +131,6 @@ internal sealed class UpstreamProgress
         long pendingMs = commit.Metadata.Entries.GetValueOrDefault(TaskMemory.PendingKey(repartition), long.MaxValue);
         return Math.Min(pendingMs, Math.Max(ownMs, QueueOf(plan, input).TimeAt(commit.Offset)));
     }
-
-    private bool IsQuiet(WatermarkPlan plan, TopicPartition input) =>
-        activities.GetValueOrDefault((plan, input))?.QuietMs >= ReportedQuietMs;
 
     /// <summary>Returns what decides whether a partition is idle; null if it is promised a time without an idle time.</summary>
     private InputActivity? ActivityOf(WatermarkPlan plan, TopicPartition partition, Dictionary<TopicPartition, Commit> commits)

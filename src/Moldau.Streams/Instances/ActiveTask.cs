@@ -118,6 +118,7 @@ internal sealed class ActiveTask : ITaskHost
                 .. context.Topology.SubTopologies[Id.SubTopology].Stores.Except(Kept.Stores.Select(static store => store.Description)),
             ],
             Gap = RetentionGap.Find(Kept, context.Topology.Forgotten),
+            TombstoneMs = topic => thread.Session.Topics.ByName[topic].TombstoneMs,
             CacheBytes = thread.Session.TaskCacheBytes,
             ResultsPerStep = context.Memory.ResultsPerStep,
             IsTransactional = context.Options.Guarantee == ProcessingGuarantee.ExactlyOnce,
@@ -126,7 +127,7 @@ internal sealed class ActiveTask : ITaskHost
         Core = context.Topology.CreateTask(start, this);
         foreach (TopicPartition partition in Partitions)
         {
-            thread.Consumer.Seek(partition, origin.Positions[partition]);
+            Seek(partition, origin.Positions[partition]);
             Core.SetPosition(partition, origin.Positions[partition], atEnd: false);
         }
 
@@ -137,6 +138,13 @@ internal sealed class ActiveTask : ITaskHost
         claim.IsInUse = true;
         context.Logger.TaskRuns(context.ApplicationId, Id, context.Time.GetElapsedTime(createdAt));
         return true;
+    }
+
+    /// <summary>Moves the consumer, and forgets a gap that it has passed before.</summary>
+    public void Seek(TopicPartition partition, long offset)
+    {
+        thread.Consumer.Seek(partition, offset);
+        thread.Consumer.TakeGap(partition);
     }
 
     /// <summary>Gives the running task the time, and asks the brokers if it seems to be idle.</summary>
@@ -211,7 +219,8 @@ internal sealed class ActiveTask : ITaskHost
 
     int ITaskHost.PartitionCount(string topic) => thread.Session.Topics.ByName[topic].Partitions;
 
-    int ITaskHost.RecordBytesMax(string topic) => thread.Session.Topics.ByName[topic].RecordBytesMax;
+    int ITaskHost.RecordBytesMax(string topic) =>
+        thread.Session.Topics.ByName.GetValueOrDefault(topic)?.RecordBytesMax ?? context.Clients.RecordBytesMax(null);
 
     void ITaskHost.Expire(StoreDescription store, long beforeMs) => Find(store).ExpiredMs = beforeMs;
 

@@ -16,8 +16,7 @@ internal sealed record OffsetCopy(TaskOffset Offset, string TopicId);
 /// </summary>
 internal sealed class CheckpointTopic(Topology topology)
 {
-    /// <summary>Gets the name. Kafka's application reset tool finds the topics that it deletes by their suffix.</summary>
-    public string Name { get; } = $"{topology.ApplicationId}-moldau-checkpoints-changelog";
+    public string Name { get; } = topology.Graph.CheckpointTopic;
 
     /// <summary>Gets whether the application has state that its offsets must fit.</summary>
     public bool IsNeeded { get; } = topology.SubTopologies.Any(static sub => sub.Stores.Count > 0);

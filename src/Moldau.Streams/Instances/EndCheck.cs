@@ -2,12 +2,13 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
+using Moldau.Streams.Contract;
 
 namespace Moldau.Streams.Instances;
 
 /// <summary>
 /// Looks up the ends of the partitions of tasks that merge several topics by time, before they pass one that seems to be empty. Its leader may be
-/// slower than the others, or away. On a backlog one answer covers all records. Used by one thread.
+/// slower than the others, or away, and a transaction may be open in it. On a backlog one answer covers all records. Used by one thread.
 /// </summary>
 internal sealed class EndCheck(ThreadParts thread, CancellationToken ending)
 {
@@ -19,6 +20,7 @@ internal sealed class EndCheck(ThreadParts thread, CancellationToken ending)
     private volatile Dictionary<TopicPartition, long>? ends;
     private volatile bool isRunning;
     private long askedAt;
+    private long asOfMs;
 
     /// <summary>Passes an answer to the tasks.</summary>
     public void Confirm(List<ActiveTask> tasks)
@@ -28,7 +30,7 @@ internal sealed class EndCheck(ThreadParts thread, CancellationToken ending)
         foreach (ActiveTask task in tasks.Where(task => task.Partitions.All(found.ContainsKey)))
         {
             foreach (TopicPartition partition in task.Partitions)
-                task.Core!.ConfirmEnds(partition, known[partition], found[partition]);
+                task.Core!.ConfirmEnd(partition, new PartitionEnd(known[partition], found[partition], asOfMs));
         }
 
         (ends, isRunning) = (null, false);
@@ -55,8 +57,8 @@ internal sealed class EndCheck(ThreadParts thread, CancellationToken ending)
         {
             try
             {
-                askedAt = context.Time.GetTimestamp();
-                ends = await LogOffsets.FindAsync(context.Client, partitions, OffsetSpec.Latest, IsolationLevel.ReadCommitted, ending);
+                (askedAt, asOfMs) = (context.Time.GetTimestamp(), context.WallTimeMs);
+                ends = await LogOffsets.FindAsync(context.Client, partitions, OffsetSpec.Latest, IsolationLevel.ReadUncommitted, ending);
                 context.Problems.Clear(this);
                 thread.Wake();
                 return;

@@ -65,7 +65,10 @@ internal sealed class Session
                 : !hasGlobals || assigned.Count(static each => each is not null) < Threads ? StreamsPhase.Starting
                 : tasks.Exists(static task => task.Role == TaskRole.Restoring) ? StreamsPhase.Restoring
                 : StreamsPhase.Running;
-            return new StreamsStatus(phase, Context.Problems.All, tasks, State.RecordsToRestore);
+            return new StreamsStatus(phase, Context.Problems.All, tasks, State.RecordsToRestore)
+            {
+                Watermarks = [.. loops.SelectMany(static loop => loop.Watermarks).OrderBy(static each => each.Time)],
+            };
         }
     }
 

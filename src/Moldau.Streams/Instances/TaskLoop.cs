@@ -22,6 +22,7 @@ internal sealed class TaskLoop : IRebalanceListener
 
     private static readonly TimeSpan PollMin = TimeSpan.FromMilliseconds(1),
         FetchPoll = TimeSpan.FromMilliseconds(25),
+        ReportInterval = TimeSpan.FromMilliseconds(200),
         IdlePoll = TimeSpan.FromSeconds(1);
 
     private readonly InstanceContext context;
@@ -38,7 +39,8 @@ internal sealed class TaskLoop : IRebalanceListener
     private readonly ThreadCommit commit;
     private readonly Backoff backoff;
     private readonly bool hasCalls;
-    private long reviewedAt;
+    private volatile WatermarkReport[] watermarks = [];
+    private long reportedAt;
     private bool hasMore;
 
     /// <param name="session">The session.</param>
@@ -72,6 +74,9 @@ internal sealed class TaskLoop : IRebalanceListener
     public TaskId[]? Assigned => membership.Active;
 
     public ThreadWatch Watch => parts.Watch;
+
+    /// <summary>Gets the watermarks of the tasks, as of a moment ago. Thread-safe.</summary>
+    public WatermarkReport[] Watermarks => watermarks;
 
     private bool IsFull => tasks.UncommittedBytes + output.UnconfirmedBytes > context.Memory.Uncommitted;
 
@@ -169,26 +174,27 @@ internal sealed class TaskLoop : IRebalanceListener
         if (onlyCompletes)
             tasks.CompleteCalls();
         hasMore = !onlyCompletes && hasRoom && tasks.Process();
-        tasks.LimitBuffers();
+        tasks.SteerConsumer();
         if (commit.IsWaiting || IsFull || (tasks.NeedsCommit && commit.DueIn <= TimeSpan.Zero))
             await CommitAsync(TimeSpan.Zero);
         else if (MaySend)
             await output.SendAsync(abandon);
         else if (membership.Active is not null && tasks.IsIdle)
             Recovered();
-        ReviewCalls();
+        Report();
         purge.BeginIfDue();
 
         // Polls complete at once while there are records, and other loops need the thread too.
         await Task.Yield();
     }
 
-    private void ReviewCalls()
+    private void Report()
     {
-        if (context.Time.GetElapsedTime(reviewedAt) < FetchPoll && hasMore)
+        if (context.Time.GetElapsedTime(reportedAt) < ReportInterval)
             return;
-        reviewedAt = context.Time.GetTimestamp();
-        if (tasks.CallProblem is { } problem)
+        reportedAt = context.Time.GetTimestamp();
+        watermarks = [.. tasks.Running.SelectMany(static task => task.Core!.Watermarks)];
+        if (tasks.Problem is { } problem)
             context.Problems.Raise(tasks, problem);
         else
             context.Problems.Clear(tasks);

@@ -9,7 +9,8 @@ namespace Moldau.Streams.Instances;
 internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
 {
     private const int BufferedRecordsMax = 2000,
-        BufferedBytesMax = 1 << 20;
+        BufferedBytesMax = 1 << 20,
+        ProblemsNamed = 5;
 
     private readonly InstanceContext context = thread.Session.Context;
     private readonly WriteBudget budget = new(thread.Session.Context.Memory.CommittedWrites);
@@ -32,8 +33,18 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
 
     public bool HasPausedCalls => Running.Exists(static task => task.Core!.HasPausedCalls);
 
-    /// <summary>Gets why calls are paused, keep failing or take long; null if none do.</summary>
-    public string? CallProblem => Running.SelectMany(static task => task.Core!.Problems).FirstOrDefault() ?? thread.Calls.Problem;
+    /// <summary>Gets what the tasks wait for and which records their results lack; null if nothing is wrong.</summary>
+    public string? Problem =>
+        Running
+            .SelectMany(static task => task.Core!.Problems)
+            .Append(thread.Calls.Problem)
+            .OfType<string>()
+            .Concat(thread.Incidents.Problems)
+            .Distinct()
+            .ToList()
+            is { Count: > 0 } all
+            ? string.Join("; ", all.Take(ProblemsNamed)) + (all.Count > ProblemsNamed ? $"; and {all.Count - ProblemsNamed} more" : "")
+            : null;
 
     public long UncommittedBytes => thread.Outbox.Bytes + Running.Sum(static task => task.Stores.Sum(static store => store.Writes.Bytes));
 
@@ -84,7 +95,7 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
             starting.Remove(task);
             Running.Add(task);
             foreach (TopicPartition partition in task.Partitions)
-                inputs[partition] = new Input(task.Core!)
+                inputs[partition] = new Input(task)
                 {
                     RestartedAt = thread.Consumer.EndOffset(partition) is null ? null : context.Time.GetTimestamp(),
                 };
@@ -140,11 +151,13 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
     /// <summary>Flushes all tasks, so that the calls which they start run side by side. Returns whether they can be committed.</summary>
     public bool TryFlush() => thread.Watch.Run(Running, static tasks => tasks.FindAll(static task => !task.Core!.Flush()).Count == 0);
 
-    /// <summary>Pauses the partitions of which tasks have enough records, and resumes the others.</summary>
-    public void LimitBuffers()
+    /// <summary>Moves the partitions that tasks read again, pauses those of which they have enough records, and resumes the others.</summary>
+    public void SteerConsumer()
     {
         foreach ((TopicPartition partition, Input input) in inputs)
         {
+            if (input.Core.TakeSeek(partition) is { } offset)
+                input.Task.Seek(partition, offset);
             int buffered = input.Core.Buffered(partition);
             bool isFull = buffered >= BufferedRecordsMax || buffered * input.RecordBytes >= BufferedBytesMax;
             if (isFull && !input.IsPaused)
@@ -176,6 +189,8 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
         long now = context.Time.GetTimestamp();
         foreach ((TopicPartition partition, Input each) in inputs)
         {
+            if (thread.Consumer.TakeGap(partition) is { } gap)
+                each.Core.NoteGap(partition, gap);
             long? position = thread.Consumer.Position(partition);
             each.IsAtEnd = !IsRecent(each.RestartedAt) && position >= thread.Consumer.EndOffset(partition);
             each.Core.SetPosition(partition, position, each.IsAtEnd);
@@ -185,9 +200,11 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
             timestamp is { } since && context.Time.GetElapsedTime(since, now) <= 2 * context.Clients.Consumer.FetchWaitMax;
     }
 
-    private sealed class Input(IStreamTask core)
+    private sealed class Input(ActiveTask task)
     {
-        public IStreamTask Core => core;
+        public ActiveTask Task => task;
+
+        public IStreamTask Core { get; } = task.Core!;
 
         public bool IsPaused { get; set; } = true;
 

@@ -230,7 +230,7 @@ internal sealed class TopicSetup(InstanceContext context)
         CancellationToken cancellation
     )
     {
-        string[] kept = [.. internals.Keys.Union(topology.GlobalStores.Select(static store => store.Topic)).Union(topology.OutputTopics)];
+        string[] kept = [.. internals.Keys.Union(topology.TableTopics).Union(topology.OutputTopics)];
         IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs =
             kept.Length == 0
                 ? new Dictionary<string, IReadOnlyList<ConfigEntry>>()

@@ -46,13 +46,14 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
         clock = definition.Timers is null ? new EventClock(node.Task) : new EventClock(node.Task, definition.States.Definition.Name, null);
         if (definition.Timers is null)
             return;
+        clock.Operator = node.Name;
         timerStore = new LoggedStore(node.Task, definition.Timers);
         timers = [new TimerQueue(timerStore, TimerKind.EventTime), new TimerQueue(timerStore, TimerKind.WallTime)];
         node.Hold(() => current is { Timer: TimerKind.EventTime } firing ? firing.TimeMs : timers[(int)TimerKind.EventTime].EarliestMs());
         clock.FollowWhile(node.Step, () =>
             !hasEarlyRecords() && backlog!.Count == 0 && timers[(int)TimerKind.EventTime].EarliestMs() < long.MaxValue
         );
-        idle = IdleAlarm.Add(node.Task, clock, definition.IdleMs, this);
+        idle = IdleAlarm.Add(node, clock, definition.IdleMs, this);
         node.Task.Alarms.Add(this);
         node.Task.Pausables.Add(this);
     }
@@ -174,7 +175,7 @@ internal sealed class KeyedProcessor<TKey, TState, TResult> : IWaitsForTime, IAl
         if (!mixes && !TimeOrder<TKey, TValue>.HasRecords(timerStore!))
             return receive;
         var order = new TimeOrder<TKey, TValue>(node, timerStore!, (definition.States.NewKeyCodec(), values), receive);
-        hasEarlyRecords = () => order.FirstMs < long.MaxValue;
+        (hasEarlyRecords, clock.Operator) = (() => order.FirstMs < long.MaxValue, null);
         node.Task.Pausables.Insert(node.Task.Pausables.IndexOf(this), order);
         return order.Receive;
     }

@@ -1,5 +1,4 @@
 using Moldau.Streams.Contract;
-using Moldau.Streams.Formats;
 using Moldau.Streams.Tasks;
 using Moldau.Streams.Topologies;
 
@@ -26,14 +25,15 @@ internal static class LookupJoin
                     return;
                 }
 
-                (node.Task.LookupTimeMs, node.Task.HasMissedNewerRow) = (message.TimeMs, false);
+                (node.Task.LookupTimeMs, node.Task.LaterRowMs) = (message.TimeMs, -1);
                 Maybe<TRow> row = key.HasValue ? find(key.Value).Value : default;
-                if (!row.HasValue && node.Task.HasMissedNewerRow)
+                if (!row.HasValue && node.Task.LaterRowMs >= 0)
                 {
                     node.Report(IncidentKind.OlderThanRow);
 
-                    // The row may have been written before the record, by a producer with another clock. An inner join would lose the record.
-                    node.Task.LookupTimeMs = EpochTime.MaxMs;
+                    // The row may have been written before the record, by a producer with another clock, or may have replaced one that
+                    // compaction has removed. An inner join would lose the record.
+                    node.Task.LookupTimeMs = node.Task.LaterRowMs;
                     row = kind == JoinKind.Inner ? find(key.Value).Value : row;
                 }
 

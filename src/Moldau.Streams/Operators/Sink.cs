@@ -1,32 +1,66 @@
+using Moldau.Client.Serialization;
 using Moldau.Protocol.Batches;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;
 using Moldau.Streams.Tasks;
+using Moldau.Streams.Topologies;
 
 namespace Moldau.Streams.Operators;
 
-/// <summary>Serializes records for a topic. While a serializer asks its registry, later records wait, and the task takes no new ones.</summary>
-internal sealed class Sink<TKey, TValue>(Node node, BoundSerde<TKey> keys, BoundSerde<TValue> values, bool needsKeys)
+/// <summary>A topic of a sink.</summary>
+/// <param name="Keys">The serializer of its keys.</param>
+/// <param name="Values">The serializer of its values.</param>
+/// <param name="Partitions">The number of its partitions; null if the producer looks it up, and chooses the partition.</param>
+internal sealed record SinkTarget<TKey, TValue>(BoundSerde<TKey> Keys, BoundSerde<TValue> Values, int? Partitions);
+
+/// <summary>Finds the serializers of the topics that the records of a sink choose. Used by one task.</summary>
+internal sealed class ChosenTopics<TKey, TValue>(Graph graph, SerdeChoice<TKey> keys, SerdeChoice<TValue> values)
+{
+    private const int CachedMax = 4096;
+
+    private readonly Dictionary<string, SinkTarget<TKey, TValue>> targets = [];
+
+    /// <exception cref="TopologyException">A sink cannot write to a topic with that name.</exception>
+    public SinkTarget<TKey, TValue> Find(string topic)
+    {
+        if (targets.TryGetValue(topic, out SinkTarget<TKey, TValue>? known))
+            return known;
+        if (graph.IsInternal(Graph.CheckName(topic, "a topic")))
+            throw new TopologyException($"a record cannot choose '{topic}', which is an internal topic of the application");
+        if (targets.Count == CachedMax)
+            targets.Clear();
+        return targets[topic] = new(Bind(keys, new(topic, RecordPart.Key)), Bind(values, new(topic, RecordPart.Value)), null);
+    }
+
+    private BoundSerde<T> Bind<T>(SerdeChoice<T> choice, SerializationContext place)
+    {
+        var bound = new BoundSerde<T>(choice, place, isInternal: false);
+        bound.Resolve(graph.Serdes);
+        return bound;
+    }
+}
+
+/// <summary>Serializes records for topics. While a serializer asks its registry, later records wait, and the task takes no new ones.</summary>
+internal sealed class Sink<TKey, TValue>(Node node, bool needsKeys)
 {
     private readonly TaskContext task = node.Task;
-    private readonly string topic = keys.Place.Topic;
-    private readonly int partitions = node.Task.Host.PartitionCount(keys.Place.Topic);
     private readonly ByteWriter buffer = new();
-    private readonly Queue<(Message<TKey, TValue> Message, Origin? Origin)> waiting = new();
+    private readonly Queue<(SinkTarget<TKey, TValue> Target, Message<TKey, TValue> Message, Origin? Origin)> waiting = new();
 
-    public void Receive(Message<TKey, TValue> message)
+    public void Send(SinkTarget<TKey, TValue> target, Message<TKey, TValue> message)
     {
         if (needsKeys && !message.Key.HasValue)
             node.Report(IncidentKind.NullKeyOrValue);
-        else if (waiting.Count == 0 && Prepare(message))
-            Write(message);
+        else if (waiting.Count == 0 && Prepare(target, message))
+            Write(target, message);
         else
-            waiting.Enqueue((message, task.Capture()));
+            waiting.Enqueue((target, message, task.Capture()));
     }
 
     /// <summary>Returns whether the serializers are ready; otherwise starts a call.</summary>
-    private bool Prepare(Message<TKey, TValue> message)
+    private bool Prepare(SinkTarget<TKey, TValue> target, Message<TKey, TValue> message)
     {
+        (BoundSerde<TKey> keys, BoundSerde<TValue> values, _) = target;
         Task? pending = SchemaCall.Pending(
             message.Key.HasValue ? keys.Serde.PrepareAsync(message.Key.Value, keys.Place, CancellationToken.None) : default,
             message.Value.HasValue ? values.Serde.PrepareAsync(message.Value.Value, values.Place, CancellationToken.None) : default
@@ -34,7 +68,7 @@ internal sealed class Sink<TKey, TValue>(Node node, BoundSerde<TKey> keys, Bound
         if (pending is null)
             return true;
         task.FullOperators++;
-        task.Start(new SchemaCall(node.Name, topic, pending, reads: false, Continue));
+        task.Start(new SchemaCall(node.Name, keys.Place.Topic, pending, reads: false, Continue));
         return false;
     }
 
@@ -46,12 +80,12 @@ internal sealed class Sink<TKey, TValue>(Node node, BoundSerde<TKey> keys, Bound
             task.Resume(next.Origin);
             try
             {
-                if (!isFirst && !Prepare(next.Message))
+                if (!isFirst && !Prepare(next.Target, next.Message))
                     return;
                 if (isFirst && refusal is not null)
                     task.Fail(node.Name, refusal);
                 else
-                    Write(next.Message);
+                    Write(next.Target, next.Message);
             }
             catch (Exception e) when (task.IsFailureOfOperator(e))
             {
@@ -62,8 +96,9 @@ internal sealed class Sink<TKey, TValue>(Node node, BoundSerde<TKey> keys, Bound
         }
     }
 
-    private void Write(Message<TKey, TValue> message)
+    private void Write(SinkTarget<TKey, TValue> target, Message<TKey, TValue> message)
     {
+        (BoundSerde<TKey> keys, BoundSerde<TValue> values, int? partitions) = target;
         buffer.Reset();
         if (message.Key.HasValue)
             keys.Serde.Serialize(message.Key.Value, buffer, keys.Place);
@@ -73,8 +108,8 @@ internal sealed class Sink<TKey, TValue>(Node node, BoundSerde<TKey> keys, Bound
         try
         {
             task.Produce(
-                topic,
-                message.Key.HasValue ? keys.PartitionOf(buffer.Span[..keyBytes], partitions) : null,
+                keys.Place.Topic,
+                message.Key.HasValue && partitions is { } count ? keys.PartitionOf(buffer.Span[..keyBytes], count) : null,
                 message.Key.HasValue ? buffer.Memory[..keyBytes] : NullableBytes.Null,
                 message.Value.HasValue ? buffer.Memory[keyBytes..] : NullableBytes.Null,
                 message.TimeMs

@@ -40,7 +40,7 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
         clock =
             join.Unmatched is null && node.Watermark is null
                 ? new EventClock(node.Task)
-                : new EventClock(node.Task, join.Unmatched?.Name ?? node.Name, node.Watermark);
+                : new EventClock(node.Task, join.Unmatched?.Name ?? node.Name, node.Watermark) { Operator = node.Name };
 
         // Kafka Streams drops a record 1 ms before its last partner can come, if the window ends at the record.
         long retentionMs = node.Task.IgnoresWatermarks
@@ -63,7 +63,7 @@ internal sealed class StreamJoin<TKey, TLeft, TRight, TResult> : IWaitsForTime, 
         unmatchedTopic = join.Unmatched.Topic;
         node.Hold(unmatched.EarliestMs);
         clock.FollowWhile(node.Step, () => backlog.Count == 0 && unmatched.EarliestMs() < long.MaxValue);
-        idle = IdleAlarm.Add(node.Task, clock, join.IdleMs, this);
+        idle = IdleAlarm.Add(node, clock, join.IdleMs, this);
     }
 
     public bool IsPaused => backlog.Count > 0 || unmatched?.DueMs <= clock.Value;

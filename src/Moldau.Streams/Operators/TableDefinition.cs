@@ -124,22 +124,7 @@ internal sealed class StoredTable<TKey, TValue>
             Updates = new Port<Update<TKey, TValue>>(step),
             Keys = serdes.Keys,
             Values = serdes.Values,
-            Lookup = (task, view) =>
-            {
-                (RowCache<TKey, TValue> rows, Func<TKey, ByteWriter> write) = (Rows(task), newKeyWriter());
-                if (view != TableView.AtRecordTime || History(task) is not { } replaced)
-                    return key => rows.Get(write(key).Span, key, view);
-                return key =>
-                {
-                    ByteWriter bytes = write(key);
-                    Row<TValue> row = rows.Get(bytes.Span, key, view);
-                    bool isCurrent = row.Value.HasValue && row.TimeMs <= task.LookupTimeMs;
-                    if (isCurrent || !replaced.TryFind(bytes.Span, out var old))
-                        return row;
-                    task.HasMissedNewerRow |= row.Value.HasValue && !old.HasValue && !replaced.HasChangedBefore(bytes.Span);
-                    return new(rows.Values.ReadOrNull(old), task.LookupTimeMs);
-                };
-            },
+            Lookup = NewLookup,
             RequestOld = () => sendsOld = true,
             RequestHistory = AddHistory,
             Roots = roots ?? new HashSet<Step> { step },
@@ -188,6 +173,41 @@ internal sealed class StoredTable<TKey, TValue>
     /// <summary>Returns the replaced rows of a task; null if no join needs them.</summary>
     public TableHistory? History(TaskContext task) =>
         history is null || task.Lacks(history) ? null : task.Shared(history, () => new TableHistory(task, history));
+
+    /// <summary>Returns what rebuilds the rows of a task after compaction; null unless the table is read from a topic.</summary>
+    public TableRepair<TKey, TValue>? Repair(TaskContext task) =>
+        task.Sources.Find(each => each.IsTable && each.Partition.Topic == Table.Step.Inputs[0].SourceTopic)
+            is SourceQueue<TKey, TValue> source
+            ? task.Shared(source, () => new TableRepair<TKey, TValue>(task, source, Rows(task), KeyCodec!(), store.Topic))
+            : null;
+
+    private Func<TKey, Row<TValue>> NewLookup(TaskContext task, TableView view)
+    {
+        (RowCache<TKey, TValue> rows, Func<TKey, ByteWriter> write) = (Rows(task), NewKeyWriter());
+        if (view == TableView.PassedOn)
+            return key => rows.Get(write(key).Span, key, view);
+        (TableHistory? replaced, TableRepair<TKey, TValue>? repair) = (view == TableView.AtRecordTime ? History(task) : null, Repair(task));
+        repair?.IsJoined = true;
+        return key =>
+        {
+            ByteWriter bytes = write(key);
+            Row<TValue> row = rows.Get(bytes.Span, key, view);
+            bool isIncomplete = task.LookupTimeMs < repair?.IncompleteUntilMs;
+            if (
+                replaced is not null
+                && !(row.Value.HasValue && row.TimeMs <= task.LookupTimeMs)
+                && replaced.TryFind(bytes.Span, out var old)
+            )
+            {
+                // After compaction the first row that is left is the closest. Otherwise the clocks differ, and the current one is.
+                if (row.Value.HasValue && !old.HasValue && !replaced.HasChangedBefore(bytes.Span))
+                    task.LaterRowMs = Math.Max(task.LaterRowMs, isIncomplete ? replaced.ReplacedAtMs : EpochTime.MaxMs);
+                row = new(rows.Values.ReadOrNull(old), task.LookupTimeMs);
+            }
+
+            return isIncomplete ? repair!.Complete(bytes.Span, row) : row;
+        };
+    }
 
     private void AddHistory(Step join)
     {

@@ -28,6 +28,7 @@ internal static class TableSteps
         {
             (RowCache<TKey, TValue> rows, Func<TKey, ByteWriter> write) = (stored.Rows(node.Task), stored.NewKeyWriter());
             TableHistory? history = stored.History(node.Task);
+            TableRepair<TKey, TValue>? repair = stored.Repair(node.Task);
             WindowSweep<TKey, TValue>? sweep = step.HasClock ? new(node, rows, stored.KeyCodec!(), keys.Expiry!.Value) : null;
             node.Listen(input, message =>
             {
@@ -38,7 +39,12 @@ internal static class TableSteps
                 }
 
                 ByteWriter key = write(message.Key.Value);
-                history?.Keep(rows.Store, key.Span, message.TimeMs);
+                history?.Keep(
+                    rows.Store,
+                    key.Span,
+                    message.Value.HasValue ? message.TimeMs : Math.Max(message.TimeMs, node.Task.DeletionMs)
+                );
+                repair?.Pass(key.Span);
                 rows.WriteThrough(key.Memory, message.Key.Value, message.Value, message.TimeMs);
                 sweep?.Continue(message.TimeMs);
             });

@@ -35,7 +35,7 @@ internal sealed class TimeOrder<TKey, TValue> : IPausable
     {
         (this.node, this.store, (keys, values), this.process) = (node, store, codecs, process);
         string name = node.Step.Stores[^1].Name;
-        clock = new EventClock(node.Task, name, node.Watermark);
+        clock = new EventClock(node.Task, name, node.Watermark) { Operator = node.Name };
         sequence = node.Task.Memory.Open(TaskMemory.ShortKey('n', name), 0);
         First();
         node.Hold(() => FirstMs);

@@ -32,7 +32,7 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
     protected WindowAggregate(Node node, WindowStep<TKey, TResult> step, Fold<TValue, TResult> fold)
     {
         (Node, this.step, this.fold, Windows) = (node, step, fold, step.Windows);
-        clock = new EventClock(node.Task, StoreName, node.Watermark);
+        clock = new EventClock(node.Task, StoreName, node.Watermark) { Operator = node.Name };
         Rows = step.Stored.CachedRows(node);
         accumulator = new(node, Rows, fold.Add, sharesInput: Windows.Kind != WindowKind.Session && Windows.StepMs != Windows.SizeMs);
         keys = step.Store.NewKeyCodec();
@@ -44,7 +44,7 @@ internal abstract class WindowAggregate<TKey, TValue, TResult> : ICache, IWaitsF
         sent = node.Task.Memory.Note(TaskMemory.ShortKey('k', StoreName), () => IsPaused ? sent : null) ?? 0;
         if (closingMs > closed.Value)
             closing = ClosingEntries().Skip((int)sent).GetEnumerator();
-        idle = IdleAlarm.Add(node.Task, clock, step.IdleMs, this);
+        idle = IdleAlarm.Add(node, clock, step.IdleMs, this);
         node.Hold(EarliestFinalMs);
         clock.FollowWhile(node.Step, () => EarliestFinalMs() < long.MaxValue);
         node.Task.Caches.Add(this);

@@ -19,6 +19,9 @@ internal sealed class LoggedStore(TaskContext task, StoreDefinition definition)
 
     public IOrderedReader Reader => store;
 
+    /// <summary>Gets the store without its changelog, for entries outside of its layout that no other instance needs.</summary>
+    public IOrderedStore Local => store;
+
     public bool TryGet(ReadOnlySpan<byte> key, out StoredValue value) => definition.Entries.TryGet(store, key, out value);
 
     /// <summary>Returns the failure of an entry that the changelog does not take; null if it fits.</summary>

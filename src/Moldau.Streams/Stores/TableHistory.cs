@@ -19,23 +19,21 @@ internal sealed class TableHistory
     private readonly ByteWriter entry = new();
     private readonly ByteWriter value = new();
     private byte[]? found;
-    private long? firstMs;
 
     public TableHistory(TaskContext task, StoreDefinition definition)
     {
         (this.task, store, layout) = (task, new LoggedStore(task, definition), (WindowLayout)definition.Entries);
         clock = new EventClock(task, definition.Name, task.Time.Of(definition));
-        firstMs = task.Memory.Note(TaskMemory.ShortKey('b', definition.Name), () => firstMs);
     }
 
     public static WindowLayout NewLayout() => new(WindowOrder.ByTime | WindowOrder.ByKey, isSession: false, RetentionMs);
 
+    /// <summary>Gets when the row was replaced that <see cref="TryFind"/> has found last.</summary>
+    public long ReplacedAtMs { get; private set; }
+
     /// <summary>Keeps the stored row of a key, before a change at a time.</summary>
     public void Keep(LoggedStore table, ReadOnlySpan<byte> key, long timeMs)
     {
-        // A table that is older than its history tells its age by some of its rows.
-        firstMs ??= KeyValueLayout.ReadPage(table.Reader, [], [], KeyValueLayout.PageEntries).Min(static row => (long?)row.Stored.TimeMs);
-        firstMs = Math.Min(firstMs ?? timeMs, timeMs);
         clock.Observe(timeMs);
         if (timeMs <= clock.Value || store.TryGet(layout.AppendWindow(entry.Reset().Bytes(key), timeMs, 0).Span, out _))
             return;
@@ -48,14 +46,15 @@ internal sealed class TableHistory
     public bool TryFind(ReadOnlySpan<byte> key, out NullableBytes row)
     {
         found = null;
-
-        // A table that is newer than the record was loaded later, and has no rows of that time.
-        if (task.LookupTimeMs >= firstMs)
-        {
-            (long, long) later = (Math.Max(task.LookupTimeMs, clock.Value) + 1, clock.SeenMs);
-            layout.ReadKey(store.Reader, key, later, this, static (self, _, stored) => self.found = stored.Value.ToArray(), entriesMax: 1);
-        }
-
+        (long, long) later = (Math.Max(task.LookupTimeMs, clock.Value) + 1, clock.SeenMs);
+        layout.ReadKey(
+            store.Reader,
+            key,
+            later,
+            this,
+            static (self, _, stored) => (self.found, self.ReplacedAtMs) = (stored.Value.ToArray(), stored.TimeMs),
+            entriesMax: 1
+        );
         row = found is [1, ..] ? found.AsMemory(1) : NullableBytes.Null;
         return found is not null;
     }

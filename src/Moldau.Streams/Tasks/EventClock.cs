@@ -6,8 +6,7 @@ namespace Moldau.Streams.Tasks;
 /// <summary>The clock of an operator: the highest time of its records, but not beyond its <see cref="Watermark"/>.</summary>
 internal sealed class EventClock
 {
-    // An operator whose pending results hold back later ones follows the time of the other partitions after this time without a record,
-    // or after a longer one if that could make records of its own input partition late.
+    // The least time without a record after which an operator follows the others although that could make records of its own input late.
     private const long QuietMinMs = 30_000;
 
     private readonly TaskContext task;
@@ -36,6 +35,12 @@ internal sealed class EventClock
     /// <summary>Initializes a clock that is not committed, and that nothing holds back.</summary>
     public EventClock(TaskContext task) => (this.task, seen) = (task, new Mark(-1));
 
+    /// <summary>Gets or sets the operator under which the status shows the clock; null if it does not.</summary>
+    public string? Operator { get; set; }
+
+    /// <summary>Gets what keeps the clock behind the records of its operator; null if nothing does.</summary>
+    public string? HeldBy => heldMs < seen.Value ? watermark?.HeldBy : null;
+
     public long Value => watermark is null ? seen.Value : heldMs;
 
     /// <summary>Gets the highest time of the records.</summary>
@@ -54,14 +59,15 @@ internal sealed class EventClock
     /// <summary>Holds the clock back for the records that wait at its own operator.</summary>
     public void WaitFor(Backlog backlog) => watermark?.OwnHolds.Add(backlog.EarliestMs);
 
-    /// <summary>Lets the clock follow the other partitions while the operator is idle and has pending results, if these hold back another one.</summary>
+    /// <summary>Lets the clock follow the other partitions while the operator gets no records and has pending results.</summary>
     public void FollowWhile(Step step, Func<bool> isPending)
     {
         if (task.IgnoresWatermarks || task.Time.LeadOf(step) is not { } plan)
             return;
         (lead, hasPending) = (new Watermark(task, plan), isPending);
-        bool readsInput = !plan.Sources.All(task.Time.Feeds.ContainsKey);
-        quietMs = readsInput ? Math.Max(QuietMinMs, task.IdlePartitionMs ?? InputActivity.LongIdleMs) : QuietMinMs;
+        quietMs = plan.Sources.All(task.Time.IsBounded)
+            ? InputActivity.ShortIdleMs
+            : Math.Max(QuietMinMs, task.IdlePartitionMs ?? InputActivity.LongIdleMs);
     }
 
     /// <summary>Notes the time of a record.</summary>

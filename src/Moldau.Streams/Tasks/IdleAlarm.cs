@@ -20,7 +20,7 @@ internal interface IWaitsForTime
 /// Lets the clock of an operator run on with the wall time when it has got no record for a while, and the task has read everything. The
 /// clock moves only when something is due, so that an idle application commits nothing, and only up to a time that the brokers have confirmed.
 /// </summary>
-internal sealed class IdleAlarm(TaskContext task, EventClock clock, long idleMs, IWaitsForTime waiting) : IAlarm
+internal sealed class IdleAlarm(TaskContext task, EventClock clock, long idleMs, long lagMs, IWaitsForTime waiting) : IAlarm
 {
     private long? quietSinceMs;
     private long baseMs;
@@ -37,12 +37,12 @@ internal sealed class IdleAlarm(TaskContext task, EventClock clock, long idleMs,
         : Math.Max(wakeMs, task.ReconnectedMs + idleMs);
 
     /// <summary>Adds an alarm to a task, if the operator has an idle time.</summary>
-    public static IdleAlarm? Add(TaskContext task, EventClock clock, long? idleMs, IWaitsForTime waiting)
+    public static IdleAlarm? Add(Node node, EventClock clock, long? idleMs, IWaitsForTime waiting)
     {
         if (idleMs is null)
             return null;
-        var alarm = new IdleAlarm(task, clock, idleMs.Value, waiting);
-        task.Alarms.Add(alarm);
+        var alarm = new IdleAlarm(node.Task, clock, idleMs.Value, node.Task.Time.LagBefore(node.Step), waiting);
+        node.Task.Alarms.Add(alarm);
         return alarm;
     }
 
@@ -53,7 +53,7 @@ internal sealed class IdleAlarm(TaskContext task, EventClock clock, long idleMs,
     {
         if (quietSinceMs is not { } since)
         {
-            (quietSinceMs, baseMs, wakeMs) = (task.WallTimeMs, clock.SeenMs, task.WallTimeMs + idleMs);
+            (quietSinceMs, baseMs, wakeMs) = (task.WallTimeMs, clock.SeenMs - lagMs, task.WallTimeMs + idleMs);
             return;
         }
 

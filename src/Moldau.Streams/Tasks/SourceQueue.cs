@@ -7,24 +7,41 @@ using Moldau.Streams.Formats;
 namespace Moldau.Streams.Tasks;
 
 /// <summary>The buffered records of one input partition. The first one is deserialized ahead, because its time decides when it is processed.</summary>
-internal abstract class SourceQueue(TopicPartition partition)
+internal abstract class SourceQueue(Node node, string topic)
 {
-    private long? position;
+    private PartitionEnd existed;
 
-    public TopicPartition Partition => partition;
+    public TopicPartition Partition { get; } = new(topic, node.Task.Id.Partition);
 
     public int Count => Records.Count;
 
     public bool IsAtEnd { get; set; }
 
     /// <summary>Gets the highest time of the records that were processed.</summary>
-    public long TimeMs { get; protected set; }
+    public long TimeMs { get; protected set; } = node.Task.Memory.Of(topic).PartitionTimeMs;
+
+    /// <summary>Gets how much later than those of other topics its records may be written.</summary>
+    public long LagMs { get; } = node.Task.Time.LagOf(topic);
+
+    /// <summary>Gets or sets the offset behind the buffered records; null if the partition was never read.</summary>
+    public long? Position { get; set; }
+
+    /// <summary>Gets the offset of the first buffered record, or else the position.</summary>
+    public long? HeadOffset => Records.TryPeek(out ConsumedRecord first) ? first.Offset : Position;
 
     /// <summary>Gets the offset of the first record that is not processed; null if the partition was never read.</summary>
-    public long? NextOffset => Records.TryPeek(out ConsumedRecord first) ? first.Offset : position;
+    public long? NextOffset => Repair is { IsActive: true } ? Repair.NextOffset : HeadOffset;
 
-    /// <summary>Gets or sets the offsets of the last <see cref="IStreamTask.ConfirmEnds"/>.</summary>
-    public (long Known, long End) Confirmed { get; set; }
+    /// <summary>Gets or sets the last answer of <see cref="IStreamTask.ConfirmEnd"/>.</summary>
+    public PartitionEnd Confirmed { get; set; }
+
+    /// <summary>Gets or sets the offset to which the consumer has to move.</summary>
+    public long? SeekOffset { get; set; }
+
+    public InputGaps Gaps { get; } = new(node, topic);
+
+    /// <summary>Gets or sets what rebuilds the table of this topic after compaction; null if the topic is no table.</summary>
+    public ITableRepair? Repair { get; set; }
 
     public abstract bool IsInternal { get; }
 
@@ -36,12 +53,19 @@ internal abstract class SourceQueue(TopicPartition partition)
     public void Add(in ConsumedRecord record)
     {
         Records.Enqueue(record);
-        position = record.Offset + 1;
+        Position = record.Offset + 1;
     }
 
-    public void MoveTo(long offset) => position = offset;
+    /// <summary>Returns a wall time at which the first record had been written, once <see cref="Confirmed"/> covers it.</summary>
+    public long WrittenByMs()
+    {
+        ConsumedRecord first = Records.Peek();
+        if (first.Offset >= existed.Known)
+            existed = Confirmed;
+        return first.TimestampMs < 0 ? existed.AsOfMs : Math.Min(first.TimestampMs, existed.AsOfMs);
+    }
 
-    /// <summary>Returns the time of the first record, or null while its deserializer is not ready.</summary>
+    /// <summary>Returns the place of the first record among those of other partitions, as a time; null while its deserializer is not ready.</summary>
     public abstract long? PeekTime();
 
     /// <summary>Processes the first record, after <see cref="PeekTime"/> has returned its time.</summary>
@@ -60,12 +84,12 @@ internal sealed record SourceDefinition<TKey, TValue>(BoundSerde<TKey> Keys, Bou
     public bool IsInternal { get; init; }
 }
 
+/// <summary>
+/// Gives each record its time. A record has its own, unless it is a tombstone whose time would be in the value, or is ahead of the moment at which
+/// it was written. Then it has the time of its partition.
+/// </summary>
 internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 {
-    // Only records from the future, so many and for so long, are no accident, but a producer whose clock is ahead. Time must pass for them.
-    private const int FutureRecordsMax = 10;
-    private const long FutureRunMs = 60_000;
-
     private readonly Node node;
     private readonly TaskContext task;
     private readonly SourceDefinition<TKey, TValue> source;
@@ -74,16 +98,20 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
     private readonly HashSet<long>? skipped;
     private Head state;
     private Message<TKey, TValue> first;
+    private TimeKind kind;
+    private long placeMs;
     private Exception? failure;
-    private int futureRecords;
-    private long futureSinceMs;
+    private (long Offset, long? TimeMs) lookedAhead;
+
+    // The highest timestamp of the records from the future since the last record with a time of its own; null if there is none.
+    private long? futureTimestampMs;
 
     /// <summary>Initializes the queue of the task's partition.</summary>
     /// <param name="node">The step.</param>
     /// <param name="source">The topic.</param>
     /// <param name="output">Where the records go.</param>
     public SourceQueue(Node node, SourceDefinition<TKey, TValue> source, Outlet<Message<TKey, TValue>> output)
-        : base(new TopicPartition(source.Topic, node.Task.Id.Partition))
+        : base(node, source.Topic)
     {
         (this.node, task, this.source, this.output) = (node, node.Task, source, output);
         bool needsJavaPartitions =
@@ -92,7 +120,9 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
         checkedPartitions = needsJavaPartitions && !source.IsInternal ? task.Host.PartitionCount(source.Topic) : 0;
         HashSet<long> offsets = [.. task.Skipped.Where(each => each.Partition == Partition).Select(static each => each.Offset)];
         skipped = offsets.Count > 0 ? offsets : null;
-        TimeMs = task.Memory.Of(source.Topic).PartitionTimeMs;
+        futureTimestampMs = task.Memory.Note(TaskMemory.ShortKey('f', source.Topic), () => futureTimestampMs);
+        if (source.IsTable || source.Time is not null)
+            TimestampMs = task.Memory.Note(TaskMemory.ShortKey('w', source.Topic), () => TimestampMs < 0 ? null : TimestampMs) ?? -1;
     }
 
     private enum Head
@@ -103,9 +133,19 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
         Decoded,
     }
 
+    private enum TimeKind
+    {
+        Own,
+        Tombstone,
+        Future,
+    }
+
     public override bool IsTable => source.IsTable;
 
     public override bool IsInternal => source.IsInternal;
+
+    /// <summary>Gets the timestamp of the last processed record with a time of its own; -1 if it is unknown.</summary>
+    public long TimestampMs { get; private set; } = -1;
 
     public override long? PeekTime()
     {
@@ -113,9 +153,9 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
             return TimeMs;
         if (state is Head.Raw or Head.Prepared)
             Decode(Records.Peek());
-        if (state != Head.Decoded)
-            return null;
-        return failure is not null || IsFuture ? TimeMs : first.TimeMs;
+        return state != Head.Decoded ? null
+            : failure is null ? placeMs
+            : TimeMs;
     }
 
     public override void ProcessFirst(ITaskHost host)
@@ -134,16 +174,36 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
         (state, first, failure) = (Head.Raw, default, null);
     }
 
-    private long FutureMs => Math.Min(task.WallTimeMs + task.FutureToleranceMs, EpochTime.MaxMs);
+    /// <summary>Removes the first record without processing it, after <see cref="PeekTime"/> has returned its time.</summary>
+    /// <returns>Its key, and its value unless the record would be dropped.</returns>
+    public (Maybe<TKey> Key, Maybe<TValue> Value) TakeFirst()
+    {
+        ConsumedRecord record = Records.Dequeue();
+        bool isDecoded = state == Head.Decoded && failure is null;
+        (Maybe<TKey>, Maybe<TValue>) taken = (isDecoded ? first.Key : KeyOrNone(record), first.TimeMs < 0 ? default : first.Value);
+        (state, first, failure) = (Head.Raw, default, null);
+        return taken;
+    }
 
-    private bool IsFuture => !source.IsInternal && first.TimeMs > FutureMs;
+    /// <summary>Drops the buffered records, and has the consumer continue at an offset.</summary>
+    public void Seek(long offset)
+    {
+        Invariant.That(state != Head.Preparing);
+        Records.Clear();
+        (Position, SeekOffset, IsAtEnd, lookedAhead) = (offset, offset, false, default);
+        (state, first, failure) = (Head.Raw, default, null);
+    }
+
+    /// <summary>Sends a tombstone that the topic no longer has.</summary>
+    public void SendTombstone(TKey key) => output.Send(new(new(key), default, Math.Max(TimeMs, 0)));
 
     private void Send(in ConsumedRecord record)
     {
-        futureRecords = IsFuture ? Math.Min(futureRecords, FutureRecordsMax) + 1 : 0;
-        if (futureRecords > 0)
+        if (kind == TimeKind.Own)
+            (TimestampMs, futureTimestampMs) = (record.TimestampMs, null);
+        if (kind == TimeKind.Future)
         {
-            first = first with { TimeMs = ReplaceFutureTime(record) };
+            futureTimestampMs = Math.Max(futureTimestampMs ?? -1, record.TimestampMs);
             node.Report(IncidentKind.FutureTime);
         }
 
@@ -156,42 +216,11 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 
         if (first.TimeMs <= task.GapMs)
             task.CheckGap();
-        TimeMs = Math.Max(TimeMs, first.TimeMs);
+        if (kind == TimeKind.Tombstone)
+            task.DeletionMs = placeMs;
+        else
+            TimeMs = Math.Max(TimeMs, first.TimeMs);
         output.Send(first);
-    }
-
-    // The wall time would close all windows of a backlog, so it is the last resort.
-    private long ReplaceFutureTime(in ConsumedRecord record)
-    {
-        if (futureRecords == 1)
-            futureSinceMs = task.WallTimeMs;
-        if (TimeMs < 0)
-            return NextPlausibleTime() ?? Math.Clamp(record.TimestampMs, 0, task.WallTimeMs);
-        bool hasNoOthers = futureRecords > FutureRecordsMax && task.WallTimeMs - futureSinceMs >= FutureRunMs && IsAtEnd;
-        return hasNoOthers && NextPlausibleTime() is null ? task.WallTimeMs : TimeMs;
-    }
-
-    private long? NextPlausibleTime()
-    {
-        foreach (ConsumedRecord next in Records.Take(TimeMs < 0 ? Records.Count : FutureRecordsMax))
-        {
-            try
-            {
-                bool needsValue = source.Time is not null && next.Value.HasValue;
-                long timeMs = TimeOf(
-                    next,
-                    needsValue ? new(source.Values.Serde.Deserialize(next.Value.Memory, source.Values.Place)) : default
-                );
-                if (timeMs >= 0 && timeMs <= FutureMs)
-                    return timeMs;
-            }
-            catch (Exception e) when (e is not OutOfMemoryException)
-            {
-                // The record reports its failure when it is processed.
-            }
-        }
-
-        return null;
     }
 
     private void Decode(in ConsumedRecord record)
@@ -213,7 +242,7 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
             {
                 Maybe<TKey> key = record.Key.HasValue ? new(keys.Deserialize(record.Key.Memory, keyPlace)) : default;
                 Maybe<TValue> value = record.Value.HasValue ? new(values.Deserialize(record.Value.Memory, valuePlace)) : default;
-                first = new Message<TKey, TValue>(key, value, TimeOf(record, value));
+                first = new Message<TKey, TValue>(key, value, AssignTime(record, value));
             }
         }
         catch (Exception e)
@@ -228,7 +257,28 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 
     private void Prepared(Exception? refusal) => (state, failure) = (refusal is null ? Head.Prepared : Head.Decoded, refusal);
 
-    private long TimeOf(in ConsumedRecord record, Maybe<TValue> value)
+    /// <summary>Returns the time of the first record, and sets its kind and its place.</summary>
+    private long AssignTime(in ConsumedRecord record, Maybe<TValue> value)
+    {
+        if (source.Time is not null && !value.HasValue && !task.IgnoresWatermarks)
+        {
+            // Its time moves no clock. But a row must stay for the records of other topics that were written before its deletion.
+            kind = TimeKind.Tombstone;
+            placeMs = Math.Max(0, TimestampMs < 0 || task.Sources.Count == 1 ? TimeMs : TimeAfter(WrittenMs(record) - TimestampMs));
+            return Math.Max(0, TimeMs);
+        }
+
+        long ownMs = OwnTime(record, value);
+        kind = IsFuture(record, ownMs) ? TimeKind.Future : TimeKind.Own;
+        if (kind == TimeKind.Own)
+            return placeMs = ownMs;
+
+        // Time must also pass in a partition whose only producer has a wrong clock, so the intervals between such records count.
+        long elapsedMs = TimeMs < 0 ? EpochTime.MaxMs : record.TimestampMs - futureTimestampMs ?? 0;
+        return placeMs = Math.Max(TimeMs, Math.Min(WrittenMs(record), TimeAfter(elapsedMs)));
+    }
+
+    private long OwnTime(in ConsumedRecord record, Maybe<TValue> value)
     {
         if (source.Time is not null && value.HasValue)
             return source.Time(value.Value).ToUnixTimeMilliseconds();
@@ -237,5 +287,55 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
             : throw new FormatException(
                 "the record has no timestamp: take its time from the value, with the parameter 'time' of the source"
             );
+    }
+
+    private long WrittenMs(in ConsumedRecord record) =>
+        record.TimestampMs < 0 ? task.WallTimeMs : Math.Min(record.TimestampMs, task.WallTimeMs);
+
+    private bool IsFuture(in ConsumedRecord record, long timeMs) =>
+        !source.IsInternal && timeMs > Math.Min(WrittenMs(record) + task.FutureToleranceMs, EpochTime.MaxMs);
+
+    /// <summary>Returns the time of the partition after an interval, but not beyond its next record with a time of its own.</summary>
+    private long TimeAfter(long elapsedMs)
+    {
+        if (elapsedMs <= 0)
+            return TimeMs;
+        if (lookedAhead.Offset <= HeadOffset)
+            lookedAhead = FindOwnTime();
+        return Math.Clamp(lookedAhead.TimeMs ?? long.MaxValue, TimeMs, TimeMs + elapsedMs);
+    }
+
+    private (long Offset, long? TimeMs) FindOwnTime()
+    {
+        foreach (ConsumedRecord next in Records.Where(next => source.Time is null || next.Value.HasValue))
+        {
+            try
+            {
+                Maybe<TValue> value = source.Time is null
+                    ? default
+                    : new(source.Values.Serde.Deserialize(next.Value.Memory, source.Values.Place));
+                if (OwnTime(next, value) is >= 0 and long timeMs && !IsFuture(next, timeMs))
+                    return (next.Offset, timeMs);
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                // The record reports its failure when it is processed.
+            }
+        }
+
+        return (Position!.Value, null);
+    }
+
+    private Maybe<TKey> KeyOrNone(in ConsumedRecord record)
+    {
+        try
+        {
+            return record.Key.HasValue ? new(source.Keys.Serde.Deserialize(record.Key.Memory, source.Keys.Place)) : default;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // No row has a key that cannot be read.
+            return default;
+        }
     }
 }

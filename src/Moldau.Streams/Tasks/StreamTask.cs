@@ -11,18 +11,21 @@ internal sealed class StreamTask : IStreamTask
     // Bounds how long a commit works off waiting records, which is cheaper than to save them.
     private const int PartsPerCommit = 64;
 
-    private readonly TaskPlan plan;
     private readonly ITaskHost host;
     private readonly TaskContext task;
     private readonly SourceQueue[] sources;
+    private readonly InputMerge merge;
     private readonly long cacheBytesMax;
     private readonly Dictionary<string, IReadOnlyDictionary<string, long>> stateEntries;
     private int partsOfCommit;
     private bool seesLag;
 
+    // Whether a table may be in repair. The committed state can say so too.
+    private bool hasGaps = true;
+
     public StreamTask(Topology topology, TaskPlan plan, TaskStart start, ITaskHost host)
     {
-        (this.plan, this.host, cacheBytesMax) = (plan, host, start.CacheBytes);
+        (this.host, cacheBytesMax) = (host, start.CacheBytes);
         var memory = new TaskMemory(start.Committed);
         foreach ((string topic, StateCheck check) in plan.Checks)
             check.Verify(topic, memory.Of(topic), topology.Forgotten);
@@ -36,8 +39,9 @@ internal sealed class StreamTask : IStreamTask
         seesLag = memory.Note(TaskMemory.LagKey, () => seesLag ? 0 : null) is not null;
         sources = [.. task.Sources.OrderByDescending(static source => source.IsTable)];
         Partitions = [.. sources.Select(static source => source.Partition)];
+        merge = new InputMerge(task, sources, plan.MergesByTime);
         foreach (TaskOffset committed in start.Committed)
-            Source(committed.Partition).MoveTo(committed.Offset);
+            (Source(committed.Partition).Position, Source(committed.Partition).Gaps.HasFollowed) = (committed.Offset, true);
     }
 
     public TaskId Id => task.Id;
@@ -56,13 +60,23 @@ internal sealed class StreamTask : IStreamTask
 
     public bool AwaitsProgress => task.Clocks.Exists(static clock => clock.AwaitsProgress);
 
-    public bool AwaitsEnds { get; private set; }
+    public bool AwaitsEnds => merge.AwaitsEnds;
 
     public bool HasPausedCalls => task.CallPauses.Exists(static pause => pause.IsActive || pause.Outage.IsWaiting);
 
     public bool HasUnsentResults => task.Pausables.Exists(static each => each.HasUnsentResults);
 
-    public IEnumerable<string> Problems => task.CallPauses.Select(static pause => pause.Problem).OfType<string>();
+    public IEnumerable<string> Problems =>
+        task
+            .CallPauses.Select(static pause => pause.Problem)
+            .Append(merge.Problem)
+            .Concat(sources.Select(static source => source.Gaps.Problem))
+            .OfType<string>();
+
+    public IEnumerable<WatermarkReport> Watermarks =>
+        from clock in task.Clocks
+        where clock.Operator is not null
+        select new WatermarkReport($"{Id}", clock.Operator!, clock.Value, merge.Cause ?? clock.HeldBy);
 
     public long NextWakeMs => task.Alarms.Count == 0 || task.IsPaused ? long.MaxValue : task.Alarms.Min(static alarm => alarm.WakeMs);
 
@@ -76,11 +90,30 @@ internal sealed class StreamTask : IStreamTask
     {
         SourceQueue source = Source(partition);
         source.IsAtEnd = atEnd;
+        source.Gaps.HasFollowed |= atEnd;
         if (position is null)
             return;
         long? before = source.NextOffset;
-        source.MoveTo(position.Value);
+        source.Position = position;
         task.NeedsCommit |= source.NextOffset != before;
+    }
+
+    public void NoteGap(TopicPartition partition, LogGap gap)
+    {
+        SourceQueue source = Source(partition);
+        source.Repair?.Note(gap);
+        hasGaps = true;
+
+        // A table knows whether its results depend on the records that compaction has removed.
+        if (!gap.IsCompacted || (source.Repair is null && source.Gaps.HasFollowed))
+            source.Gaps.Report(gap.IsCompacted, gap.Offset);
+    }
+
+    public long? TakeSeek(TopicPartition partition)
+    {
+        SourceQueue source = Source(partition);
+        (long? offset, source.SeekOffset) = (source.SeekOffset, null);
+        return offset;
     }
 
     public void ConfirmRead(long asOfMs, bool afterOutage = false)
@@ -99,22 +132,15 @@ internal sealed class StreamTask : IStreamTask
         AdvanceClocks();
     }
 
-    public void ConfirmEnds(TopicPartition partition, long known, long end) =>
-        (Source(partition).Confirmed, AwaitsEnds) = ((known, end), false);
+    public void ConfirmEnd(TopicPartition partition, PartitionEnd end) => (Source(partition).Confirmed, merge.AwaitsEnds) = (end, false);
 
     public int Process(int recordsMax)
     {
         if (task.FullOperators == 0 && task.IsPaused)
             ResumeOperators();
         int processed = 0;
-        for (; processed < recordsMax && task.FullOperators == 0 && !task.IsPaused && Choose() is { } source; processed++)
-        {
-            task.NeedsCommit = true;
-            source.ProcessFirst(host);
-            task.Counters.Processed++;
+        for (; processed < recordsMax && task.FullOperators == 0 && !task.IsPaused && TryStep(); processed++)
             EndStep();
-        }
-
         AdvanceClocks();
         return task.FullOperators == 0 && task.IsPaused ? recordsMax : processed;
     }
@@ -182,41 +208,31 @@ internal sealed class StreamTask : IStreamTask
         throw new ArgumentException($"the task {Id} does not read {partition}", nameof(partition));
     }
 
-    /// <summary>Returns the partition with the earliest record; null if an earlier one may still come.</summary>
-    private SourceQueue? Choose()
+    /// <summary>Processes a record, or repairs a table for one step. Returns false if the task has to wait.</summary>
+    private bool TryStep()
     {
-        SourceQueue? earliest = null;
-        long earliestMs = 0;
-        foreach (SourceQueue source in sources)
-        {
-            if (source.Count == 0 && source.IsAtEnd)
-                continue;
-            if (source.Count == 0 || source.PeekTime() is not { } timeMs)
-                return null;
-            if (earliest is null || timeMs < earliestMs)
-                (earliest, earliestMs) = (source, timeMs);
-        }
-
-        return earliest is not null && plan.MergesByTime && !AreOthersEmpty(earliest) ? null : earliest;
+        if (hasGaps && Repair() is var step and not RepairStep.None)
+            return step == RepairStep.Worked;
+        if (merge.Choose() is not { } source)
+            return false;
+        if (hasGaps && !source.IsTable && Array.Exists(sources, static each => each.Repair?.TryPrecedeJoin() == true))
+            return false;
+        task.NeedsCommit = true;
+        source.ProcessFirst(host);
+        task.Counters.Processed++;
+        return true;
     }
 
-    /// <summary>
-    /// Returns whether the input topics without buffered records had none either when the first record of a partition was written. What the
-    /// consumer knows of their ends may be older than that record.
-    /// </summary>
-    private bool AreOthersEmpty(SourceQueue chosen)
+    private RepairStep Repair()
     {
-        foreach (SourceQueue other in sources)
+        hasGaps = Array.Exists(sources, static each => each.Repair is { IsActive: true });
+        foreach (SourceQueue source in sources)
         {
-            if (other.Count > 0 || other.IsInternal)
-                continue;
-            AwaitsEnds = chosen.NextOffset >= chosen.Confirmed.Known;
-            if (AwaitsEnds || other.NextOffset < other.Confirmed.End)
-                return false;
+            if (source.Repair?.Step() is { } step and not RepairStep.None)
+                return step;
         }
 
-        AwaitsEnds = false;
-        return true;
+        return RepairStep.None;
     }
 
     /// <summary>Commits the earliest time of the results that are on their way to a repartition topic, for the tasks that read it.</summary>

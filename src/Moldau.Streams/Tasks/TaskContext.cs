@@ -76,8 +76,11 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     /// <summary>Gets or sets the time of the record that is being joined with a table.</summary>
     public long LookupTimeMs { get; set; }
 
-    /// <summary>Gets or sets whether the key of that record has a row now, but had none at its time.</summary>
-    public bool HasMissedNewerRow { get; set; }
+    /// <summary>Gets or sets the time at which an inner join finds a row, if the key of that record has had none up to its own; otherwise -1.</summary>
+    public long LaterRowMs { get; set; }
+
+    /// <summary>Gets or sets when the current record deletes its row, if it is a tombstone with the time of its partition; otherwise 0.</summary>
+    public long DeletionMs { get; set; }
 
     public List<Backlog> Backlogs { get; } = [];
 
@@ -87,7 +90,8 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     /// <summary>Gets the time up to which records may need windows that a store lacks; -1 if the stores are complete.</summary>
     public long GapMs { get; } = start.Gap?.UntilMs ?? -1;
 
-    public bool HasUnreadRecords => !Sources.TrueForAll(static source => source is { IsAtEnd: true, Count: 0 });
+    public bool HasUnreadRecords =>
+        !Sources.TrueForAll(static source => source is { IsAtEnd: true, Count: 0, Repair: not { IsActive: true } });
 
     public bool IsPaused => Pausables.Count > 0 && Pausables.Exists(static each => each.IsPaused);
 
@@ -139,6 +143,9 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     public Outlet<T> Outlet<T>(Port<T> port) => Shared(port, () => new Outlet<T>(this));
 
     public bool Lacks(StoreDescription store) => start.MissingStores.Contains(store);
+
+    /// <inheritdoc cref="TaskStart.TombstoneMs"/>
+    public long TombstoneMs(string topic) => start.TombstoneMs(topic);
 
     /// <summary>Checks a record whose time is up to <see cref="GapMs"/>.</summary>
     /// <exception cref="TopologyException">The windows that a store lacks have not closed yet.</exception>
@@ -193,7 +200,7 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
     public void EndStep()
     {
         Resume(null);
-        spent = 0;
+        (spent, DeletionMs) = (0, 0);
     }
 
     public void Start(OperatorCall call)
@@ -221,11 +228,16 @@ internal sealed class TaskContext(Topology topology, TaskStart start, ITaskHost 
 
     public void Report(IncidentKind kind, string name, int expectedPartition = -1, Exception? exception = null)
     {
-        Counters.Incidents[(int)kind]++;
         (TopicPartition partition, long offset) = hasRecord
             ? (record.Partition, record.Offset)
             : (captured?.Partition ?? default, captured?.Offset ?? -1);
-        Host.Report(new Incident(kind, name, partition, offset, expectedPartition, exception));
+        Report(new Incident(kind, name, partition, offset, expectedPartition, exception));
+    }
+
+    public void Report(in Incident incident)
+    {
+        Counters.Incidents[(int)incident.Kind]++;
+        Host.Report(incident);
     }
 
     public bool IsFailureOfOperator(Exception e) => !Host.HasFailed && e is not (ProcessingException or SerdeNotReadyException);

@@ -85,7 +85,7 @@ internal sealed class MemoryTask : ITaskHost
             for (int added = 0; added < recordsMax && positions[partition] < log.Count; added++)
                 Core.Add(log[positions[partition]++]);
             Core.SetPosition(partition, positions[partition], positions[partition] == log.Count);
-            Core.ConfirmEnds(partition, log.Count, log.Count);
+            Core.ConfirmEnd(partition, new PartitionEnd(log.Count, log.Count, application.NowMs));
         }
 
         if (Core.Partitions.All(partition => positions[partition] == application.Topics.Of(partition).Count))
@@ -161,8 +161,12 @@ internal sealed class MemoryTask : ITaskHost
     // The changelogs of a test keep all records.
     public void Expire(StoreDescription store, long beforeMs) { }
 
-    public void Send(in ProducerRecord record, StoreDescription? changelogOf) =>
-        uncommitted.Add(record with { Key = record.Key.ToArray(), Value = record.Value.ToArray() });
+    public void Send(in ProducerRecord record, StoreDescription? changelogOf)
+    {
+        int? partition = record.Partition
+            ?? (record.Key.HasValue ? Murmur2.Partition(record.Key.Span, PartitionCount(record.Topic)) : null);
+        uncommitted.Add(record with { Key = record.Key.ToArray(), Value = record.Value.ToArray(), Partition = partition });
+    }
 
     public void Start(AsyncCall call) => Calls.Add(call);
 

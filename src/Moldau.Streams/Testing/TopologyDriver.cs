@@ -46,6 +46,9 @@ public sealed class TopologyDriver
     /// <summary>Gets why calls are paused or keep failing, as <see cref="StreamsStatus.Problems"/> would. Each call of the driver tries them again.</summary>
     public IReadOnlyList<string> Problems => [.. Application.Tasks.SelectMany(static task => task.Core.Problems).Distinct()];
 
+    /// <summary>Gets the watermarks of all tasks, as <see cref="StreamsStatus.Watermarks"/> would.</summary>
+    public IReadOnlyList<WatermarkReport> Watermarks => [.. Application.Tasks.SelectMany(static task => task.Core.Watermarks)];
+
     internal MemoryApplication Application { get; }
 
     /// <summary>Writes a record to a source topic, and processes it.</summary>
@@ -100,7 +103,8 @@ public sealed class TopologyDriver
         IEnumerable<string> written = topology.SubTopologies.SelectMany(static sub =>
             sub.SinkTopics.Concat(sub.Stores.Select(static store => store.Topic))
         );
-        Check(topic, written.Append(topology.DeadLetterTopic).OfType<string>(), "write the topic");
+        if (!topology.Graph.ChoosesTopics)
+            Check(topic, written.Append(topology.DeadLetterTopic).OfType<string>(), "write the topic");
         (BoundSerde<TKey> keys, BoundSerde<TValue> values) = (
             SerdeOf<TKey>(topic, RecordPart.Key),
             SerdeOf<TValue>(topic, RecordPart.Value)

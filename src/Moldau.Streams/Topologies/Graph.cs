@@ -41,6 +41,18 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
     /// <summary>Gets the name that the application has given to each repartition topic.</summary>
     public Dictionary<string, string> RepartitionNames { get; } = [];
 
+    /// <summary>Gets the input topics that are read as tables.</summary>
+    public List<string> TableTopics { get; } = [];
+
+    /// <summary>Gets the allowed lag of the input topics that have one, in milliseconds.</summary>
+    public Dictionary<string, long> Lags { get; } = [];
+
+    /// <summary>Gets whether a sink chooses its topics by its records.</summary>
+    public bool ChoosesTopics { get; private set; }
+
+    /// <summary>Gets the name of the topic with the copies of the offsets. Kafka's application reset tool finds it by its suffix.</summary>
+    public string CheckpointTopic => $"{applicationId}-moldau-checkpoints-{ChangelogSuffix}";
+
     /// <summary>Gets the serializers of the topics of the application, for the test driver.</summary>
     public Dictionary<(SerializationContext Place, Type Type), object> TopicSerdes { get; } = [];
 
@@ -175,6 +187,8 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
             IsInternal = isInternal,
         };
         output.Step.SourceTopic = topic;
+        if (isTable)
+            TableTopics.Add(topic);
         output.Step.Wire = node =>
         {
             if (node.Task.Id.Partition < node.Task.Host.PartitionCount(topic))
@@ -192,8 +206,45 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
         step.SinkTopic = topic;
         bool needsKeys = false;
         bindings.Add(() => needsKeys = isInternal && !LeadsToOuterJoin(step, []));
-        step.Wire = node => node.Listen(input, new Sink<TKey, TValue>(node, boundKeys, boundValues, needsKeys).Receive);
+        step.Wire = node =>
+        {
+            var sink = new Sink<TKey, TValue>(node, needsKeys);
+            var target = new SinkTarget<TKey, TValue>(boundKeys, boundValues, node.Task.Host.PartitionCount(topic));
+            node.Listen(input, message => sink.Send(target, message));
+        };
     }
+
+    /// <summary>Adds a sink that writes each record to the topic which a function returns, and drops it for null.</summary>
+    public void Sink<TKey, TValue>(
+        Port<Message<TKey, TValue>> input,
+        Func<Message<TKey, TValue>, string?> topicOf,
+        SerdeChoice<TKey> keys,
+        SerdeChoice<TValue> values
+    )
+    {
+        Step step = Add("sink-by-record", null, input.Step);
+        ChoosesTopics = true;
+
+        // A type without a serializer fails the build, and not the first record.
+        Bind(keys, step.Name, RecordPart.Key, isInternal: false);
+        Bind(values, step.Name, RecordPart.Value, isInternal: false);
+        step.Wire = node =>
+        {
+            (var sink, var targets) = (new Sink<TKey, TValue>(node, needsKeys: false), new ChosenTopics<TKey, TValue>(this, keys, values));
+            node.Listen(input, message =>
+            {
+                if (topicOf(message) is { } topic)
+                    sink.Send(targets.Find(topic), message);
+                else
+                    node.Report(IncidentKind.NullKeyOrValue);
+            });
+        };
+    }
+
+    public bool IsInternal(string topic) =>
+        topic == CheckpointTopic
+        || RepartitionNames.ContainsKey(topic)
+        || Steps.Exists(step => step.Stores.Exists(store => store.Topic == topic));
 
     /// <summary>Passes records through a new repartition topic.</summary>
     public Port<Message<TKey, TValue>> Through<TKey, TValue>(

@@ -44,8 +44,9 @@ internal sealed class TimePlan
             {
                 GraceMs = graceMs,
             };
-            if (Array.FindAll(clocks, later => before[later].Contains(step)) is { Length: > 0 } held)
-                leads[step] = new(upstream, SourcesOf(upstream), SourcesOf(AcrossTopics(held))) { GraceMs = graceMs };
+            (Step[] held, string[] sources) = (Array.FindAll(clocks, later => before[later].Contains(step)), SourcesOf(upstream));
+            if (sources.Length > 0 && (held.Length > 0 || Array.TrueForAll(sources, IsBounded)))
+                leads[step] = new(upstream, sources, SourcesOf(AcrossTopics([.. held, step]))) { GraceMs = graceMs };
         }
 
         foreach ((StoreDefinition history, List<Step> joins) in graph.Histories)
@@ -72,8 +73,20 @@ internal sealed class TimePlan
     /// <summary>Returns the watermark up to which no join needs the replaced rows of a table.</summary>
     public WatermarkPlan Of(StoreDefinition history) => watermarks[history];
 
-    /// <summary>Returns the time that an operator follows while it is idle; null if its pending results hold back no later operator.</summary>
+    /// <summary>
+    /// Returns the time that an operator follows while it gets no records; null if it keeps the time of its own partition, whose lag is unknown,
+    /// and holds back no later operator with that.
+    /// </summary>
     public WatermarkPlan? LeadOf(Step step) => leads.GetValueOrDefault(step);
+
+    /// <summary>Returns how far the records of a topic may be behind those of other partitions.</summary>
+    public long LagOf(string topic) => graph.Lags.GetValueOrDefault(topic);
+
+    /// <summary>Returns the longest allowed lag of the topics whose records reach an operator.</summary>
+    public long LagBefore(Step step) => Of(step).Topics.Select(LagOf).Append(0).Max();
+
+    /// <summary>Returns whether it is known how far a partition of a topic can be behind the others: from watermarks, or from the application.</summary>
+    public bool IsBounded(string topic) => writers.ContainsKey(topic) || graph.Lags.ContainsKey(topic);
 
     private string[] SourcesOf(IEnumerable<Step> steps) =>
         [

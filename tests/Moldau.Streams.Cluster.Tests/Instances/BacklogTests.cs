@@ -32,7 +32,7 @@ public sealed class BacklogTests
                 1800,
                 (await kafka.ReadAllAsync("out")).Sum(static final => BinaryPrimitives.ReadInt64BigEndian(final.ValueBytes))
             );
-            Assert.False(one.HasLogged(611));
+            Assert.Empty(one.Status!.Problems);
         });
 
     [Fact]

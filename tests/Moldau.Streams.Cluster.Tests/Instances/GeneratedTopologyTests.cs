@@ -1,5 +1,6 @@
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.Protocol;
 using Moldau.Streams.Cluster.Tests.Disk;
 using Moldau.Streams.Tests;
 using Moldau.Streams.Tests.Generated;
@@ -9,7 +10,8 @@ namespace Moldau.Streams.Cluster.Tests.Instances;
 
 /// <summary>
 /// Runs generated topologies in instances on a simulated node, live or on a backlog, and compares them with LINQ. A seed chooses the speed of
-/// calls, commit intervals, caches, threads, crashes and deploys.
+/// calls, commit intervals, caches, threads, crashes, deploys and outages, which input is written in open or aborted transactions, and what
+/// compaction and retention remove during a stop.
 /// </summary>
 public sealed class GeneratedTopologyTests
 {
@@ -42,6 +44,7 @@ public sealed class GeneratedTopologyTests
             (this.kafka, random) = (kafka, kafka.Random);
             input = new GeneratedInput(
                 random,
+                kafka.Seed,
                 kafka.Time.GetUtcNow().AddHours(-3).ToUnixTimeMilliseconds(),
                 GeneratedApplication.OperatorsMax + 1
             );
@@ -52,17 +55,13 @@ public sealed class GeneratedTopologyTests
         public async Task PlayAsync(bool isLive)
         {
             int partitions = random.Next(1, 4);
-            foreach (string topic in GeneratedInput.Topics.Concat(["out", "tables", "failed"]))
+            await kafka.CreateTableAsync("rows", partitions);
+            foreach (string topic in GeneratedInput.Topics[..2].Concat(["out", "tables", "failed"]))
                 await kafka.CreateTopicAsync(topic, partitions);
+            bool hasLostRecords = input.Past.Count > 0 && await LosePastAsync(partitions);
             if (isLive)
                 await StartAsync();
-            foreach (ProducerRecord record in input.Events.Select(GeneratedInput.RecordOf))
-            {
-                await kafka.ProduceAsync(record);
-                if (isLive)
-                    await TroubleAsync(oneIn: 60);
-            }
-
+            await WriteAsync(isLive);
             if (!isLive)
                 await StartAsync();
             for (int i = 0; i < 20; i++)
@@ -76,7 +75,72 @@ public sealed class GeneratedTopologyTests
             }
 
             Assert.True(differences.Length == 0, $"{differences}\n{string.Join<Machine>('\n', machines)}");
+            await machines[0].UntilAsync(() => Shows("retention or a truncation") == hasLostRecords);
+            Assert.False(Shows("too late") || (input.Past.Count == 0 && Shows("compaction")), string.Join<Machine>('\n', machines));
         }
+
+        private bool Shows(string text) =>
+            machines
+                .SelectMany(static machine => machine.Status?.Problems ?? [])
+                .Any(each => each.Contains(text, StringComparison.Ordinal));
+
+        /// <summary>Stops the application halfway through the past of the table, and compacts that. Returns whether a stream loses a record too.</summary>
+        private async Task<bool> LosePastAsync(int partitions)
+        {
+            await StartAsync();
+            foreach ((int index, Event change) in input.Past.Index())
+            {
+                await kafka.ProduceAsync(input.RecordOf(change));
+                if (index != input.Past.Count / 2)
+                    continue;
+                await kafka.WaitAsync(10);
+                await Task.WhenAll(machines.Select(static machine => machine.StopAsync()));
+            }
+
+            ProducerRecord roll = input.RecordOf(new Event("rows", "z", 1, input.Past[^1].TimeMs + GeneratedInput.Tick));
+            await kafka.CompactAsync([.. Enumerable.Range(0, partitions).Select(partition => roll with { Partition = partition })]);
+            if (random.Next(2) == 0)
+                return false;
+            DeliveryReport lost = await kafka.ProduceAsync(input.RecordOf(input.Past[^1] with { Topic = "a", Value = 1 }));
+            await kafka.Client.Admin.Partitions.DeleteRecordsAsync(
+                new Dictionary<TopicPartition, long> { [lost.Partition] = lost.Offset + 1 }
+            );
+            return true;
+        }
+
+        /// <summary>Writes the input in its order. A transaction stays open for several records; an aborted one has copies of them.</summary>
+        private async Task WriteAsync(bool isLive)
+        {
+            string[] transactional = [.. GeneratedInput.Topics.Where(_ => random.Next(2) == 0)];
+            await using Producer committing = NewProducer("committing"),
+                aborting = NewProducer("aborting");
+            (Transaction? open, Transaction? doomed) = (null, null);
+            foreach (ProducerRecord record in input.Events.Select(input.RecordOf))
+            {
+                if (random.Next(20) == 0)
+                    await (doomed ??= await aborting.BeginTransactionAsync()).ProduceAsync(record);
+                if (transactional.Contains(record.Topic))
+                    await (open ??= await committing.BeginTransactionAsync()).ProduceAsync(record);
+                else
+                    await kafka.ProduceAsync(record);
+                if (isLive)
+                    await TroubleAsync(oneIn: 60);
+                if (random.Next(15) == 0)
+                    await EndAsync();
+            }
+
+            await EndAsync();
+
+            async Task EndAsync()
+            {
+                await (open?.CommitAsync() ?? Task.CompletedTask);
+                await (doomed?.AbortAsync() ?? Task.CompletedTask);
+                (open, doomed) = (null, null);
+            }
+        }
+
+        private Producer NewProducer(string id) =>
+            new(kafka.Client, new ProducerOptions { TransactionalId = id, TransactionTimeout = TimeSpan.FromMinutes(15) });
 
         private Machine NewMachine(string name)
         {
@@ -117,6 +181,14 @@ public sealed class GeneratedTopologyTests
             await kafka.WaitAsync(random.NextDouble() * (random.Next(10) == 0 ? 1 : 0.05));
             if (random.Next(oneIn) > 0)
                 return;
+            if (random.Next(4) == 0)
+            {
+                kafka.Pause(1);
+                await kafka.WaitAsync(random.Next(5, 45));
+                kafka.Resume(1);
+                return;
+            }
+
             bool isDeploy = random.Next(3) == 0;
             Machine[] ended = isDeploy ? machines : random.GetItems(machines, 1);
             foreach (Machine machine in ended)

@@ -13,6 +13,8 @@ internal static class Scenes
 
     public const string Checkpoints = "app-moldau-checkpoints-changelog";
 
+    private const string Never = "864000000";
+
     /// <summary>Options with which the output has every count, so that a gap or a repetition shows.</summary>
     public static readonly StreamsOptions EachUpdate = new() { CombineUpdates = false };
 
@@ -55,6 +57,52 @@ internal static class Scenes
 
     public static async Task<long> OffsetAsync(this SimulatedKafka kafka, string topic, OffsetSpec spec) =>
         (await kafka.Client.Admin.Partitions.ListOffsetsAsync([new TopicPartition(topic, 0)], spec)).Single().Offset;
+
+    /// <summary>Creates a compacted topic, which the cleaner leaves alone until <see cref="CompactAsync"/>.</summary>
+    public static Task CreateTableAsync(this SimulatedKafka kafka, string topic, int partitions = 1) =>
+        kafka.CreateTopicAsync(
+            topic,
+            partitions,
+            new Dictionary<string, string>
+            {
+                ["cleanup.policy"] = "compact",
+                ["min.cleanable.dirty.ratio"] = "0",
+                ["delete.retention.ms"] = "1000",
+                ["min.compaction.lag.ms"] = Never,
+            }
+        );
+
+    /// <summary>Has the cleaner remove all replaced rows and tombstones of a topic.</summary>
+    /// <param name="kafka">The cluster.</param>
+    /// <param name="rolls">For each partition, a record that begins new segments. All have the same key, which is not compacted.</param>
+    public static async Task CompactAsync(this SimulatedKafka kafka, params ProducerRecord[] rolls)
+    {
+        await ConfigureAsync(lag: "0", segment: "1");
+        for (int look = 0; !IsCompact(await kafka.ReadAllAsync(rolls[0].Topic)); look++)
+        {
+            // The cleaner returns to a tombstone only when there is more to clean.
+            Assert.InRange(look, 0, 10);
+            foreach (ProducerRecord roll in rolls)
+                await kafka.ProduceAsync(roll with { Timestamp = roll.Timestamp?.AddMilliseconds(2 * look) });
+            await kafka.WaitAsync(16);
+        }
+
+        await ConfigureAsync(lag: Never, segment: Never);
+
+        bool IsCompact(IReadOnlyList<TestRecord> records) =>
+            records
+                .GroupBy(static each => each.Key)
+                .All(key => key.Key == Encoding.UTF8.GetString(rolls[0].Key.Span) || key.ToArray() is [{ Value: not null }]);
+
+        async Task ConfigureAsync(string lag, string segment)
+        {
+            await kafka.Client.Admin.Configs.AlterAsync(
+                new ConfigResource(ConfigResourceType.Topic, rolls[0].Topic),
+                [new("min.compaction.lag.ms", ConfigOperation.Set, lag), new("segment.ms", ConfigOperation.Set, segment)]
+            );
+            await kafka.WaitAsync(1);
+        }
+    }
 
     public static Task WaitAsync(this SimulatedKafka kafka, double seconds) => kafka.AdvanceAsync(TimeSpan.FromSeconds(seconds));
 

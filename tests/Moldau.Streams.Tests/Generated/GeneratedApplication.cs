@@ -27,9 +27,16 @@ internal sealed class GeneratedApplication
     public GeneratedApplication(TopologyBuilder app, int seed, GeneratedInput input, Func<long, CancellationToken, Task> call)
     {
         (this.app, random, this.input, this.call) = (app, new Random(seed), input, call);
-        rows = app.DeadLetters("failed").Table<string, long>("rows");
+        Func<long, DateTimeOffset>? time = input.HasTimeInValues ? GeneratedInput.TimeOf : null;
+        rows = app.DeadLetters("failed").Table<string, long>("rows", time: time).Select(GeneratedInput.NumberOf);
         foreach (string topic in GeneratedInput.Topics[..2])
-            Add(new Flow(app.Stream<string, long>(topic), [.. input.Of(topic).Where(static each => each.Value is not null)]), topic);
+            Add(
+                new Flow(
+                    app.Stream<string, long>(topic, time).Select(GeneratedInput.NumberOf),
+                    [.. input.Of(topic).Where(static each => each.Value is not null)]
+                ),
+                topic
+            );
         for (int left = random.Next(2, OperatorsMax + 1); left > 0; left--)
             AddOperator(random.Next(3) > 0 ? flows[^1] : Any());
         AddSum(Any());

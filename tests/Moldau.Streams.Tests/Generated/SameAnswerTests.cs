@@ -47,9 +47,19 @@ public sealed class SameAnswerTests
         public Run(int seed, bool ignoresWatermarks)
         {
             (this.seed, random) = (seed, new Random(seed));
-            input = new GeneratedInput(random, 1_000_000, GeneratedApplication.OperatorsMax + 1);
+            input = new GeneratedInput(random, seed, 1_000_000, GeneratedApplication.OperatorsMax + 1);
             commitEvery = random.GetItems([2, 5, 40], 1)[0];
-            driver = new TopologyDriver(Version(), Vary(new() { Partitions = random.Next(1, 4), IgnoresWatermarks = ignoresWatermarks }));
+            driver = new TopologyDriver(
+                Version(),
+                Vary(
+                    new()
+                    {
+                        Partitions = random.Next(1, 4),
+                        IgnoresWatermarks = ignoresWatermarks,
+                        Start = At(100_000),
+                    }
+                )
+            );
         }
 
         private MemoryApplication Application => driver.Application;
@@ -62,7 +72,12 @@ public sealed class SameAnswerTests
             // An instance commits each task when it starts.
             await driver.CommitAllAsync();
             driver.Stop();
-            foreach (ProducerRecord record in input.Events.Select(GeneratedInput.RecordOf).OrderBy(each => Lags ? PartitionOf(each) : 0))
+            foreach (
+                ProducerRecord record in input
+                    .Past.Concat(input.Events)
+                    .Select(input.RecordOf)
+                    .OrderBy(each => Lags ? PartitionOf(each) : 0)
+            )
             {
                 await driver.WriteAsync(record);
                 await StepAsync(isLive ? random.Next(2 * Application.Tasks.Count) : 0);
