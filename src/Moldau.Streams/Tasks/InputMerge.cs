@@ -12,7 +12,7 @@ internal sealed class InputMerge(TaskContext task, SourceQueue[] sources, bool i
     // The default timeout of transactions.
     private const long UsualWaitMaxMs = 60_000;
 
-    private (SourceQueue Source, bool IsForLag, long SinceMs)? awaited;
+    private Wait? awaited;
 
     /// <inheritdoc cref="Contract.IStreamTask.AwaitsEnds"/>
     public bool AwaitsEnds { get; set; }
@@ -53,7 +53,7 @@ internal sealed class InputMerge(TaskContext task, SourceQueue[] sources, bool i
         {
             if (other.Count > 0 || other.IsInternal)
                 continue;
-            AwaitsEnds = chosen.HeadOffset >= chosen.Confirmed.Known;
+            AwaitsEnds = chosen.Position > chosen.Confirmed.Known && chosen.HeadOffset >= chosen.Confirmed.Known;
             if (AwaitsEnds)
                 return false;
             if (other.Position < other.Confirmed.End)
@@ -70,14 +70,17 @@ internal sealed class InputMerge(TaskContext task, SourceQueue[] sources, bool i
             }
         }
 
-        (AwaitsEnds, awaited) = (false, null);
+        AwaitsEnds = false;
+        awaited = null;
         return true;
     }
 
     private bool Await(SourceQueue source, bool isForLag)
     {
         if (awaited is not { } wait || wait.Source != source || wait.IsForLag != isForLag)
-            awaited = (source, isForLag, task.WallTimeMs);
+            awaited = new Wait(source, isForLag, task.WallTimeMs);
         return false;
     }
+
+    private sealed record Wait(SourceQueue Source, bool IsForLag, long SinceMs);
 }

@@ -261,20 +261,27 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
     private long AssignTime(in ConsumedRecord record, Maybe<TValue> value)
     {
         if (source.Time is not null && !value.HasValue && !task.IgnoresWatermarks)
-        {
-            // Its time moves no clock. But a row must stay for the records of other topics that were written before its deletion.
-            kind = TimeKind.Tombstone;
-            placeMs = Math.Max(0, TimestampMs < 0 || task.Sources.Count == 1 ? TimeMs : TimeAfter(WrittenMs(record) - TimestampMs));
-            return Math.Max(0, TimeMs);
-        }
-
+            return AssignToTombstone(record);
         long ownMs = OwnTime(record, value);
-        kind = IsFuture(record, ownMs) ? TimeKind.Future : TimeKind.Own;
-        if (kind == TimeKind.Own)
-            return placeMs = ownMs;
+        if (IsFuture(record, ownMs))
+            return AssignToFuture(record);
+        kind = TimeKind.Own;
+        return placeMs = ownMs;
+    }
 
-        // Time must also pass in a partition whose only producer has a wrong clock, so the intervals between such records count.
-        long elapsedMs = TimeMs < 0 ? EpochTime.MaxMs : record.TimestampMs - futureTimestampMs ?? 0;
+    // Its time moves no clock. But a row must stay for the records of other topics that were written before its deletion.
+    private long AssignToTombstone(in ConsumedRecord record)
+    {
+        kind = TimeKind.Tombstone;
+        placeMs = Math.Max(0, TimestampMs < 0 || task.Sources.Count == 1 ? TimeMs : TimeAfter(WrittenMs(record) - TimestampMs));
+        return Math.Max(0, TimeMs);
+    }
+
+    // Time must also pass in a partition whose only producer has a wrong clock, so the intervals between such records count.
+    private long AssignToFuture(in ConsumedRecord record)
+    {
+        kind = TimeKind.Future;
+        long elapsedMs = TimeMs < 0 ? EpochTime.MaxMs : (record.TimestampMs - futureTimestampMs) ?? 0;
         return placeMs = Math.Max(TimeMs, Math.Min(WrittenMs(record), TimeAfter(elapsedMs)));
     }
 
