@@ -45,6 +45,14 @@ public static class AvroEncoder
         }
     }
 
+    /// <summary>Writes a record as <see cref="Encode"/> does, provided that a schema other than its own keeps all of its values.</summary>
+    /// <exception cref="SchemaDataException">The schema has no such value, lacks a field that has one, or would change its meaning.</exception>
+    public static void EncodeLossless(AvroSchema schema, AvroRecord record, IBufferWriter<byte> target)
+    {
+        AvroLosses.Check(record.Schema, schema, record);
+        Encode(schema, record, target);
+    }
+
     /// <summary>Writes a value that is given as JSON, in either <see cref="AvroJsonStyle"/>.</summary>
     /// <exception cref="SchemaDataException">The schema has no such value.</exception>
     public static void EncodeJson(AvroSchema schema, string json, IBufferWriter<byte> target) =>
@@ -76,7 +84,7 @@ public static class AvroEncoder
     {
         if (record.Schema == schema)
             return record[field.Position];
-        if (record.Schema.Find(field.Name) is { } source)
+        if (AvroLosses.SourceOf(field, record.Schema) is { } source)
             return record[source.Position];
         return field.Default is { } value
             ? AvroJson.ReadDefault(field.Schema, value)

@@ -49,6 +49,11 @@ internal sealed class JsonDocuments
 
     public JsonPlace Root { get; }
 
+    /// <summary>Gets whether the schema is of draft 2019-09 or 2020-12.</summary>
+    public bool IsModern =>
+        TextOf(Root.Schema, "$schema") is { } draft
+        && (draft.Contains("2019-09", StringComparison.Ordinal) || draft.Contains("2020-12", StringComparison.Ordinal));
+
     /// <summary>Gets the budget for what is read more than once.</summary>
     public SchemaBudget Chars { get; }
 

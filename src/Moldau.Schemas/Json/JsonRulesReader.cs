@@ -51,12 +51,7 @@ internal sealed class JsonRulesReader
     private JsonRulesReader(JsonDocuments documents)
     {
         this.documents = documents;
-        isModern =
-            documents.Root.Schema.ValueKind == JsonValueKind.Object
-            && documents.Root.Schema.TryGetProperty("$schema", out JsonElement draft)
-            && draft.ValueKind == JsonValueKind.String
-            && draft.GetString() is { } address
-            && (address.Contains("2019-09", StringComparison.Ordinal) || address.Contains("2020-12", StringComparison.Ordinal));
+        isModern = documents.IsModern;
     }
 
     /// <exception cref="SchemaException">The schema is invalid.</exception>

@@ -13,6 +13,7 @@ public sealed class ParsedJsonSchema : ParsedSchema
     private readonly JsonElement root;
     private JsonRules? rules;
     private ParsedJsonSchema? normal;
+    private JsonConstraints? constraints;
 
     internal ParsedJsonSchema(string text, IReadOnlyList<ReferencedSchema> references, bool isNew)
         : this(JsonText.Parse(text), references, isNormal: false)
@@ -42,6 +43,19 @@ public sealed class ParsedJsonSchema : ParsedSchema
         root.ValueKind == JsonValueKind.Object && root.TryGetProperty("title", out JsonElement title) ? title.ToString() : null;
 
     private JsonRules Rules => rules ??= JsonRulesReader.Read(root, references);
+
+    /// <summary>Checks that the schema allows a value. As in the later drafts, <c>format</c> is not checked.</summary>
+    /// <param name="json">The value, as well-formed JSON in UTF-8.</param>
+    /// <exception cref="SchemaDataException">The schema forbids the value. The message names the place and the keyword.</exception>
+    /// <exception cref="SchemaException">The schema is invalid.</exception>
+    public void Validate(ReadOnlySpan<byte> json)
+    {
+        constraints ??= JsonConstraints.Read(OpenDocuments());
+        var value = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });
+        value.Read();
+        if (JsonValidation.Check(constraints, value) is { } violation)
+            throw new SchemaDataException($"the schema forbids the value: {violation.Describe(json)}");
+    }
 
     /// <summary>Returns the schema and those that it uses, for following references.</summary>
     internal JsonDocuments OpenDocuments() => new(root, references);
