@@ -35,6 +35,10 @@ public sealed class SchemaRegistryClient : IDisposable
     /// <summary>Gets the options.</summary>
     public SchemaRegistryOptions Options { get; }
 
+    /// <summary>Creates a client from properties with Confluent's names, see <see cref="SchemaRegistryOptions.From"/>.</summary>
+    /// <exception cref="FormatException">The address is missing, or a property has an invalid value.</exception>
+    public static SchemaRegistryClient Create(KafkaProperties properties) => new(SchemaRegistryOptions.From(properties));
+
     /// <summary>Registers a schema, unless the subject has it, and returns its id.</summary>
     /// <exception cref="SchemaRegistryException">The registry refuses the schema, or does not answer.</exception>
     public Task<int> RegisterAsync(

@@ -14,6 +14,9 @@ public sealed record SchemaRegistryOptions
     /// <summary>Gets the password.</summary>
     public string? Password { get; init; }
 
+    /// <summary>Gets a function that returns the <see cref="Password"/>, for one that is rotated. Called for each request.</summary>
+    public Func<CancellationToken, Task<string>>? PasswordProvider { get; init; }
+
     /// <summary>Gets a function that returns the token for a login with one (<c>bearer.auth.token</c>). Called for each request.</summary>
     public Func<CancellationToken, ValueTask<string>>? Token { get; init; }
 
@@ -75,5 +78,44 @@ public sealed record SchemaRegistryOptions
                             : throw new FormatException($"'{address}' is no address of a schema registry, such as http://localhost:8081")
                     ),
             ],
+        };
+
+    /// <summary>Returns the options that properties with Confluent's names describe, such as <c>schema.registry.url</c>.</summary>
+    /// <exception cref="FormatException">The address is missing, or a property has an invalid value.</exception>
+    public static SchemaRegistryOptions From(KafkaProperties properties)
+    {
+        SchemaRegistryOptions options = For(
+            properties["schema.registry.url"]
+                ?? throw new FormatException(
+                    "the schema registry has no address: set schema.registry.url, with a host in the section Kafka of its configuration"
+                )
+        );
+        // The login is that of basic.auth.user.info, or else that in the address.
+        properties.GetChoice("basic.auth.credentials.source", ("USER_INFO", true), ("URL", true));
+        string[]? login = properties["basic.auth.user.info"]?.Split(':', 2);
+        return options with
+        {
+            User = login?[0],
+            Password = login is [_] ? throw new FormatException("basic.auth.user.info: expected user:password") : login?[1],
+            Token = properties["bearer.auth.token"] is { } token ? _ => ValueTask.FromResult(token) : null,
+            AutoRegister = properties.GetFlag("auto.register.schemas") ?? options.AutoRegister,
+            UseLatestVersion = properties.GetFlag("use.latest.version") ?? options.UseLatestVersion,
+            Normalize = properties.GetFlag("normalize.schemas") ?? options.Normalize,
+            Naming = NamingOf(properties["value.subject.name.strategy"]) ?? options.Naming,
+            Retries = properties.GetInt("max.retries") ?? options.Retries,
+            RetryPause = properties.GetTime("retries.wait.ms") ?? options.RetryPause,
+            RequestTimeout = properties.GetTime("http.read.timeout.ms", minimum: 1) ?? options.RequestTimeout,
+        };
+    }
+
+    // Java's serializers take the names of their classes.
+    private static SubjectNaming? NamingOf(string? strategy) =>
+        strategy?[(strategy.LastIndexOf('.') + 1)..].ToUpperInvariant() switch
+        {
+            null => null,
+            "TOPIC" or "TOPICNAMESTRATEGY" => SubjectNaming.Topic,
+            "RECORD" or "RECORDNAMESTRATEGY" => SubjectNaming.Record,
+            "TOPICRECORD" or "TOPICRECORDNAMESTRATEGY" => SubjectNaming.TopicRecord,
+            _ => throw new KafkaPropertyException("value.subject.name.strategy", strategy, "expected Topic, Record or TopicRecord"),
         };
 }

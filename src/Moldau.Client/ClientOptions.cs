@@ -19,6 +19,13 @@ public sealed record ClientOptions
     /// </summary>
     public required IReadOnlyList<string> BootstrapServers { get; init; }
 
+    /// <summary>
+    /// Gets whether the client continues with another cluster that it finds at one of its addresses, for example after a failover by DNS
+    /// (<c>moldau.follow.cluster.change</c>). Offsets and records of the first cluster mean nothing there. Default false: the client refuses
+    /// brokers whose cluster id is not the one that it has seen first.
+    /// </summary>
+    public bool FollowClusterChange { get; init; }
+
     /// <summary>Gets the name of the client in the logs, metrics and quotas of brokers (<c>client.id</c>). Default <c>moldau</c>.</summary>
     public string ClientId { get; init; } = "moldau";
 

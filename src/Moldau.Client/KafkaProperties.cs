@@ -42,6 +42,7 @@ public sealed class KafkaProperties
         "reconnect.backoff.max.ms",
         "connections.max.idle.ms",
         "enable.metrics.push",
+        "moldau.follow.cluster.change",
         "security.protocol",
         "sasl.mechanism",
         "sasl.jaas.config",
@@ -111,6 +112,22 @@ public sealed class KafkaProperties
         "partition.assignment.strategy",
     ];
 
+    /// <summary>Gets the names of Confluent's serializers that Moldau.Client.Schemas reads.</summary>
+    internal static IReadOnlyList<string> RegistryNames { get; } =
+    [
+        "schema.registry.url",
+        "basic.auth.credentials.source",
+        "basic.auth.user.info",
+        "bearer.auth.token",
+        "auto.register.schemas",
+        "use.latest.version",
+        "normalize.schemas",
+        "value.subject.name.strategy",
+        "max.retries",
+        "retries.wait.ms",
+        "http.read.timeout.ms",
+    ];
+
     /// <summary>Gets the names in this set that have no effect.</summary>
     public IReadOnlyList<string> UnknownNames =>
         [.. values.Keys.Except(Names, StringComparer.Ordinal).Where(name => !IsBuiltIn(name, values[name])).Order(StringComparer.Ordinal)];
@@ -138,6 +155,7 @@ public sealed class KafkaProperties
             ReconnectBackoff = GetTime("reconnect.backoff.ms") ?? options.ReconnectBackoff,
             ReconnectBackoffMax = GetTime("reconnect.backoff.max.ms") ?? options.ReconnectBackoffMax,
             MetricsPush = GetFlag("enable.metrics.push") ?? options.MetricsPush,
+            FollowClusterChange = GetFlag("moldau.follow.cluster.change") ?? options.FollowClusterChange,
             // As in Java, -1 is no limit.
             ConnectionIdleMax =
                 this["connections.max.idle.ms"] == "-1"
@@ -356,14 +374,14 @@ public sealed class KafkaProperties
             );
     }
 
-    private int? GetInt(string key, long minimum = 0) => GetLong(key, minimum) is { } number ? (int)Math.Min(number, int.MaxValue) : null;
+    internal int? GetInt(string key, long minimum = 0) => GetLong(key, minimum) is { } number ? (int)Math.Min(number, int.MaxValue) : null;
 
-    private TimeSpan? GetTime(string key, long minimum = 0) =>
+    internal TimeSpan? GetTime(string key, long minimum = 0) =>
         GetLong(key, minimum) is { } number ? TimeSpan.FromMilliseconds(Math.Min(number, int.MaxValue)) : null;
 
-    private bool? GetFlag(string key) => GetChoice<bool?>(key, ("true", true), ("false", false));
+    internal bool? GetFlag(string key) => GetChoice<bool?>(key, ("true", true), ("false", false));
 
-    private T? GetChoice<T>(string key, params (string Name, T Value)[] choices)
+    internal T? GetChoice<T>(string key, params (string Name, T Value)[] choices)
     {
         if (this[key] is not { } text)
             return default;

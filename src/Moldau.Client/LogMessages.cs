@@ -47,4 +47,13 @@ internal static partial class LogMessages
         "No new access token. The current one is used until {Expiry:u}, and the request is repeated: {Reason}"
     )]
     public static partial void TokenNotRenewed(this ILogger logger, DateTimeOffset expiry, string reason);
+
+    [LoggerMessage(2050, LogLevel.Error, "A broker is not used: {Reason}")]
+    public static partial void ClusterRefused(this ILogger logger, string reason);
+
+    [LoggerMessage(2051, LogLevel.Warning, "The client leaves cluster {Former} for cluster {Current}, which it has found at {Host}:{Port}")]
+    public static partial void ClusterChanged(this ILogger logger, string former, string current, string host, int port);
+
+    [LoggerMessage(2052, LogLevel.Warning, "Records of topic '{Topic}' are not read completely as {Type}: {Reason}")]
+    public static partial void ValuesNotRead(this ILogger logger, string topic, Type type, string reason);
 }

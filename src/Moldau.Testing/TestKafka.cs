@@ -123,8 +123,10 @@ public sealed class TestKafka : IAsyncDisposable
     /// <exception cref="TimeoutException">There is none in time.</exception>
     public Task<T> NextAsync<T>(string topic) => records.NextAsync<T>(topic);
 
-    /// <summary>Returns all records that a topic has now, whatever <see cref="NextAsync(string)"/> has returned.</summary>
-    /// <exception cref="TimeoutException">The topic does not exist, or cannot be read in time.</exception>
+    /// <summary>
+    /// Returns all records that a topic has now, whatever <see cref="NextAsync(string)"/> has returned. Waits until open transactions end.
+    /// </summary>
+    /// <exception cref="TimeoutException">The topic does not exist, cannot be read in time, or has a transaction that stays open.</exception>
     public Task<IReadOnlyList<TestRecord>> ReadAllAsync(string topic) => records.ReadAllAsync(topic);
 
     /// <summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using Moldau.Client.Consuming;
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 
 namespace Moldau.Testing;
 
@@ -14,6 +15,7 @@ public sealed class TestRecord
         Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, record.TimestampMs));
         KeyBytes = record.Key.ToArray();
         ValueBytes = record.Value.ToArray();
+        RawHeaders = record.Headers;
         Headers =
         [
             .. record.Headers.ToArray().Select(static header => new KeyValuePair<string, byte[]?>(header.KeyText, header.Value.ToArray())),
@@ -46,6 +48,9 @@ public sealed class TestRecord
 
     /// <summary>Gets the headers in their order.</summary>
     public IReadOnlyList<KeyValuePair<string, byte[]?>> Headers { get; }
+
+    /// <summary>Gets the headers as deserializers get them.</summary>
+    internal RecordHeaders RawHeaders { get; }
 
     /// <inheritdoc/>
     public override string ToString() => $"{Partition}@{Offset}: {Key} = {Value}";

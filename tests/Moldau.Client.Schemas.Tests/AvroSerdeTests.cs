@@ -3,6 +3,7 @@ using Confluent.Kafka;
 using Confluent.SchemaRegistry;
 using Confluent.SchemaRegistry.Serdes;
 using Moldau.Client.Serialization;
+using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 using ConfluentContext = Confluent.Kafka.SerializationContext;
 
@@ -66,6 +67,43 @@ public sealed class AvroSerdeTests : IDisposable
         byte[] written = await new AvroSerializer<GenericRecord>(theirs).SerializeAsync(read, Context);
         Assert.Equal(ours, written);
         Assert.Equal("ü", (await registry.Avro().ReadAsync(written)).Get<string>("note"));
+    }
+
+    [Theory]
+    [InlineData("""{"name":"b","type":"long"}""", """{"name":"a","type":"long","default":0}""", "Line.b: the field has a value")]
+    [InlineData("""{"name":"b","type":"long"}""", """{"name":"b","type":"float"}""", "would be rounded")]
+    [InlineData(
+        """{"name":"b","type":{"type":"long","logicalType":"timestamp-millis"}}""",
+        """{"name":"b","type":["null",{"type":"long","logicalType":"timestamp-micros"}]}""",
+        "would be read as a TimestampMicros"
+    )]
+    [InlineData("""{"name":"b","type":"long","default":16777217}""", """{"name":"a","type":"long","default":0}""", null)]
+    [InlineData("""{"name":"b","type":"long"}""", """{"name":"a","aliases":["b"],"type":"long","default":0}""", null)]
+    public async Task The_latest_version_keeps_a_nested_value_or_is_refused(string ownField, string latestField, string? reason)
+    {
+        await registry.RegisterAsync(
+            "orders-value",
+            ParsedSchema.Parse(Moldau.Schemas.SchemaType.Avro, WithField(latestField)),
+            cancellation: TestContext.Current.CancellationToken
+        );
+        using var latest = new SchemaRegistryClient(registry.Options with { UseLatestVersion = true });
+        var own = (AvroRecordSchema)AvroSchema.Parse(WithField(ownField));
+        var line = new AvroRecord((AvroRecordSchema)((AvroArraySchema)own.Fields[0].Schema).Items) { ["b"] = 16_777_217L };
+        Task<byte[]> writing = latest.Avro().WriteAsync(new AvroRecord(own) { ["lines"] = new List<object?> { line } });
+        if (reason is not null)
+        {
+            Assert.Contains(reason, (await Assert.ThrowsAsync<SchemaDataException>(() => writing)).Message, StringComparison.Ordinal);
+            return;
+        }
+
+        // A renamed field is read under its new name, and one that is left out gets its default.
+        AvroRecord read = await (latestField.Contains("aliases", StringComparison.Ordinal) ? latest.Avro() : latest.Avro(own)).ReadAsync(
+            await writing
+        );
+        Assert.Equal(16_777_217L, ((AvroRecord)read.Get<List<object?>>("lines")[0]!)[0]);
+
+        static string WithField(string field) =>
+            $$$"""{"type":"record","name":"Order","fields":[{"name":"lines","type":{"type":"array","items":{"type":"record","name":"Line","fields":[{{{field}}}]}} }]}""";
     }
 
     public void Dispose()

@@ -4,6 +4,7 @@ using Confluent.Kafka;
 using Confluent.SchemaRegistry;
 using Confluent.SchemaRegistry.Serdes;
 using Moldau.Client.Serialization;
+using Moldau.Schemas;
 using ConfluentContext = Confluent.Kafka.SerializationContext;
 
 namespace Moldau.Client.Schemas.Tests;
@@ -44,6 +45,35 @@ public sealed partial class JsonSerdeTests : IDisposable
         Assert.Equal(5, (await ours.ReadAsync(written)).Number);
     }
 
+    [Fact]
+    public async Task A_value_that_its_schema_forbids_is_refused()
+    {
+        SchemaDataException derived = await Assert.ThrowsAsync<SchemaDataException>(() =>
+            registry.Json(ShopJson.Default.Basket).WriteAsync(new Basket([new Line("tea"), new Line(null!)]))
+        );
+        Assert.Contains("$.Lines[1].Article is null", derived.Message, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_given_or_the_latest_schema_is_checked(bool isLatest)
+    {
+        const string schema = """{"type":"object","properties":{"Number":{"type":"integer","minimum":1}}}""";
+        ISerde<Invoice> serde = registry.Json(ShopJson.Default.Invoice, schema);
+        await serde.WriteAsync(new Invoice { Number = 1 });
+        using var latest = new SchemaRegistryClient(registry.Options with { UseLatestVersion = true });
+        if (isLatest)
+            serde = latest.Json(ShopJson.Default.Invoice);
+        SchemaDataException refused = await Assert.ThrowsAsync<SchemaDataException>(() => serde.WriteAsync(new Invoice { Number = -5 }));
+        Assert.Contains("$.Number violates minimum", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Names_in_another_case_keep_their_values() =>
+        Assert.Equal(
+            42,
+            (await registry.Json(ShopJson.Default.Invoice).ReadAsync((byte[])[0, 0, 0, 0, 1, .. """{"number":42}"""u8])).Number
+        );
+
     public void Dispose()
     {
         registry.Dispose();
@@ -57,6 +87,10 @@ public sealed partial class JsonSerdeTests : IDisposable
         public string? Note { get; set; }
     }
 
-    [JsonSerializable(typeof(Invoice))]
+    internal sealed record Line(string Article);
+
+    internal sealed record Basket(List<Line> Lines);
+
+    [JsonSerializable(typeof(Invoice)), JsonSerializable(typeof(Basket))]
     internal sealed partial class ShopJson : JsonSerializerContext;
 }

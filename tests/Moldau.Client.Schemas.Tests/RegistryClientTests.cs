@@ -13,6 +13,58 @@ public sealed class RegistryClientTests : IDisposable
     private readonly RegistryServer server = new();
 
     [Fact]
+    public void Options_are_read_from_properties_with_Confluents_names()
+    {
+        SchemaRegistryOptions options = From(
+            "schema.registry.url=http://127.0.0.1:1 basic.auth.credentials.source=USER_INFO basic.auth.user.info=alice:a:b bearer.auth.token=t "
+                + "auto.register.schemas=false use.latest.version=true normalize.schemas=true max.retries=7 retries.wait.ms=8 http.read.timeout.ms=9 "
+                + "value.subject.name.strategy=io.confluent.kafka.serializers.subject.TopicRecordNameStrategy"
+        );
+        Assert.Equal(
+            (1, "alice", "a:b", SubjectNaming.TopicRecord),
+            (options.Addresses[0].Port, options.User, options.Password, options.Naming)
+        );
+        Assert.Equal(
+            (false, true, true, true),
+            (options.AutoRegister, options.UseLatestVersion, options.Normalize, options.Token is not null)
+        );
+        Assert.Equal((7, 8, 9), (options.Retries, options.RetryPause.Milliseconds, options.RequestTimeout.Milliseconds));
+        Assert.Contains(
+            "schema.registry.url",
+            Assert.Throws<FormatException>(() => From("max.retries=1")).Message,
+            StringComparison.Ordinal
+        );
+        Assert.ThrowsAny<FormatException>(() => From("schema.registry.url=http://127.0.0.1:1 basic.auth.credentials.source=SASL_INHERIT"));
+
+        static SchemaRegistryOptions From(string text) =>
+            SchemaRegistryOptions.From(
+                new KafkaProperties(
+                    text.Split(' ').Select(static pair => pair.Split('=')).ToDictionary(static pair => pair[0], static pair => pair[1])
+                )
+            );
+    }
+
+    [Fact]
+    public async Task Each_request_asks_the_provider_for_the_current_password()
+    {
+        int calls = 0;
+        using var rotating = new SchemaRegistryClient(
+            SchemaRegistryOptions.For(server.Address) with
+            {
+                User = "a",
+                PasswordProvider = _ => Task.FromResult($"{++calls}"),
+            }
+        );
+        foreach (string subject in (string[])["first", "second"])
+            await rotating.RegisterAsync(
+                subject,
+                ParsedSchema.Parse(SchemaType.Json, "{}"),
+                cancellation: TestContext.Current.CancellationToken
+            );
+        Assert.Equal(["Basic YTox", "Basic YToy"], server.Logins);
+    }
+
+    [Fact]
     public async Task Another_address_answers_if_the_first_one_does_not()
     {
         using SchemaRegistryClient registry = new($"http://127.0.0.1:{RegistryServer.FreePort()}, {server.Address}/");

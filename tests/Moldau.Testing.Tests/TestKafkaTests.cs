@@ -271,6 +271,31 @@ public sealed class TestKafkaTests
     }
 
     [Fact]
+    public Task ReadAll_waits_for_an_open_transaction_and_names_one_that_stays_open() =>
+        SimulatedKafka.RunAsync(
+            1,
+            async kafka =>
+            {
+                await using var producer = new Producer(kafka.Client, new ProducerOptions { TransactionalId = "copies" });
+                await kafka.CreateTopicAsync("copies", 1);
+                await using Transaction transaction = await producer.BeginTransactionAsync();
+                await transaction.ProduceAsync(new ProducerRecord("copies", "first"u8.ToArray()));
+                await kafka.ProduceAsync("copies", null, "second");
+                TimeoutException open = await Assert.ThrowsAsync<TimeoutException>(() => kafka.ReadAllAsync("copies"));
+                Assert.Contains("a transaction is still open", open.Message, StringComparison.Ordinal);
+                Task<IReadOnlyList<TestRecord>> reading = kafka.ReadAllAsync("copies");
+                await transaction.CommitAsync();
+                Assert.Equal(["first", "second"], (await reading).Select(static record => record.Value));
+            },
+            new SimulatedKafkaOptions
+            {
+                Nodes = 1,
+                Timeout = TimeSpan.FromSeconds(20),
+                LosesConnections = false,
+            }
+        );
+
+    [Fact]
     public async Task Markers_of_transactions_are_no_lag()
     {
         await using TestKafka kafka = await TestKafka.StartAsync();

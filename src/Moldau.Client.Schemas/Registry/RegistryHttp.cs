@@ -23,6 +23,8 @@ internal sealed class RegistryHttp : IDisposable
     {
         if (options.Addresses.Count == 0)
             throw new ArgumentException("the schema registry needs an address, such as http://localhost:8081", nameof(options));
+        if (options is { PasswordProvider: not null, User: null })
+            throw new ArgumentException("PasswordProvider needs a User", nameof(options));
         this.options = options;
 #pragma warning disable RS0030 // Programs without a clock of their own have that of the system.
         time = options.Time ?? TimeProvider.System;
@@ -96,20 +98,22 @@ internal sealed class RegistryHttp : IDisposable
 
     private async ValueTask<AuthenticationHeaderValue?> AuthorizeAsync(Uri address)
     {
-        if (options.Token is { } token)
+        string? password = options.Password;
+        try
         {
-            try
-            {
+            if (options.Token is { } token)
                 return new AuthenticationHeaderValue("Bearer", await token(CancellationToken.None));
-            }
-            catch (Exception error)
-            {
-                // Otherwise it would count as a fault of the record that needs the schema.
-                throw new SchemaRegistryException(null, 0, $"there is no token for the schema registry: {error.Message}", error);
-            }
+            if (options.PasswordProvider is { } provider)
+                password = await provider(CancellationToken.None);
+        }
+        catch (Exception error)
+        {
+            // Otherwise it would count as a fault of the record that needs the schema.
+            string missing = options.Token is null ? "password" : "token";
+            throw new SchemaRegistryException(null, 0, $"there is no {missing} for the schema registry: {error.Message}", error);
         }
 
-        string? login = options.User is { } user ? $"{user}:{options.Password}" : null;
+        string? login = options.User is { } user ? $"{user}:{password}" : null;
         if (login is null && address.UserInfo.Length > 0)
             login = Uri.UnescapeDataString(address.UserInfo);
         return login is null ? null : new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using Moldau.Client.Serialization;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
 
@@ -32,9 +33,14 @@ internal sealed class AvroSerde<T>(
         schemas.GetValue(reader ?? toRecord(value).Schema, static schema => ParsedSchema.Parse(SchemaType.Avro, schema.ToString()));
 
     protected override void Write(T value, ParsedSchema schema, IBufferWriter<byte> target) =>
-        AvroEncoder.Encode(((ParsedAvroSchema)schema).Schema, toRecord(value), target);
+        AvroEncoder.EncodeLossless(((ParsedAvroSchema)schema).Schema, toRecord(value), target);
 
-    protected override T Read(RegisteredSchema? schema, ReadOnlyMemory<byte> afterId, ReadOnlyMemory<byte> data)
+    protected override T Read(
+        RegisteredSchema? schema,
+        ReadOnlyMemory<byte> afterId,
+        ReadOnlyMemory<byte> data,
+        SerializationContext context
+    )
     {
         if (schema!.Schema is not ParsedAvroSchema)
             throw new FormatException($"the schema {schema.Id} of the data is {schema.Schema.Type}, not Avro");

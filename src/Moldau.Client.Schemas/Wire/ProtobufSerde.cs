@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using Moldau.Client.Serialization;
 using Moldau.Schemas;
 using Moldau.Schemas.Protobuf;
 
@@ -37,7 +38,12 @@ internal sealed class ProtobufSerde<T>(SchemaRegistryClient registry) : Registry
         value.WriteTo(target);
     }
 
-    protected override T Read(RegisteredSchema? schema, ReadOnlyMemory<byte> afterId, ReadOnlyMemory<byte> data)
+    protected override T Read(
+        RegisteredSchema? schema,
+        ReadOnlyMemory<byte> afterId,
+        ReadOnlyMemory<byte> data,
+        SerializationContext context
+    )
     {
         ReadOnlySpan<byte> message = afterId.Span;
         ProtoDecoder.ReadIndexes(ref message);

@@ -36,7 +36,7 @@ internal abstract class RegistrySerde<T>(SchemaRegistryClient registry) : ISerde
     public T Deserialize(ReadOnlyMemory<byte> data, SerializationContext context)
     {
         SchemaData split = SchemaData.Of(data);
-        return Read(NeedsWriterSchema ? split.SchemaIn(registry) : null, split.AfterId, split.Data);
+        return Read(NeedsWriterSchema ? split.SchemaIn(registry) : null, split.AfterId, split.Data, context);
     }
 
     /// <summary>Gets the registry of the schemas.</summary>
@@ -68,7 +68,13 @@ internal abstract class RegistrySerde<T>(SchemaRegistryClient registry) : ISerde
     /// <param name="schema">The schema with which it was written; null if it is not needed.</param>
     /// <param name="afterId">What follows the id. It is the data, unless the id is in a header.</param>
     /// <param name="data">The data.</param>
-    protected abstract T Read(RegisteredSchema? schema, ReadOnlyMemory<byte> afterId, ReadOnlyMemory<byte> data);
+    /// <param name="context">Where the value comes from.</param>
+    protected abstract T Read(
+        RegisteredSchema? schema,
+        ReadOnlyMemory<byte> afterId,
+        ReadOnlyMemory<byte> data,
+        SerializationContext context
+    );
 
     private async Task PrepareAsync(ParsedSchema schema, SerializationContext context, CancellationToken cancellation)
     {
@@ -88,6 +94,7 @@ internal abstract class RegistrySerde<T>(SchemaRegistryClient registry) : ISerde
 
         if (written.Count >= Limits.CachedSchemas)
             written.Clear();
-        written[(context, schema)] = found;
+        // Without the headers, which belong to a record.
+        written[(new SerializationContext(context.Topic, context.Part), schema)] = found;
     }
 }

@@ -32,6 +32,14 @@ public sealed record LogDirDescription(
     IReadOnlyList<LogDirReplica> Replicas
 )
 {
+    /// <summary>Throws if the call has failed for the directory.</summary>
+    /// <exception cref="KafkaException">The call has failed.</exception>
+    public void ThrowIfFailed()
+    {
+        if (Error != ErrorCode.None)
+            throw KafkaException.Of(Error, $"log directory {Path}");
+    }
+
     /// <summary>Gets whether the directory gets no new replicas (KIP-1066). False if the broker does not report it.</summary>
     public bool IsCordoned { get; init; }
 }

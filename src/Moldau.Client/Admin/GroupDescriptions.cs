@@ -29,6 +29,14 @@ public sealed record GroupDescription(
     IReadOnlyList<MemberDescription> Members
 )
 {
+    /// <summary>Throws if the call has failed for the group.</summary>
+    /// <exception cref="KafkaException">The call has failed.</exception>
+    public void ThrowIfFailed()
+    {
+        if (Error != ErrorCode.None)
+            throw KafkaException.Of(Error, $"group '{Id}'");
+    }
+
     /// <summary>Gets the type: <c>classic</c>, <c>consumer</c>, <c>share</c> or <c>streams</c>.</summary>
     public string Type { get; init; } = "";
 }
@@ -66,4 +74,13 @@ public sealed record CommittedOffset(
     int LeaderEpoch = -1,
     string? Metadata = null,
     ErrorCode Error = ErrorCode.None
-);
+)
+{
+    /// <summary>Throws if the call has failed for the partition.</summary>
+    /// <exception cref="KafkaException">The call has failed.</exception>
+    public void ThrowIfFailed()
+    {
+        if (Error != ErrorCode.None)
+            throw KafkaException.Of(Error, Partition.ToString());
+    }
+}

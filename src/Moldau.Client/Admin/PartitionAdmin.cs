@@ -47,7 +47,16 @@ public enum IsolationLevel : sbyte
 /// <param name="TimestampMs">The timestamp of the record; -1 for the start or end of the log.</param>
 /// <param name="LeaderEpoch">The leader epoch of the record; -1 if unknown.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or the error for this partition.</param>
-public sealed record ListedOffset(TopicPartition Partition, long Offset, long TimestampMs, int LeaderEpoch, ErrorCode Error);
+public sealed record ListedOffset(TopicPartition Partition, long Offset, long TimestampMs, int LeaderEpoch, ErrorCode Error)
+{
+    /// <summary>Throws if the call has failed for the partition.</summary>
+    /// <exception cref="KafkaException">The call has failed.</exception>
+    public void ThrowIfFailed()
+    {
+        if (Error != ErrorCode.None)
+            throw KafkaException.Of(Error, Partition.ToString());
+    }
+}
 
 /// <summary>Represents the state of an idempotent or transactional producer in a partition.</summary>
 /// <param name="ProducerId">The producer id.</param>

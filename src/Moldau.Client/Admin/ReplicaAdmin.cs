@@ -17,7 +17,16 @@ public enum ElectionType : sbyte
 /// <param name="Partition">The partition.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/> for success, otherwise the error code.</param>
 /// <param name="Message">The error message of the broker, if there is one.</param>
-public sealed record PartitionResult(TopicPartition Partition, ErrorCode Error, string? Message);
+public sealed record PartitionResult(TopicPartition Partition, ErrorCode Error, string? Message)
+{
+    /// <summary>Throws if the call has failed for the partition.</summary>
+    /// <exception cref="KafkaException">The call has failed.</exception>
+    public void ThrowIfFailed()
+    {
+        if (Error != ErrorCode.None)
+            throw KafkaException.Of(Error, Partition.ToString(), Message);
+    }
+}
 
 /// <summary>Represents a reassignment in progress.</summary>
 /// <param name="Partition">The partition.</param>

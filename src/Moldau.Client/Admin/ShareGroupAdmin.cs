@@ -17,7 +17,16 @@ public sealed record ShareGroupOffset(
     int LeaderEpoch = -1,
     long Lag = -1,
     ErrorCode Error = ErrorCode.None
-);
+)
+{
+    /// <summary>Throws if the call has failed for the partition.</summary>
+    /// <exception cref="KafkaException">The call has failed.</exception>
+    public void ThrowIfFailed()
+    {
+        if (Error != ErrorCode.None)
+            throw KafkaException.Of(Error, Partition.ToString());
+    }
+}
 
 /// <summary>Reads and changes the offsets of share groups (KIP-932). See <see cref="AdminClient"/>.</summary>
 public sealed class ShareGroupAdmin

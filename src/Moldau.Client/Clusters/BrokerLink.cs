@@ -13,6 +13,7 @@ internal sealed class BrokerLink(
     ITransport transport,
     IScheduler scheduler,
     ClientOptions options,
+    ClusterIdentity identity,
     ConnectionMeter? meter
 )
 {
@@ -217,6 +218,7 @@ internal sealed class BrokerLink(
             if (wait > TimeSpan.Zero)
                 await scheduler.Delay(wait, ended);
             KafkaConnection opened = await KafkaConnection.OpenAsync(transport, scheduler, endpoint.Host, endpoint.Port, options, ended);
+            await identity.CheckAsync(opened, endpoint, ended);
             opened.LimitIdleTime();
             opened.Patience = Patience;
             opened.Requested = Requested;

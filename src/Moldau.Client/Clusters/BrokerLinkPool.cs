@@ -10,12 +10,14 @@ namespace Moldau.Client.Clusters;
 /// <param name="transport">Opens the connections.</param>
 /// <param name="scheduler">Runs their loops.</param>
 /// <param name="options">The options of the client.</param>
+/// <param name="identity">Refuses the brokers of other clusters.</param>
 /// <param name="meterOf">Returns the meter for the connections of a producer or consumer; null if they are not measured.</param>
 /// <param name="silence">Finds the brokers that have stopped answering.</param>
 internal sealed class BrokerLinkPool(
     ITransport transport,
     IScheduler scheduler,
     ClientOptions options,
+    ClusterIdentity identity,
     Func<int, ConnectionMeter?> meterOf,
     SilentBrokers silence
 )
@@ -27,7 +29,7 @@ internal sealed class BrokerLinkPool(
         .. options
             .BootstrapServers.Select(HostAndPort.Parse)
             .Select((at, index) => new BrokerEndpoint(-1 - index, at.Host, at.Port))
-            .Select(at => new BrokerLink(at, transport, scheduler, options, null)
+            .Select(at => new BrokerLink(at, transport, scheduler, options, identity, null)
             {
                 Patience = PatienceWith(at, scheduler, options),
                 Requested = silence.Watch,
@@ -208,7 +210,7 @@ internal sealed class BrokerLinkPool(
                 Retire(link, owner);
             }
 
-            return links[key] = new BrokerLink(broker, transport, scheduler, options, meterOf(owner))
+            return links[key] = new BrokerLink(broker, transport, scheduler, options, identity, meterOf(owner))
             {
                 Purpose = purpose,
                 Requested = silence.Watch,

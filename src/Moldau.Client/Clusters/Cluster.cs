@@ -41,7 +41,8 @@ internal sealed class Cluster
         Scheduler = scheduler = DetachedScheduler.Of(scheduler);
         Metrics = new MetricsPusher(this);
         Silent = new SilentBrokers(this);
-        Links = new BrokerLinkPool(transport, scheduler, options, Metrics.ConnectionsOf, Silent);
+        var identity = new ClusterIdentity(options, scheduler.Time, Logger);
+        Links = new BrokerLinkPool(transport, scheduler, options, identity, Metrics.ConnectionsOf, Silent);
         Retries = new Retries(scheduler, options);
         Coordinators = new CoordinatorFinder(this);
         interests = new TopicInterests(scheduler.Time);

@@ -83,6 +83,14 @@ public sealed record TopicMetadata(string Name, Uuid Id, ErrorCode Error, bool I
 {
     internal TopicUse Use { get; } = new();
 
+    /// <summary>Throws if the call has failed for the topic.</summary>
+    /// <exception cref="KafkaException">The call has failed.</exception>
+    public void ThrowIfFailed()
+    {
+        if (Error != ErrorCode.None)
+            throw KafkaException.Of(Error, $"topic '{Name}'");
+    }
+
     /// <summary>Returns the partition with a number; null if it does not exist.</summary>
     public PartitionMetadata? Partition(int number)
     {

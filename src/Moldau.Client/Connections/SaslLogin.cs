@@ -52,13 +52,14 @@ internal sealed class SaslLogin(KafkaConnection connection, ClientOptions option
             return new BearerClient(token.Value, token.Extensions);
         }
 
+        SaslOptions login = await CredentialCallbacks.WithPasswordAsync(sasl, scheduler.Time).OrCancelled(cancellation);
         ISaslClient? exchange = null;
         KafkaException? failure = null;
         await scheduler.RunBlocking(() =>
         {
             try
             {
-                exchange = SaslClients.Create(sasl, broker[..broker.LastIndexOf(':')], scheduler);
+                exchange = SaslClients.Create(login, broker[..broker.LastIndexOf(':')], scheduler);
             }
             catch (KafkaException e)
             {

@@ -490,6 +490,9 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     /// <summary>Leaves the commits to a transaction, until <see cref="EndTransaction"/>.</summary>
     internal void BeginTransaction() => isInTransaction = true;
 
+    /// <summary>Returns a log for what the deserializers of a typed consumer leave out.</summary>
+    internal Serialization.ReadLossLog NewLossLog() => new(cluster.Logger);
+
     /// <summary>Begins a call for a transaction.</summary>
     /// <exception cref="InvalidOperationException">Another call of the consumer is in progress.</exception>
     internal CallGuard.Scope EnterTransaction() => calls.Enter();

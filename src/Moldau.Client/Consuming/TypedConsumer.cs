@@ -25,7 +25,7 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
     public Consumer(Consumer consumer, IDeserializer<TKey> keys, IDeserializer<TValue> values)
     {
         Untyped = consumer;
-        deserializer = new RecordDeserializer<TKey, TValue>(keys, values, Advice);
+        deserializer = new RecordDeserializer<TKey, TValue>(keys, values, consumer.NewLossLog(), Advice);
     }
 
     /// <summary>Initializes a typed consumer with the deserializers of a set.</summary>
@@ -33,7 +33,12 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
     /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
     public Consumer(KafkaClient client, ConsumerOptions options, SerdeSet serdes)
     {
-        deserializer = new RecordDeserializer<TKey, TValue>(serdes.Get<TKey>(), serdes.Get<TValue>(), Advice);
+        deserializer = new RecordDeserializer<TKey, TValue>(
+            serdes.Get<TKey>(),
+            serdes.Get<TValue>(),
+            new ReadLossLog(client.Cluster.Logger),
+            Advice
+        );
         Untyped = new Consumer(client, options);
     }
 
@@ -94,7 +99,14 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
     /// <exception cref="SerializationException">The key or value cannot be read.</exception>
     public ValueTask<ConsumedRecord<TKey, TValue>> DeserializeAsync(in ConsumedRecord record, CancellationToken cancellation = default)
     {
-        ValueTask preparing = deserializer.PrepareAsync(record.Partition, record.Offset, record.Key, record.Value, cancellation);
+        ValueTask preparing = deserializer.PrepareAsync(
+            record.Partition,
+            record.Offset,
+            record.Key,
+            record.Value,
+            record.Headers,
+            cancellation
+        );
         return preparing.IsCompletedSuccessfully ? ValueTask.FromResult(Read(record)) : PrepareAndReadAsync(preparing, record);
     }
 
@@ -137,8 +149,8 @@ public sealed class Consumer<TKey, TValue> : IConsumer<TKey, TValue>, IAsyncDisp
     private ConsumedRecord<TKey, TValue> Read(in ConsumedRecord record) =>
         new(
             record,
-            deserializer.ReadKey(record.Partition, record.Offset, record.Key),
-            deserializer.ReadValue(record.Partition, record.Offset, record.Value)
+            deserializer.ReadKey(record.Partition, record.Offset, record.Key, record.Headers),
+            deserializer.ReadValue(record.Partition, record.Offset, record.Value, record.Headers)
         );
 
     private static string Advice(long offset) => $"To skip the record, call Seek with offset {offset + 1}";

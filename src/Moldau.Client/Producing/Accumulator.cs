@@ -285,7 +285,7 @@ internal sealed class Accumulator(ProducerOptions options, IScheduler scheduler)
     }
 
     private ProducerBatch NewPart(ProducerBatch batch, int first, long reservedBytes) =>
-        new(batch.Partition, NewBuilder(batch.Partition.Topic), batch.CreatedAt)
+        new(batch.Partition, NewBuilder(batch.Partition.Topic), batch.CreatedAt, batch)
         {
             First = first,
             Order = batch.Order,

@@ -30,6 +30,9 @@ internal sealed class BatchCompleter(Cluster cluster, Accumulator accumulator, P
     /// <summary>Gets or sets what is called before a batch fails.</summary>
     public Action<KafkaException> Failing { get; set; } = static _ => { };
 
+    /// <summary>Gets the failures that nobody has awaited.</summary>
+    public UnobservedFailures Unobserved { get; } = new();
+
     /// <summary>Gets the number of batches whose deliveries are completed.</summary>
     public long Completed => Interlocked.Read(ref completed);
 
@@ -218,6 +221,9 @@ internal sealed class BatchCompleter(Cluster cluster, Accumulator accumulator, P
         if (batch.Outcome.IsCompleted)
             return;
         Failing(reason);
+        // Before the deliveries fail, which ends a flush. The commit of a transaction reports its failures.
+        if (!isTransactional && options.ThrowOnUnobservedFailures)
+            batch.Observed.Fail(batch.First, records, reason, Unobserved);
         if (!batch.Fail(reason))
             return;
         Report(batch, records, -1, reason);

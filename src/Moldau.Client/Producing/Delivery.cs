@@ -11,7 +11,7 @@ public readonly record struct DeliveryReport(TopicPartition Partition, long Offs
 
 /// <summary>
 /// Represents the delivery of a record that is in the buffer. Awaiting it returns the <see cref="DeliveryReport"/>, or throws if the record
-/// was not delivered.
+/// was not delivered. If nobody awaits it, <see cref="Producer.FlushAsync"/> or the disposal of the producer throws instead.
 /// </summary>
 public readonly struct Delivery
 {
@@ -39,14 +39,20 @@ public readonly struct Delivery
     public TopicPartition Partition => batch.Partition;
 
     /// <summary>Gets whether the record was delivered or has failed.</summary>
-    public bool IsCompleted
+    public bool IsCompleted => Outcome.IsCompleted;
+
+    /// <summary>Gets whether the record is in the log.</summary>
+    internal bool IsDelivered => Outcome.IsCompletedSuccessfully;
+
+    // That of the batch which contains the record now.
+    private Task<BatchOutcome> Outcome
     {
         get
         {
             ProducerBatch at = batch;
             while (at.Outcome is { IsCompletedSuccessfully: true, Result.Parts: { } parts })
                 at = parts.Of(index);
-            return at.Outcome.IsCompleted;
+            return at.Outcome;
         }
     }
 
@@ -55,6 +61,7 @@ public readonly struct Delivery
     /// log.</exception>
     public async Task<DeliveryReport> AsTask()
     {
+        batch.Observed.Add(index);
         ProducerBatch at = batch;
         BatchOutcome outcome = await at.Outcome;
         while (outcome.Parts is { } parts)
@@ -65,4 +72,13 @@ public readonly struct Delivery
 
     /// <summary>Gets the awaiter, for <c>await</c>.</summary>
     public TaskAwaiter<DeliveryReport> GetAwaiter() => AsTask().GetAwaiter();
+
+    /// <summary>Takes the report of a failure over from the producer. Returns false if none is left to report.</summary>
+    internal bool TakeOver()
+    {
+        if (IsDelivered || (IsCompleted && batch.Observed.Contains(index)))
+            return false;
+        batch.Observed.Add(index);
+        return true;
+    }
 }

@@ -64,12 +64,15 @@ public sealed class Producer : IProducer, IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The producer is closed, or was closed during the call.</exception>
     /// <exception cref="InvalidOperationException">The producer has a <see cref="ProducerOptions.TransactionalId"/>: records are added to a
     /// <see cref="Transaction"/>.</exception>
-    public ValueTask<Delivery> EnqueueAsync(in ProducerRecord record, CancellationToken cancellation = default) =>
-        transactions is null
-            ? AppendAsync(record, cancellation)
-            : throw new InvalidOperationException(
+    public ValueTask<Delivery> EnqueueAsync(in ProducerRecord record, CancellationToken cancellation = default)
+    {
+        if (transactions is not null)
+            throw new InvalidOperationException(
                 "the producer has a TransactionalId: call BeginTransactionAsync, and EnqueueAsync or ProduceAsync of the Transaction"
             );
+        ValueTask<Delivery> appending = AppendAsync(record, cancellation);
+        return EnqueuedRecords.Current?.Add(appending) ?? appending;
+    }
 
     /// <summary>
     /// Begins a transaction, to which records are added with <see cref="Transaction.EnqueueAsync"/>. One transaction can be open at a time.
@@ -137,47 +140,31 @@ public sealed class Producer : IProducer, IAsyncDisposable
 
     /// <summary>
     /// Sends the records of all earlier calls without lingering, and waits until each of them was delivered or has failed. Includes records
-    /// that wait for metadata or for free memory. Does not throw for failed records.
+    /// that wait for metadata or for free memory.
     /// </summary>
+    /// <exception cref="KafkaException">Records have failed whose <see cref="Delivery"/> nobody has awaited, see
+    /// <see cref="ProducerOptions.ThrowOnUnobservedFailures"/>. Each failure is reported once.</exception>
     public async Task FlushAsync(CancellationToken cancellation = default)
     {
-        List<Task> appends = waiting.Appends();
-        await FlushBufferAsync(cancellation);
-        if (appends.Count == 0)
-            return;
-        // A topic can be missing for a long time, in which other records linger as usual.
-        await WaitForAllAsync(appends, cancellation);
-        await FlushBufferAsync(cancellation);
+        await DrainAsync(cancellation);
+        sender.Unobserved.ThrowIfAny();
     }
 
     /// <summary>Refuses further records, delivers those in the buffer, and closes the connections.</summary>
-    /// <param name="cancellation">Fails the remaining records, whose <see cref="Delivery"/> throws. The call itself does not throw.</param>
+    /// <param name="cancellation">Fails the remaining records, whose <see cref="Delivery"/> throws. The call itself does not throw then.</param>
+    /// <inheritdoc cref="FlushAsync" path="/exception"/>
     public async Task CloseAsync(CancellationToken cancellation = default)
     {
-        using CancellationTokenRegistration registration = cancellation.UnsafeRegister(
-            static source => ((CancellationTokenSource)source!).Cancel(),
-            abandoning
-        );
-        if (Interlocked.Exchange(ref closed, 1) != 0)
-        {
-            await ended.Task;
-            return;
-        }
-
-        try
-        {
-            await EndAsync();
-        }
-        finally
-        {
-            ended.SetResult();
-        }
+        await EndOnceAsync(cancellation);
+        if (!cancellation.IsCancellationRequested)
+            sender.Unobserved.ThrowIfAny();
     }
 
     /// <summary>
     /// Closes the producer, as <see cref="CloseAsync"/> does. Fails the remaining records if none was delivered for
     /// <see cref="ProducerOptions.CloseTimeout"/>.
     /// </summary>
+    /// <inheritdoc cref="FlushAsync" path="/exception"/>
     public async ValueTask DisposeAsync()
     {
         Task close = CloseAsync();
@@ -199,6 +186,39 @@ public sealed class Producer : IProducer, IAsyncDisposable
         foreach (Task task in tasks)
             await task.OrCancelled(cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    private async Task DrainAsync(CancellationToken cancellation)
+    {
+        List<Task> appends = waiting.Appends();
+        await FlushBufferAsync(cancellation);
+        if (appends.Count == 0)
+            return;
+        // A topic can be missing for a long time, in which other records linger as usual.
+        await WaitForAllAsync(appends, cancellation);
+        await FlushBufferAsync(cancellation);
+    }
+
+    private async Task EndOnceAsync(CancellationToken cancellation)
+    {
+        using CancellationTokenRegistration registration = cancellation.UnsafeRegister(
+            static source => ((CancellationTokenSource)source!).Cancel(),
+            abandoning
+        );
+        if (Interlocked.Exchange(ref closed, 1) != 0)
+        {
+            await ended.Task;
+            return;
+        }
+
+        try
+        {
+            await EndAsync();
+        }
+        finally
+        {
+            ended.SetResult();
+        }
     }
 
     private async Task FlushBufferAsync(CancellationToken cancellation)
@@ -226,7 +246,7 @@ public sealed class Producer : IProducer, IAsyncDisposable
         accumulator.Close();
         try
         {
-            await FlushAsync(abandoning.Token);
+            await DrainAsync(abandoning.Token);
         }
         catch (OperationCanceledException)
         {

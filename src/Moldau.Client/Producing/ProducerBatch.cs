@@ -19,7 +19,7 @@ internal sealed record BatchParts(ProducerBatch First, ProducerBatch Second)
 /// Represents a batch of records for one partition. The accumulator's lock guards the state. After the batch is sealed, only the sender
 /// uses its bytes.
 /// </summary>
-internal sealed class ProducerBatch(TopicPartition partition, RecordBatchBuilder builder, long createdAt)
+internal sealed class ProducerBatch(TopicPartition partition, RecordBatchBuilder builder, long createdAt, ProducerBatch? whole = null)
 {
     private readonly TaskCompletionSource<BatchOutcome> outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Memory<byte> bytes;
@@ -35,6 +35,9 @@ internal sealed class ProducerBatch(TopicPartition partition, RecordBatchBuilder
     public long CreatedAt => createdAt;
 
     public Task<BatchOutcome> Outcome => outcome.Task;
+
+    /// <summary>Gets the records whose deliveries were awaited, which the parts of a split batch share.</summary>
+    public ObservedRecords Observed { get; } = whole?.Observed ?? new();
 
     /// <summary>Gets the index of the first record, which is not 0 in the second half of a split batch.</summary>
     public int First { get; init; }

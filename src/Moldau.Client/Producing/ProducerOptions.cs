@@ -116,6 +116,12 @@ public sealed record ProducerOptions
     } = TimeSpan.FromSeconds(15);
 
     /// <summary>
+    /// Gets whether <see cref="Producer.FlushAsync"/> and closing throw if records have failed whose <see cref="Delivery"/> nobody has
+    /// awaited. Default true. Set it to false if the program awaits its deliveries only afterwards, or may lose records.
+    /// </summary>
+    public bool ThrowOnUnobservedFailures { get; init; } = true;
+
+    /// <summary>
     /// Gets whether records carry the trace context in their headers (<c>traceparent</c>, <c>tracestate</c> and <c>baggage</c>, as defined by
     /// W3C): that of their own activity, or of <see cref="System.Diagnostics.Activity.Current"/> if no listener samples them. It replaces the
     /// context that a record has. Default false.

@@ -69,6 +69,9 @@ internal sealed class Sender
     /// <summary>Gets the number of batches whose deliveries are completed.</summary>
     public long Completed => outcomes.Completed;
 
+    /// <inheritdoc cref="BatchCompleter.Unobserved"/>
+    public UnobservedFailures Unobserved => outcomes.Unobserved;
+
     /// <summary>Wakes the loop to check for ready batches.</summary>
     public void Wake() => work.Set();
 

@@ -121,7 +121,7 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>
         CancellationToken cancellation
     )
     {
-        ArrayBufferWriter<byte> buffer = RecordBuffer.Take();
+        RecordBuffer buffer = RecordBuffer.Take();
         ProducerRecord written;
         try
         {
@@ -137,24 +137,26 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>
             : transaction.AppendAsync(written, cancellation);
         // A call that waits for metadata or memory copies the record later. Its buffer is left to the garbage collector.
         if (appending.IsCompletedSuccessfully)
-            RecordBuffer.Return(buffer);
+            buffer.Return();
         return appending;
     }
 
-    private ProducerRecord Write(string topic, in ProducerRecord<TKey, TValue> record, ArrayBufferWriter<byte> buffer)
+    private ProducerRecord Write(string topic, in ProducerRecord<TKey, TValue> record, RecordBuffer buffer)
     {
+        buffer.Headers.AddRange(record.Headers.Span);
+        var headers = new SerializationHeaders(buffer.Headers);
         if (record.Key is not null)
-            Write(keys, record.Key, buffer, new SerializationContext(topic, RecordPart.Key));
-        int keyBytes = buffer.WrittenCount;
+            Write(keys, record.Key, buffer.Bytes, new SerializationContext(topic, RecordPart.Key) { Headers = headers });
+        int keyBytes = buffer.Bytes.WrittenCount;
         if (record.Value is not null)
-            Write(values, record.Value, buffer, new SerializationContext(topic, RecordPart.Value));
-        ReadOnlyMemory<byte> written = buffer.WrittenMemory;
+            Write(values, record.Value, buffer.Bytes, new SerializationContext(topic, RecordPart.Value) { Headers = headers });
+        ReadOnlyMemory<byte> written = buffer.Bytes.WrittenMemory;
         NullableBytes key = record.Key is null ? NullableBytes.Null : written[..keyBytes];
         NullableBytes value = record.Value is null ? NullableBytes.Null : written[keyBytes..];
         return new ProducerRecord(topic, key, value)
         {
             Partition = record.Partition,
-            Headers = record.Headers,
+            Headers = buffer.SealHeaders(),
             Timestamp = record.Timestamp,
         };
     }

@@ -40,6 +40,13 @@ public sealed record SaslOptions
     /// </summary>
     public string? Password { get; init; }
 
+    /// <summary>
+    /// Gets the callback that returns the <see cref="Password"/>, for one that is rotated while the application runs. The client calls it for
+    /// each login, also several times at once, so it should cache what it fetches. Open connections keep their session.
+    /// </summary>
+    /// <remarks>If the callback throws, the login fails as described at <see cref="TokenProvider"/>.</remarks>
+    public Func<CancellationToken, Task<string>>? PasswordProvider { get; init; }
+
     /// <summary>Gets whether <see cref="UserName"/> is the id of a delegation token. Only for SCRAM.</summary>
     public bool IsToken { get; init; }
 
@@ -98,7 +105,7 @@ public sealed record SaslOptions
         JaasEntry? login = null;
         if (Text("sasl.jaas.config") is { } module)
         {
-            options = options with { JaasConfig = module, UserName = null, Password = null, IsToken = false };
+            options = options with { JaasConfig = module, UserName = null, Password = null, PasswordProvider = null, IsToken = false };
             login = options.ReadLogin();
         }
 

@@ -17,7 +17,6 @@ internal sealed class SaslTokens(SaslOptions options)
     private static readonly ConditionalWeakTable<SaslOptions, SaslTokens> Shared = new();
 
     private readonly Lock gate = new();
-    private readonly TokenEndpoint endpoint = new(options);
     private Task<Issued>? renewal;
     private Task<OAuthToken>? call;
     private Issued? last;
@@ -98,6 +97,7 @@ internal sealed class SaslTokens(SaslOptions options)
     {
         if (options.TokenProvider is { } provider)
             return await AskAsync(provider, scheduler);
+        var endpoint = new TokenEndpoint(await CredentialCallbacks.WithPasswordAsync(options, scheduler.Time));
         string? text = null;
         KafkaException? failure = null;
         DateTimeOffset now = scheduler.Time.GetUtcNow();
@@ -121,31 +121,16 @@ internal sealed class SaslTokens(SaslOptions options)
     // A call that takes too long fails its callers. No second one begins beside it, and its late result is used.
     private async Task<OAuthToken> AskAsync(Func<CancellationToken, Task<OAuthToken>> provider, IScheduler scheduler)
     {
-        using var limit = new CancellationTokenSource(Limits.TokenProviderTime, scheduler.Time);
-        try
-        {
-            if (call is null or { IsCompleted: true, IsCompletedSuccessfully: false })
-                call = provider(limit.Token);
-            OAuthToken token = await call.OrCancelled(limit.Token);
-            call = null;
-            return ProblemOf(token, scheduler.Time.GetUtcNow()) is { } problem ? throw Refused(problem) : token;
-        }
-        catch (OperationCanceledException e) when (limit.IsCancellationRequested)
-        {
-            throw new KafkaConnectionException(
-                $"no access token: {nameof(SaslOptions.TokenProvider)} has not returned within {Limits.TokenProviderTime.TotalSeconds} s",
-                e
-            );
-        }
-        catch (Exception e) when (e is HttpRequestException or IOException or TimeoutException or OperationCanceledException)
-        {
-            throw new KafkaConnectionException($"no access token: {nameof(SaslOptions.TokenProvider)} has failed: {e.Message}", e);
-        }
-        // The code of the application may throw anything.
-        catch (Exception e) when (e is not KafkaException)
-        {
-            throw Refused($"no access token: {nameof(SaslOptions.TokenProvider)} has failed: {e.Message}", e);
-        }
+        OAuthToken token = await CredentialCallbacks.CallAsync(
+            "access token",
+            nameof(SaslOptions.TokenProvider),
+            limit => call is null or { IsCompleted: true, IsCompletedSuccessfully: false } ? call = provider(limit) : call,
+            scheduler.Time
+        );
+        call = null;
+        return ProblemOf(token, scheduler.Time.GetUtcNow()) is { } problem
+            ? throw new KafkaException(ErrorCode.SaslAuthenticationFailed, problem)
+            : token;
     }
 
     private static string? ProblemOf(OAuthToken? token, DateTimeOffset now) =>
@@ -175,8 +160,6 @@ internal sealed class SaslTokens(SaslOptions options)
         failure is KafkaConnectionException
             ? new KafkaConnectionException(failure.Message, failure)
             : new KafkaException(failure.Code, failure.Message, failure);
-
-    private static KafkaException Refused(string reason, Exception? cause = null) => new(ErrorCode.SaslAuthenticationFailed, reason, cause);
 
     private sealed record Issued(OAuthToken Token, DateTimeOffset RefreshAt, DateTimeOffset UsableUntil);
 }

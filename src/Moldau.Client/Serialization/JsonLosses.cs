@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -12,31 +13,128 @@ namespace Moldau.Client.Serialization;
     "IL2075",
     Justification = "A member that was trimmed is not reported. Tuples need no reflection."
 )]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A member that was trimmed is not reported.")]
 internal static class JsonLosses
 {
     private const string IncludeFields = "set IncludeFields = true in JsonSourceGenerationOptions or JsonSerializerOptions";
     private const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
+    private const BindingFlags Public = BindingFlags.Instance | BindingFlags.Public;
 
     /// <summary>Returns why a part of the type is written as an empty object; null if none is.</summary>
-    public static string? OfWriting(JsonTypeInfo type) => Search(type, EmptyObject, []);
+    public static string? OfWriting(JsonTypeInfo type) => Objects(type).Select(EmptyObject).FirstOrDefault(static loss => loss is not null);
 
     /// <summary>Returns why a value does not read back as it was written; null if no reason is known.</summary>
-    public static string? OfRoundTrip(JsonTypeInfo type) => Search(type, static each => EmptyObject(each) ?? LostMember(each), []);
+    public static string? OfRoundTrip(JsonTypeInfo type) =>
+        Objects(type)
+            .Select(static each => EmptyObject(each) ?? LostField(each, each.Type) ?? UnreadProperty(each))
+            .FirstOrDefault(static loss => loss is not null);
 
-    private static string? Search(JsonTypeInfo type, Func<JsonTypeInfo, string?> check, HashSet<Type> seen)
+    /// <summary>Returns whether <see cref="OfValue"/> can find something in a value of a type, or in its parts.</summary>
+    public static bool DependOnValue(JsonTypeInfo type) =>
+        Reachable(type, [])
+            .Any(static each =>
+                each.Type == typeof(object)
+                || (each.Kind == JsonTypeInfoKind.Object && !each.Type.IsSealed)
+                || OfValue(each, each.Type) is not null
+            );
+
+    /// <summary>Returns which member an object loses if it is written as a type; null if it loses none. Ignores the members' content.</summary>
+    public static string? OfValue(JsonTypeInfo written, Type actual)
     {
-        if (!seen.Add(type.Type))
+        if (written.Kind == JsonTypeInfoKind.None || Nullable.GetUnderlyingType(written.Type) is not null)
             return null;
-        if (type.Kind == JsonTypeInfoKind.Object && Nullable.GetUnderlyingType(type.Type) is null && check(type) is { } reason)
-            return reason;
-        return PartsOf(type)
-            .Select(part => type.Options.TryGetTypeInfo(part, out JsonTypeInfo? found) ? Search(found, check, seen) : null)
-            .FirstOrDefault(static each => each is not null);
+        if (written.Kind != JsonTypeInfoKind.Object)
+            return StateOf(written.Type).FirstOrDefault(static member => !IsOfFramework(member)) is { } own
+                ? $"JSON writes {written.Type} as a collection, without its property {own.Name}: make the items a property too, or mark it [JsonIgnore]"
+                : null;
+        // The proxies of an ORM add members that are no data.
+        while (actual.Assembly.IsDynamic && actual.BaseType is { } parent)
+            actual = parent;
+        // The serializer refuses a derived type that is not listed, unless the application has chosen a fallback.
+        if (actual == written.Type || written.PolymorphismOptions is not null)
+            return LostField(written, written.Type);
+        return LostField(written, actual)
+            ?? (
+                DerivedLoss(written, actual) is { } loss
+                    ? $"JSON writes a {actual} as the {written.Type} that it is declared as, {loss}: add [JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")] to {written.Type.Name}, or declare it as {actual.Name}"
+                    : null
+            );
     }
 
+    /// <summary>Returns the properties that are written by their own metadata, and whose content no other member has.</summary>
+    public static IEnumerable<JsonPropertyInfo> Kept(JsonTypeInfo type) =>
+        Written(type).Where(property => property.CustomConverter is null && !IsComputed(type, property));
+
+    /// <summary>Lets a type read the properties that it writes, and that have no public setter.</summary>
+    public static void AddHiddenSetters(JsonTypeInfo type)
+    {
+        foreach (JsonPropertyInfo property in Written(type))
+        {
+            if (!IsRead(type, property) && property.AttributeProvider is PropertyInfo member)
+                property.Set = HiddenSetterOf(member);
+        }
+    }
+
+    private static Action<object, object?>? HiddenSetterOf(PropertyInfo property)
+    {
+        if (property.SetMethod is not null)
+            return property.SetValue;
+        Type type = property.PropertyType;
+        FieldInfo? backing = Array.Find(property.DeclaringType!.GetFields(Hidden), each => each.FieldType == type && Backs(each, property));
+        // Others, such as interfaces and dependencies, cannot be created from JSON.
+        bool isReadable =
+            type.IsValueType
+            || type == typeof(string)
+            || (
+                type.GetConstructor(Type.EmptyTypes) is null
+                    ? typeof(IEnumerable).IsAssignableFrom(type) && (type.IsArray || type.IsInterface)
+                    : typeof(IEnumerable).IsAssignableFrom(type) || Array.Exists(type.GetProperties(), static each => each.CanWrite)
+            );
+        return backing is not null && isReadable ? backing.SetValue : null;
+    }
+
+    private static string? DerivedLoss(JsonTypeInfo written, Type actual)
+    {
+        if (written.Type.IsAbstract && !Written(written).Any())
+            return "which is {}";
+        IEnumerable<string> state;
+        if (RuntimeFeature.IsDynamicCodeSupported)
+            state = StateOf(actual).Select(static member => member.Name);
+        else if (written.Options.TryGetTypeInfo(actual, out JsonTypeInfo? own))
+            state = Written(own).Where(property => !IsComputed(own, property)).Select(NameOf);
+        else
+            return "and a native program cannot tell which members that leaves out";
+        Type[] declaring = written.Type.IsInterface ? [written.Type, .. written.Type.GetInterfaces()] : [written.Type];
+        IEnumerable<string> declared = declaring.SelectMany(static type => type.GetProperties(Public)).Select(static member => member.Name);
+        return state.Except(declared).Except(written.Properties.Select(NameOf)).ToArray() is { Length: > 0 } lost
+            ? $"without {string.Join(", ", lost)}"
+            : null;
+    }
+
+    // The public properties that are not computed from others.
+    private static IEnumerable<PropertyInfo> StateOf(Type type) =>
+        type.GetProperties(Public)
+            .Where(static member => member.GetIndexParameters().Length == 0 && !member.IsDefined(typeof(JsonIgnoreAttribute)))
+            .Where(static member => member.CanRead && (member.CanWrite || HasField(member)));
+
+    // Such as the capacity of a list, also in a collection that implements the interfaces by itself.
+    private static bool IsOfFramework(PropertyInfo member) =>
+        member.DeclaringType!.Namespace?.Split('.')[0] is "System" or "Microsoft" or "Google"
+        || member.Name is "Count" or "Length" or "Capacity" or "Comparer" or "IsReadOnly" or "Keys" or "Values"
+        || typeof(IEnumerable).IsAssignableFrom(member.PropertyType) && member.PropertyType != typeof(string);
+
+    private static IEnumerable<JsonTypeInfo> Objects(JsonTypeInfo type) =>
+        Reachable(type, []).Where(static each => each.Kind == JsonTypeInfoKind.Object && Nullable.GetUnderlyingType(each.Type) is null);
+
+    private static IEnumerable<JsonTypeInfo> Reachable(JsonTypeInfo type, HashSet<Type> seen) =>
+        seen.Add(type.Type)
+            ? PartsOf(type)
+                .SelectMany(part => type.Options.TryGetTypeInfo(part, out JsonTypeInfo? found) ? Reachable(found, seen) : [])
+                .Prepend(type)
+            : [];
+
     private static IEnumerable<Type> PartsOf(JsonTypeInfo type) =>
-        Written(type)
-            .Where(property => property.CustomConverter is null && !IsComputed(type, property))
+        Kept(type)
             .Select(static property => property.PropertyType)
             .Concat(type.PolymorphismOptions?.DerivedTypes.Select(static derived => derived.DerivedType) ?? [])
             .Append(type.ElementType ?? Nullable.GetUnderlyingType(type.Type))
@@ -46,23 +144,28 @@ internal static class JsonLosses
         type.Properties.Where(static property => property.Get is not null);
 
     private static string? EmptyObject(JsonTypeInfo type) =>
-        !Written(type).Any() && (typeof(ITuple).IsAssignableFrom(type.Type) || LostFields(type).Any())
+        !Written(type).Any() && (typeof(ITuple).IsAssignableFrom(type.Type) || LostFields(type, type.Type).Any())
             ? $"JSON writes each {type.Type} as {{}}, because its members are fields: use a record, or {IncludeFields}"
             : null;
 
-    private static IEnumerable<FieldInfo> LostFields(JsonTypeInfo type) =>
-        type
-            .Type.GetFields(BindingFlags.Instance | BindingFlags.Public)
-            .Where(field => !field.IsDefined(typeof(JsonIgnoreAttribute)) && !type.Properties.Any(each => NameOf(each) == field.Name));
+    private static IEnumerable<FieldInfo> LostFields(JsonTypeInfo written, Type actual) =>
+        actual
+            .GetFields(Public)
+            .Where(field => !field.IsDefined(typeof(JsonIgnoreAttribute)))
+            // A property of the same name shows the field.
+            .Where(field =>
+                !Written(written).Any(each => NameOf(each).Equals(field.Name.TrimStart('_'), StringComparison.OrdinalIgnoreCase))
+            );
 
-    private static string? LostMember(JsonTypeInfo type)
-    {
-        if (LostFields(type).FirstOrDefault() is { } field)
-            return $"JSON leaves out the field {type.Type}.{field.Name}: make it a property, mark it [JsonIgnore], or {IncludeFields}";
-        return Written(type).FirstOrDefault(property => !IsRead(type, property) && HoldsState(type, property)) is { } lost
-            ? $"JSON writes {type.Type}.{NameOf(lost)}, but does not read it back: give it a public setter or a constructor parameter, or mark it [JsonIgnore] if it is computed"
+    private static string? LostField(JsonTypeInfo written, Type actual) =>
+        LostFields(written, actual).FirstOrDefault() is { } field
+            ? $"JSON leaves out the field {actual}.{field.Name}: make it a property, mark it [JsonIgnore], or {IncludeFields}"
             : null;
-    }
+
+    private static string? UnreadProperty(JsonTypeInfo type) =>
+        Written(type).FirstOrDefault(property => !IsRead(type, property) && HoldsState(property)) is { } lost
+            ? $"JSON writes {type.Type}.{NameOf(lost)}, but does not read it back: give it a setter or a constructor parameter, or mark it [JsonIgnore] if it is computed"
+            : null;
 
     private static bool IsRead(JsonTypeInfo type, JsonPropertyInfo property) =>
         property.Set is not null
@@ -75,11 +178,11 @@ internal static class JsonLosses
         !IsRead(type, property) && property.AttributeProvider is PropertyInfo { SetMethod: null } member && !HasField(member);
 
     // A get-only number or text is a constant, or is computed from other members.
-    private static bool HoldsState(JsonTypeInfo type, JsonPropertyInfo property)
+    private static bool HoldsState(JsonPropertyInfo property)
     {
         if (property.AttributeProvider is not PropertyInfo member)
             return false;
-        if (member.SetMethod is not null && !IsSetOnlyByConstructor(type, member))
+        if (member.SetMethod is not null)
             return true;
         return property.Options.TryGetTypeInfo(member.PropertyType, out JsonTypeInfo? value)
             && (value.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary || Written(value).Any(IsSettable))
@@ -87,24 +190,6 @@ internal static class JsonLosses
 
         static bool IsSettable(JsonPropertyInfo inner) => inner is { Set: not null, AssociatedParameter: null };
     }
-
-    // Reading runs the constructor again with its parameters. A method or another constructor might call the setter too.
-    private static bool IsSetOnlyByConstructor(JsonTypeInfo type, PropertyInfo property) =>
-        property.SetMethod!.IsPrivate
-        && type.Properties.Any(static each => each.AssociatedParameter is not null)
-        && property.DeclaringType!.GetConstructors(Hidden | BindingFlags.Public).Count(IsHandwritten) <= 1
-        && !Array.Exists(
-            property.DeclaringType.GetMethods(Hidden | BindingFlags.Public | BindingFlags.Static | BindingFlags.DeclaredOnly),
-            static method => IsHandwritten(method) && MayChangeObject(method)
-        );
-
-    private static bool IsHandwritten(MethodBase method) => !method.IsDefined(typeof(CompilerGeneratedAttribute));
-
-    // Explicit implementations of interfaces are private and virtual. Accessors and operators have special names.
-    private static bool MayChangeObject(MethodInfo method) =>
-        (!method.IsPrivate || method.IsVirtual)
-        && !method.IsSpecialName
-        && method.Name is not (nameof(ToString) or nameof(Equals) or nameof(GetHashCode) or nameof(IComparable.CompareTo));
 
     private static bool HasField(PropertyInfo property) =>
         Array.Exists(property.DeclaringType!.GetFields(Hidden), field => Backs(field, property));

@@ -13,6 +13,8 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type) : ISerde<T>
     [ThreadStatic]
     private static JsonSerde<T>? idleOwner;
 
+    private readonly Lazy<JsonValueCheck> check = new(() => new JsonValueCheck(type));
+    private readonly Lazy<JsonReading<T>> reading = new(() => new JsonReading<T>(type));
     private readonly JsonWriterOptions options = new()
     {
         Encoder = type.Options.Encoder,
@@ -28,12 +30,13 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type) : ISerde<T>
     public string? WriteLoss { get; } = JsonLosses.OfWriting(type);
 
     /// <summary>Gets why values do not read back as they were written; null if no reason is known.</summary>
-    public string? RoundTripLoss => JsonLosses.OfRoundTrip(type);
+    public string? RoundTripLoss => reading.Value.Loss;
 
     public void Serialize(T value, IBufferWriter<byte> target, SerializationContext context)
     {
         if (WriteLoss is not null)
             throw new InvalidOperationException(WriteLoss);
+        check.Value.Run(value);
         Utf8JsonWriter? writer = idleOwner == this ? idle : null;
         // A converter of the application may serialize another value in the meantime.
         idle = null;
@@ -48,7 +51,7 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type) : ISerde<T>
         (idle, idleOwner) = (writer, this);
     }
 
-    public T Deserialize(ReadOnlyMemory<byte> data, SerializationContext context) => JsonSerializer.Deserialize(data.Span, type)!;
+    public T Deserialize(ReadOnlyMemory<byte> data, SerializationContext context) => reading.Value.Read(data.Span, context);
 
     /// <summary>Stands for the buffer of an idle writer, which must not keep that of the last value.</summary>
     private sealed class Unused : IBufferWriter<byte>

@@ -7,8 +7,14 @@ namespace Moldau.Client.Serialization;
 /// <summary>Reads the keys and values of records for a typed consumer, and names the record in failures. Thread-safe.</summary>
 /// <param name="keys">The deserializer of keys.</param>
 /// <param name="values">The deserializer of values.</param>
+/// <param name="losses">Gets what the deserializers leave out.</param>
 /// <param name="advice">Returns what the caller can do about the record at an offset.</param>
-internal sealed class RecordDeserializer<TKey, TValue>(IDeserializer<TKey> keys, IDeserializer<TValue> values, Func<long, string> advice)
+internal sealed class RecordDeserializer<TKey, TValue>(
+    IDeserializer<TKey> keys,
+    IDeserializer<TValue> values,
+    ReadLossLog losses,
+    Func<long, string> advice
+)
 {
     /// <summary>Fetches what the deserializers need for a record, such as its schema.</summary>
     /// <exception cref="SerializationException">The record is the cause, for example with the id of a schema that does not exist.</exception>
@@ -17,6 +23,7 @@ internal sealed class RecordDeserializer<TKey, TValue>(IDeserializer<TKey> keys,
         long offset,
         NullableBytes key,
         NullableBytes value,
+        RecordHeaders headers,
         CancellationToken cancellation
     )
     {
@@ -24,10 +31,10 @@ internal sealed class RecordDeserializer<TKey, TValue>(IDeserializer<TKey> keys,
         try
         {
             if (key.HasValue)
-                await keys.PrepareAsync(key.Memory, new SerializationContext(partition.Topic, part), cancellation);
+                await keys.PrepareAsync(key.Memory, ContextOf(partition, part, headers), cancellation);
             part = RecordPart.Value;
             if (value.HasValue)
-                await values.PrepareAsync(value.Memory, new SerializationContext(partition.Topic, part), cancellation);
+                await values.PrepareAsync(value.Memory, ContextOf(partition, part, headers), cancellation);
         }
         // Callers skip a record after a SerializationException. That must not happen to every record while a service is away.
         catch (Exception e)
@@ -47,26 +54,37 @@ internal sealed class RecordDeserializer<TKey, TValue>(IDeserializer<TKey> keys,
 
     /// <summary>Reads the key of a prepared record.</summary>
     /// <exception cref="SerializationException">The key cannot be read.</exception>
-    public TKey? ReadKey(TopicPartition partition, long offset, NullableBytes key) => Read(keys, partition, offset, key, RecordPart.Key);
+    public TKey? ReadKey(TopicPartition partition, long offset, NullableBytes key, RecordHeaders headers) =>
+        Read(keys, partition, offset, key, headers, RecordPart.Key);
 
     /// <summary>Reads the value of a prepared record.</summary>
     /// <exception cref="SerializationException">The value cannot be read.</exception>
-    public TValue? ReadValue(TopicPartition partition, long offset, NullableBytes value) =>
-        Read(values, partition, offset, value, RecordPart.Value);
+    public TValue? ReadValue(TopicPartition partition, long offset, NullableBytes value, RecordHeaders headers) =>
+        Read(values, partition, offset, value, headers, RecordPart.Value);
 
-    private T? Read<T>(IDeserializer<T> deserializer, TopicPartition partition, long offset, NullableBytes data, RecordPart part)
+    private T? Read<T>(
+        IDeserializer<T> deserializer,
+        TopicPartition partition,
+        long offset,
+        NullableBytes data,
+        RecordHeaders headers,
+        RecordPart part
+    )
     {
         if (!data.HasValue)
             return default;
         try
         {
-            return deserializer.Deserialize(data.Memory, new SerializationContext(partition.Topic, part));
+            return deserializer.Deserialize(data.Memory, ContextOf(partition, part, headers));
         }
         catch (Exception e)
         {
             throw Unreadable<T>(partition, offset, data, part, e);
         }
     }
+
+    private SerializationContext ContextOf(TopicPartition partition, RecordPart part, RecordHeaders headers) =>
+        new(partition.Topic, part) { Headers = new SerializationHeaders(headers), Losses = losses };
 
     private SerializationException Unreadable<T>(
         TopicPartition partition,

@@ -1,7 +1,4 @@
-using System.Collections;
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
-using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -93,76 +90,16 @@ public sealed class SerdeSet
     }
 
     /// <summary>
-    /// Returns the serializer of a type whose values must read back as they were written, such as state. For the types of
-    /// <see cref="WithJson(JsonSerializerOptions)"/> it
-    /// also reads properties without a public setter, which JSON would silently drop.
+    /// Returns the serializer of a type whose values must read back as they were written, such as state. Where <see cref="Get"/> warns of a
+    /// member that JSON cannot read, this method throws.
     /// </summary>
     /// <param name="place">Where the values are written.</param>
     /// <exception cref="InvalidOperationException">The set has none, or JSON would lose a member. The message names it.</exception>
     public ISerde<T> GetLossless<T>(SerializationContext place)
     {
         ISerde<T> serde = Get<T>();
-        object? added = byTopic.GetValueOrDefault((typeof(T), place)) ?? known.GetValueOrDefault(typeof(T));
-        ISerde<T>? withSetters = added is null ? FindWithHiddenSetters<T>() : null;
-        return (added ?? withSetters ?? Find<T>()) is JsonSerde<T> { RoundTripLoss: { } loss }
-            ? throw new InvalidOperationException(loss)
-            : withSetters ?? serde;
-    }
-
-    /// <summary>Returns what sets a property that JSON writes and does not read; null if it is computed, or cannot be set.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member that was trimmed is not set.")]
-    private static Action<object, object?>? HiddenSetterOf(PropertyInfo property)
-    {
-        if (property.SetMethod is not null)
-            return property.SetValue;
-        Type type = property.PropertyType;
-        FieldInfo? backing = Array.Find(property.DeclaringType!.GetFields(BindingFlags.Instance | BindingFlags.NonPublic), each =>
-            each.FieldType == type
-            && (
-                each.Name == $"<{property.Name}>k__BackingField"
-                || each.Name.TrimStart('_').Equals(property.Name, StringComparison.OrdinalIgnoreCase)
-            )
-        );
-        bool isCollection = type != typeof(string) && typeof(IEnumerable).IsAssignableFrom(type);
-        bool hasContent = type.GetConstructor(Type.EmptyTypes) is null
-            ? isCollection && (type.IsArray || type.IsInterface)
-            : isCollection || Array.Exists(type.GetProperties(), static each => each.CanWrite);
-
-        // A read-only number or text is a constant, or the constructor computes it.
-        return backing is not null && (hasContent || (!backing.IsInitOnly && (type.IsValueType || type == typeof(string))))
-            ? backing.SetValue
-            : null;
-    }
-
-    /// <summary>Returns JSON that also reads the properties without a public setter; null if the type has none.</summary>
-    private ISerde<T>? FindWithHiddenSetters<T>()
-    {
-        // Options that leave such properties out would write them once they have a setter, and so change the bytes of keys.
-        if (
-            json.Find(static each => each.TryGetTypeInfo(typeof(T), out _))
-            is not { IgnoreReadOnlyProperties: false, TypeInfoResolver: { } resolver } options
-        )
-            return null;
-        bool hasAny = false;
-        var modified = new JsonSerializerOptions(options) { TypeInfoResolver = resolver.WithAddedModifier(AddSetters) };
-        modified.MakeReadOnly();
-        ISerde<T> serde = Serdes.Json((JsonTypeInfo<T>)modified.GetTypeInfo(typeof(T)));
-        return hasAny ? serde : null;
-
-        void AddSetters(JsonTypeInfo type)
-        {
-            foreach (JsonPropertyInfo property in type.Properties)
-            {
-                JsonObjectCreationHandling handling = property.ObjectCreationHandling
-                    ?? type.PreferredPropertyObjectCreationHandling
-                    ?? options.PreferredObjectCreationHandling;
-                if (
-                    handling != JsonObjectCreationHandling.Populate
-                    && property is { Get: not null, Set: null, AssociatedParameter: null, AttributeProvider: PropertyInfo member }
-                )
-                    hasAny |= (property.Set = HiddenSetterOf(member)) is not null;
-            }
-        }
+        object? chosen = serde is TopicSerde<T> ? byTopic.GetValueOrDefault((typeof(T), place)) ?? Find<T>() : serde;
+        return chosen is JsonSerde<T> { RoundTripLoss: { } loss } ? throw new InvalidOperationException(loss) : serde;
     }
 
     private static string NameInCode(Type type) =>

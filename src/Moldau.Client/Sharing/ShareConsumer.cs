@@ -274,6 +274,9 @@ public sealed class ShareConsumer : IAsyncDisposable
     /// <summary>Keeps a record that the caller has not seen, and returns it next. That does not count as another delivery.</summary>
     internal void PutBack(in SharedRecord record) => fetcher.PutBack(record);
 
+    /// <summary>Returns a log for what the deserializers of a typed consumer leave out.</summary>
+    internal Serialization.ReadLossLog NewLossLog() => new(cluster.Logger);
+
     private async ValueTask<SharedRecord> NextAsync(CancellationToken cancellation)
     {
         using CallGuard.Scope call = calls.Enter();

@@ -25,7 +25,7 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     public ShareConsumer(ShareConsumer consumer, IDeserializer<TKey> keys, IDeserializer<TValue> values)
     {
         Untyped = consumer;
-        deserializer = new RecordDeserializer<TKey, TValue>(keys, values, Advice);
+        deserializer = new RecordDeserializer<TKey, TValue>(keys, values, consumer.NewLossLog(), Advice);
     }
 
     /// <summary>Initializes a typed consumer with the deserializers of a set.</summary>
@@ -33,7 +33,12 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     /// <exception cref="ArgumentException">The group has no name, or an option is out of range.</exception>
     public ShareConsumer(KafkaClient client, ShareConsumerOptions options, SerdeSet serdes)
     {
-        deserializer = new RecordDeserializer<TKey, TValue>(serdes.Get<TKey>(), serdes.Get<TValue>(), Advice);
+        deserializer = new RecordDeserializer<TKey, TValue>(
+            serdes.Get<TKey>(),
+            serdes.Get<TValue>(),
+            new ReadLossLog(client.Cluster.Logger),
+            Advice
+        );
         Untyped = new ShareConsumer(client, options);
     }
 
@@ -95,11 +100,11 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     /// <exception cref="SerializationException">The key or value cannot be read.</exception>
     public async ValueTask<SharedRecord<TKey, TValue>> DeserializeAsync(SharedRecord record, CancellationToken cancellation = default)
     {
-        await deserializer.PrepareAsync(record.Partition, record.Offset, record.Key, record.Value, cancellation);
+        await deserializer.PrepareAsync(record.Partition, record.Offset, record.Key, record.Value, record.Headers, cancellation);
         return new SharedRecord<TKey, TValue>(
             record,
-            deserializer.ReadKey(record.Partition, record.Offset, record.Key),
-            deserializer.ReadValue(record.Partition, record.Offset, record.Value)
+            deserializer.ReadKey(record.Partition, record.Offset, record.Key, record.Headers),
+            deserializer.ReadValue(record.Partition, record.Offset, record.Value, record.Headers)
         );
     }
 

@@ -17,6 +17,15 @@ public readonly struct RecordHeader(ReadOnlyMemory<byte> key, NullableBytes valu
 
     /// <summary>Gets the key as text. Bytes that are not UTF-8 become U+FFFD.</summary>
     public string KeyText => Encoding.UTF8.GetString(Key.Span);
+
+    /// <summary>Gets the value as text; null if there is none. Bytes that are not UTF-8 become U+FFFD.</summary>
+    public string? ValueText => Value.HasValue ? Encoding.UTF8.GetString(Value.Span) : null;
+
+    /// <summary>Returns a header whose value is text in UTF-8.</summary>
+    public static RecordHeader FromText(string key, string? value) => new(key, value is null ? null : Encoding.UTF8.GetBytes(value));
+
+    /// <summary>Returns whether the header has a key. Keys are case-sensitive.</summary>
+    public bool HasKey(string key) => Ascii.IsValid(key) ? Ascii.Equals(Key.Span, key) : KeyText == key;
 }
 
 /// <summary>The headers of a record, decoded while they are enumerated.</summary>
@@ -35,6 +44,22 @@ public readonly struct RecordHeaders
 
     /// <summary>Enumerates the headers in order.</summary>
     public Enumerator GetEnumerator() => new(bytes, Count);
+
+    /// <summary>Returns the last header with a key, as Java's <c>lastHeader</c> does; null if there is none.</summary>
+    public RecordHeader? Find(string key)
+    {
+        RecordHeader? last = null;
+        foreach (RecordHeader header in this)
+        {
+            if (header.HasKey(key))
+                last = header;
+        }
+
+        return last;
+    }
+
+    /// <summary>Returns the value of the last header with a key as text; null if there is none.</summary>
+    public string? GetText(string key) => Find(key)?.ValueText;
 
     /// <summary>Returns an array with copies of the headers.</summary>
     public RecordHeader[] ToArray()

@@ -20,22 +20,7 @@ internal class SerdeChoice<T>(string? origin = null)
     public (Func<T, long> EndMs, long KeptMs)? Expiry { get; init; }
 
     public virtual ISerde<T> Find(SerdeSet serdes, SerializationContext place, bool isInternal) =>
-        isInternal
-            ? (Origin is null ? serdes : serdes.WithCopies(Origin, [place.Topic])).GetLossless<T>(place)
-            : FindExternal(serdes, place);
-
-    // A source has to read the members that its stores keep. A type that only passes through is not refused for the others.
-    private static ISerde<T> FindExternal(SerdeSet serdes, SerializationContext place)
-    {
-        try
-        {
-            return serdes.GetLossless<T>(place);
-        }
-        catch (InvalidOperationException)
-        {
-            return serdes.Get<T>();
-        }
-    }
+        isInternal ? (Origin is null ? serdes : serdes.WithCopies(Origin, [place.Topic])).GetLossless<T>(place) : serdes.Get<T>();
 }
 
 /// <summary>Finds a serializer that is made from that of another type.</summary>

@@ -23,7 +23,7 @@ internal sealed class ThreadOutput(KafkaClient client, ProducerOptions options, 
     {
         if (producer is not null)
             return;
-        producer = new Producer(client, options);
+        producer = new Producer(client, options with { ThrowOnUnobservedFailures = false });
         if (IsTransactional)
             transaction = await producer.BeginTransactionAsync(cancellation: cancellation);
     }

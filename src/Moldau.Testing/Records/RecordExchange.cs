@@ -6,6 +6,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Client.Serialization;
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 
 namespace Moldau.Testing.Records;
 
@@ -49,11 +50,12 @@ internal sealed class RecordExchange(KafkaClient client, SerdeSet serdes, TimeSp
         if (value is null)
             return await ProduceAsync(topic, key, null);
         ISerde<T> serde = serdes.Get<T>();
-        var context = new SerializationContext(topic, RecordPart.Value);
+        List<RecordHeader> headers = [];
+        var context = new SerializationContext(topic, RecordPart.Value) { Headers = new SerializationHeaders(headers) };
         var bytes = new ArrayBufferWriter<byte>();
         await serde.PrepareAsync(value, context, CancellationToken.None);
         serde.Serialize(value, bytes, context);
-        return await ProduceAsync(new ProducerRecord(topic, Bytes(key), bytes.WrittenMemory));
+        return await ProduceAsync(new ProducerRecord(topic, Bytes(key), bytes.WrittenMemory) { Headers = headers.ToArray() });
     }
 
     /// <summary>Returns the next record of a topic that no call has returned yet.</summary>
@@ -74,7 +76,7 @@ internal sealed class RecordExchange(KafkaClient client, SerdeSet serdes, TimeSp
         if (record.ValueBytes is not { } bytes)
             throw new InvalidDataException($"the value is null: {record}");
         ISerde<T> serde = serdes.Get<T>();
-        var context = new SerializationContext(topic, RecordPart.Value);
+        var context = new SerializationContext(topic, RecordPart.Value) { Headers = new SerializationHeaders(record.RawHeaders) };
         try
         {
             await serde.PrepareAsync(bytes, context, CancellationToken.None);

@@ -92,21 +92,30 @@ internal sealed class TopicReader : IAsyncDisposable
         return next;
     }
 
-    /// <summary>Returns all unread records up to the present end of the topic; null if they do not come within a time.</summary>
+    /// <summary>
+    /// Returns all unread records up to the present end of the topic; null if they do not come within a time. Waits for transactions that
+    /// are open, because they hide all later records.
+    /// </summary>
+    /// <exception cref="TimeoutException">A transaction stays open.</exception>
     public async Task<IReadOnlyList<TestRecord>?> ToEndAsync(TimeSpan time)
     {
-        long begin = poll.Begin();
-        IReadOnlyList<ListedOffset> ends = [];
-        bool areKnown = await poll.UntilAsync(
-            async () =>
-            {
-                ends = await client.Admin.Partitions.ListOffsetsAsync(consumer.Assignment, OffsetSpec.Latest, IsolationLevel.ReadCommitted);
-                return ends.All(static end => end.Error == ErrorCode.None);
-            },
-            time
-        );
-        if (!areKnown)
+        if (await EndsAsync(IsolationLevel.ReadUncommitted, time) is not { } ends)
             return null;
+        ListedOffset? open = null;
+        async Task<bool> AreStableAsync()
+        {
+            IReadOnlyList<ListedOffset>? stable = await EndsAsync(IsolationLevel.ReadCommitted, time);
+            open = stable?.FirstOrDefault(each => ends.Any(end => end.Partition == each.Partition && each.Offset < end.Offset));
+            return stable is not null && open is null;
+        }
+
+        if (!await poll.UntilAsync(AreStableAsync, time))
+            return open is null
+                ? null
+                : throw new TimeoutException(
+                    $"{open.Partition} cannot be read beyond offset {open.Offset}: a transaction is still open there after {time.TotalSeconds:0.#} s. Commit or abort it first"
+                );
+        long begin = poll.Begin();
         while (ends.Any(end => (consumer.Position(end.Partition) ?? 0) < end.Offset))
         {
             if (poll.IsOver(begin, time))
@@ -135,6 +144,21 @@ internal sealed class TopicReader : IAsyncDisposable
         {
             turn.Release();
         }
+    }
+
+    // Returns null if a partition has no leader within the time.
+    private async Task<IReadOnlyList<ListedOffset>?> EndsAsync(IsolationLevel isolation, TimeSpan time)
+    {
+        IReadOnlyList<ListedOffset> ends = [];
+        bool areKnown = await poll.UntilAsync(
+            async () =>
+            {
+                ends = await client.Admin.Partitions.ListOffsetsAsync(consumer.Assignment, OffsetSpec.Latest, isolation);
+                return ends.All(static end => end.Error == ErrorCode.None);
+            },
+            time
+        );
+        return areKnown ? ends : null;
     }
 
     // Returns null if there is no record yet.

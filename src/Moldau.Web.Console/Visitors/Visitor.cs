@@ -19,7 +19,13 @@ internal sealed class Visitor : IClusterUser
     /// </summary>
     public const int RecordBytesMax = 100_000_000;
 
-    private static readonly ProducerOptions Producing = new() { RequestBytesMax = RecordBytesMax, BufferBytes = RecordBytesMax };
+    // Only a request that was cancelled leaves deliveries unobserved.
+    private static readonly ProducerOptions Producing = new()
+    {
+        RequestBytesMax = RecordBytesMax,
+        BufferBytes = RecordBytesMax,
+        ThrowOnUnobservedFailures = false,
+    };
 
     private static readonly TimeSpan ReconnectPause = TimeSpan.FromMilliseconds(20);
 

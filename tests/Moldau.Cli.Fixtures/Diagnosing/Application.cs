@@ -64,7 +64,7 @@ internal sealed class Application : IAsyncDisposable
         Func<Producer, CancellationToken, Task> write
     ) => new(bootstrap, clientId, async (client, stop) =>
         {
-            await using var producer = new Producer(client, options);
+            await using var producer = new Producer(client, options with { ThrowOnUnobservedFailures = false });
             while (!stop.IsCancellationRequested)
                 await write(producer, stop);
         });

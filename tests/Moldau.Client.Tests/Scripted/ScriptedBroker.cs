@@ -60,6 +60,7 @@ internal sealed class ScriptedBroker
     private async Task AnswerAsync(SimulatedProcess process, IConnection connection)
     {
         Connections++;
+        int requests = 0;
         try
         {
             while (
@@ -72,12 +73,15 @@ internal sealed class ScriptedBroker
                 MessageFrame.ReadRequestHeader(ref reader, new RequestHeader());
                 IRequest request = MessageCatalog.CreateRequest(key)!;
                 request.Read(ref reader, version);
-                IResponse response = request is FetchRequest fetch
-                    ? await FetchAsync(process, fetch, version)
+                // After the handshake, the client asks for the id of the cluster. That is no part of any script.
+                bool isIdCheck = ++requests == 2 && request is MetadataRequest { Topics.Count: 0 };
+                IResponse response =
+                    isIdCheck ? new MetadataResponse { ClusterId = cluster.Id }
+                    : request is FetchRequest fetch ? await FetchAsync(process, fetch, version)
                     : cluster.Answer(Id, request, version);
                 if (request is ShareFetchRequest share && response is ShareFetchResponse { ErrorCode: 0, Responses.Count: 0 })
                     await process.Scheduler.Delay(TimeSpan.FromMilliseconds(share.MaxWaitMs));
-                if (cluster.Delay(request) is { Ticks: > 0 } delay)
+                if (!isIdCheck && cluster.Delay(request) is { Ticks: > 0 } delay)
                     await process.Scheduler.Delay(delay);
                 while (IsSilent)
                     await process.Scheduler.Delay(TimeSpan.FromSeconds(1));

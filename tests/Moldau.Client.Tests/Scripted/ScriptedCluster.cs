@@ -10,17 +10,19 @@ internal sealed class ScriptedCluster
     public const int Port = 9092;
     private long ids;
 
-    public ScriptedCluster(SimulatedWorld world, int brokers = 1)
+    public ScriptedCluster(SimulatedWorld world, int brokers = 1, string name = "broker")
     {
         world.Weather.LatencyMax = TimeSpan.FromMicroseconds(200);
         world.Weather.SpikePermille = 0;
         world.Weather.WindowBytes = 1024 * 1024;
         world.Weather.PacketBytesMax = 64 * 1024;
-        Brokers = [.. Enumerable.Range(1, brokers).Select(id => new ScriptedBroker(id, world.AddHost($"broker-{id}"), this))];
+        Brokers = [.. Enumerable.Range(1, brokers).Select(id => new ScriptedBroker(id, world.AddHost($"{name}-{id}"), this))];
         Group = new ScriptedGroup(Brokers[0]);
     }
 
     public IReadOnlyList<ScriptedBroker> Brokers { get; }
+
+    public string Id { get; set; } = "scripted";
 
     public ScriptedGroup Group { get; }
 
@@ -93,7 +95,7 @@ internal sealed class ScriptedCluster
 
     private MetadataResponse Metadata(MetadataRequest request, short version, Dictionary<string, ScriptedTopic> topics)
     {
-        var response = new MetadataResponse { ClusterId = "scripted", ControllerId = 1 };
+        var response = new MetadataResponse { ClusterId = Id, ControllerId = 1 };
         foreach (ScriptedBroker broker in Brokers.Where(static broker => broker.IsAlive))
         {
             response.Brokers.Add(

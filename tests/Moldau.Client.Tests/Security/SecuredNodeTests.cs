@@ -67,6 +67,42 @@ public sealed class SecuredNodeTests
     }
 
     [Fact]
+    public async Task Each_login_asks_the_provider_for_the_current_password()
+    {
+        await using ConfiguredNode node = await ConfiguredNode.StartAsync(
+            "SASL_PLAINTEXT",
+            new()
+            {
+                ["sasl.enabled.mechanisms"] = "PLAIN",
+                ["listener.name.sasl_plaintext.plain.sasl.jaas.config"] =
+                    "org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"new\";",
+            }
+        );
+        Func<string> vault = static () => throw new InvalidOperationException("the vault is sealed");
+        var login = new SaslOptions
+        {
+            Mechanism = "PLAIN",
+            UserName = "alice",
+            PasswordProvider = _ => Task.FromResult(vault()),
+        };
+        await using KafkaClient client = KafkaClient.Create(
+            ClientOptions.For(node.Bootstrap) with
+            {
+                Security = new ClientSecurity { Protocol = SecurityProtocol.SaslPlaintext, Sasl = login },
+            }
+        );
+        KafkaException failure = await Assert.ThrowsAsync<KafkaException>(() => client.ConnectAsync(Cancellation));
+        Assert.Contains("PasswordProvider has failed: the vault is sealed", failure.Message, StringComparison.Ordinal);
+        vault = static () => "old";
+        Assert.Equal(
+            ErrorCode.SaslAuthenticationFailed,
+            (await Assert.ThrowsAsync<KafkaException>(() => client.ConnectAsync(Cancellation))).Code
+        );
+        vault = static () => "new";
+        await RoundTripAsync(client);
+    }
+
+    [Fact]
     public async Task Certificates_in_memory_are_used_as_objects_or_as_text()
     {
         X509Certificate2 server = Authority.Issue("CN=server", ["127.0.0.1"]);

@@ -25,7 +25,7 @@ public sealed class ClosingTests
                 play.Machine.Kill();
             delivery = await producer.EnqueueAsync(Record(10));
             long start = play.World.NowTicks;
-            await producer.DisposeAsync();
+            await Assert.ThrowsAsync<KafkaException>(() => producer.DisposeAsync().AsTask());
             Assert.InRange(TimeSpan.FromTicks(play.World.NowTicks - start), TimeSpan.Zero, Soon);
             await Assert.ThrowsAnyAsync<KafkaException>(() => delivery.AsTask());
         });
@@ -42,7 +42,7 @@ public sealed class ClosingTests
             var producer = new Producer(client, new ProducerOptions { BufferBytes = 150 });
             await producer.EnqueueAsync(Record(80));
             Task waiting = producer.EnqueueAsync(Record(80)).AsTask();
-            await producer.DisposeAsync();
+            await Assert.ThrowsAsync<KafkaException>(() => producer.DisposeAsync().AsTask());
             await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting);
         });
     }

@@ -18,7 +18,7 @@ public sealed class FailureCauseTests
             play.Machine.Kill();
             Delivery lost = await producer.EnqueueAsync(Record());
             if (isClosed)
-                await producer.DisposeAsync();
+                await Assert.ThrowsAsync<KafkaException>(() => producer.DisposeAsync().AsTask());
             KafkaException failure = await Assert.ThrowsAnyAsync<KafkaException>(() => lost.AsTask());
             Assert.IsType<KafkaConnectionException>(failure.InnerException);
             await producer.DisposeAsync();
@@ -52,6 +52,7 @@ public sealed class FailureCauseTests
                 BufferBytes = 150,
                 BlockTimeout = TimeSpan.FromSeconds(3),
                 CloseTimeout = TimeSpan.Zero,
+                ThrowOnUnobservedFailures = false,
             };
             await using var producer = new Producer(client, options);
             var large = new ProducerRecord(SequencedBroker.Topic, new byte[80]) { Partition = 0 };

@@ -15,7 +15,10 @@ public sealed class FlushTests
         play.World.Run(async () =>
         {
             await using KafkaClient client = play.Client(log: log);
-            await using var producer = new Producer(client, new ProducerOptions { DeliveryTimeout = TimeSpan.FromSeconds(1) });
+            await using var producer = new Producer(
+                client,
+                new ProducerOptions { DeliveryTimeout = TimeSpan.FromSeconds(1), ThrowOnUnobservedFailures = false }
+            );
             await producer.ProduceAsync(Record(0));
             play.Machine.Kill();
             for (int i = 0; i < 2; i++)

@@ -185,6 +185,7 @@ public sealed class SequenceTests
             await producer.ProduceAsync(Record(2, "good"));
             Assert.InRange(TimeSpan.FromTicks(play.World.NowTicks - start), TimeSpan.Zero, TimeSpan.FromSeconds(5));
             Assert.False(retried.IsCompleted);
+            await Assert.ThrowsAsync<KafkaException>(() => producer.DisposeAsync().AsTask());
         });
     }
 

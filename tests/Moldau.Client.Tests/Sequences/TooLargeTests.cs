@@ -24,7 +24,7 @@ public sealed class TooLargeTests
                 deliveries.Add(
                     await producer.EnqueueAsync(new ProducerRecord(SequencedBroker.Topic, Encoding.ASCII.GetBytes(value)) { Partition = 0 })
                 );
-            await producer.FlushAsync();
+            await Assert.ThrowsAsync<KafkaException>(() => producer.FlushAsync());
             Assert.All(deliveries, static delivery => Assert.True(delivery.IsCompleted));
             KafkaException refused = await Assert.ThrowsAsync<KafkaException>(() => deliveries[6].AsTask());
             Assert.Equal(ErrorCode.MessageTooLarge, refused.Code);

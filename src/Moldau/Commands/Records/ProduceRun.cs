@@ -34,7 +34,8 @@ internal sealed class ProduceRun(Session session, ProducerOptions options, strin
             session.Time
         );
         void Show() => progress.Show(lines.BytesRead, length, $"{lines.BytesRead / 1048576} of {length / 1048576} MiB");
-        await using (var producer = new Producer(session.Client, options))
+        // Each failure is reported with its line.
+        await using (var producer = new Producer(session.Client, options with { ThrowOnUnobservedFailures = false }))
         {
             if (options.TransactionalId is null)
                 await SendAllAsync(producer, record => producer.EnqueueAsync(record), lines, Show);

@@ -73,6 +73,8 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
         ) with
         {
             TransactionalId = null,
+            // SaveAsync awaits each delivery after the flush.
+            ThrowOnUnobservedFailures = false,
         };
 
     private async Task BeginAsync(Consumer consumer, PartitionEnds ends)

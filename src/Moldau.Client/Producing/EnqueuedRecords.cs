@@ -1,0 +1,67 @@
+using Moldau.Client.Waiting;
+
+namespace Moldau.Client.Producing;
+
+/// <summary>
+/// Collects the records that a flow of control enqueues with any producer outside of transactions, so that its caller can wait for them: a
+/// worker must not commit a record before the output of its handler is written. Thread-safe.
+/// </summary>
+internal sealed class EnqueuedRecords
+{
+    private static readonly AsyncLocal<EnqueuedRecords?> Flow = new();
+
+    private readonly Lock gate = new();
+    private readonly List<ValueTask<Delivery>> enqueued = [];
+    private volatile bool isCollecting;
+
+    /// <summary>Gets or sets the collection of the current flow; null if it has none.</summary>
+    public static EnqueuedRecords? Current
+    {
+        get => Flow.Value;
+        set => Flow.Value = value;
+    }
+
+    /// <summary>Collects records until <see cref="TakeOpen"/>. Tasks that the flow has left running are not its business afterwards.</summary>
+    public void Begin() => isCollecting = true;
+
+    /// <summary>Adds the result of a call of <see cref="Producer.EnqueueAsync"/>, and returns what its caller gets instead.</summary>
+    public ValueTask<Delivery> Add(ValueTask<Delivery> appending)
+    {
+        if (!isCollecting)
+            return appending;
+        ValueTask<Delivery> shared = appending.Preserve();
+        lock (gate)
+            enqueued.Add(shared);
+        return shared;
+    }
+
+    /// <summary>
+    /// Moves the records to a list that are still on their way, or have failed without being awaited, and forgets the others. The caller
+    /// is responsible for their failures from now on.
+    /// </summary>
+    public void TakeOpen(List<ValueTask<Delivery>> open)
+    {
+        isCollecting = false;
+        if (enqueued.Count == 0)
+            return;
+        lock (gate)
+        {
+            foreach (ValueTask<Delivery> appending in enqueued)
+            {
+                // An append that has failed has thrown to its caller.
+                if (!appending.IsCompleted || (appending.IsCompletedSuccessfully && appending.Result.TakeOver()))
+                    open.Add(appending);
+            }
+
+            enqueued.Clear();
+        }
+    }
+
+    /// <summary>Waits until a record of <see cref="TakeOpen"/> is in the log.</summary>
+    /// <exception cref="KafkaException">It was not delivered.</exception>
+    public static async Task WaitAsync(ValueTask<Delivery> appending, CancellationToken cancellation)
+    {
+        Delivery delivery = appending.IsCompleted ? await appending : await appending.AsTask().OrCancelled(cancellation);
+        await delivery.AsTask().OrCancelled(cancellation);
+    }
+}

@@ -1,0 +1,129 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Moldau.Client.Serialization;
+
+/// <summary>
+/// Reads JSON without the silent losses of System.Text.Json: it sets properties that have no public setter, accepts names in another letter
+/// case, and reports members that the type does not have. Whatever the type's own options can read is read. Thread-safe.
+/// </summary>
+internal sealed class JsonReading<T>
+{
+    // An exception costs as much as many records, so that an attempt which has failed is left out for a while.
+    private const int ReadsWithoutAttempt = 1000;
+
+    private readonly JsonTypeInfo<T> type;
+
+    // From the strictest to the most tolerant. Only the last of three skips unknown members.
+    private readonly JsonTypeInfo<T>[] attempts;
+    private readonly ConcurrentDictionary<string, Shortcut> shortcuts = new(StringComparer.Ordinal);
+
+    public JsonReading(JsonTypeInfo<T> type)
+    {
+        this.type = type;
+        attempts = AttemptsFor(type);
+        Loss = JsonLosses.OfRoundTrip(attempts.Length > 0 ? attempts[0] : type);
+    }
+
+    /// <summary>Gets why values do not read back as they were written; null if no reason is known.</summary>
+    public string? Loss { get; }
+
+    public T Read(ReadOnlySpan<byte> json, in SerializationContext context)
+    {
+        if (Loss is not null)
+            context.Losses?.Report(context.Topic, typeof(T), Loss);
+        string topic = context.Topic ?? "";
+        if (shortcuts.TryGetValue(topic, out Shortcut? known) && known.ReadsLeft-- <= 0)
+            shortcuts.TryRemove(topic, out _);
+        (int first, string? reason) = (known?.Attempt ?? 0, known?.Reason);
+        for (int i = first; i < attempts.Length; i++)
+        {
+            T value;
+            try
+            {
+                value = JsonSerializer.Deserialize(json, attempts[i])!;
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                // Setters and converters throw exceptions of any type.
+                reason = e.Message;
+                continue;
+            }
+
+            if (i > first)
+                shortcuts[topic] = new Shortcut(i, reason!);
+            return i < 2 ? value : Reported(value, reason, context);
+        }
+
+        return Reported(JsonSerializer.Deserialize(json, type)!, reason, context);
+    }
+
+    private static T Reported(T value, string? reason, in SerializationContext context)
+    {
+        if (reason is not null)
+            context.Losses?.Report(context.Topic, typeof(T), reason);
+        return value;
+    }
+
+    private static JsonTypeInfo<T>[] AttemptsFor(JsonTypeInfo<T> type)
+    {
+        JsonSerializerOptions own = type.Options;
+        // Metadata that the application has made by itself cannot be made again with other options.
+        if (
+            own.TypeInfoResolver is not { } resolver
+            || !own.TryGetTypeInfo(typeof(T), out JsonTypeInfo? resolved)
+            || !IsAlike(resolved, type)
+        )
+            return [];
+        var exact = new JsonSerializerOptions(own)
+        {
+            TypeInfoResolver = resolver.WithAddedModifier(JsonLosses.AddHiddenSetters),
+            UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        };
+        if (own.UnmappedMemberHandling == JsonUnmappedMemberHandling.Disallow)
+            return [Resolve(exact)];
+        var anyCase = new JsonSerializerOptions(exact) { PropertyNameCaseInsensitive = true, AllowDuplicateProperties = false };
+        try
+        {
+            return [Resolve(exact), Resolve(anyCase), Resolve(new(anyCase) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip })];
+        }
+        catch (InvalidOperationException)
+        {
+            // The type has members whose names differ in their case only.
+            return [Resolve(exact), Resolve(exact), Resolve(new(exact) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip })];
+        }
+    }
+
+    // Options that are not read-only yet return a new object each time, which the application may have changed.
+    private static bool IsAlike(JsonTypeInfo resolved, JsonTypeInfo type) =>
+        resolved == type || (type.OriginatingResolver is not null && ContractOf(resolved).SequenceEqual(ContractOf(type)));
+
+    private static IEnumerable<object?> ContractOf(JsonTypeInfo type) =>
+        [
+            type.Converter.GetType(),
+            type.CreateObject?.Method.DeclaringType,
+            type.OnDeserializing?.Method,
+            type.OnDeserialized?.Method,
+            type.NumberHandling,
+            type.UnmappedMemberHandling,
+            type.PolymorphismOptions?.DerivedTypes.Count,
+            .. type.Properties.Select(static each =>
+                (each.Name, each.Set is null, each.IsRequired, each.CustomConverter?.GetType(), each.NumberHandling)
+            ),
+        ];
+
+    private static JsonTypeInfo<T> Resolve(JsonSerializerOptions options)
+    {
+        options.MakeReadOnly();
+        return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+    }
+
+    /// <summary>Represents the attempt that has last read a record of a topic. All attempts that succeed return the same value.</summary>
+    private sealed record Shortcut(int Attempt, string Reason)
+    {
+        // A lost decrement only delays the next attempt.
+        public int ReadsLeft { get; set; } = ReadsWithoutAttempt;
+    }
+}
