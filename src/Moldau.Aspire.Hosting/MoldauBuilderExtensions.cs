@@ -52,11 +52,30 @@ public static class MoldauBuilderExtensions
     public static IResourceBuilder<MoldauResource> WithConsole(this IResourceBuilder<MoldauResource> builder, int? port = null) =>
         WithServer(builder, MoldauResource.ConsoleEndpoint, port);
 
-    /// <summary>Serves the schema registry. Other resources get its address with <c>GetEndpoint("registry")</c>.</summary>
+    /// <summary>Serves the schema registry. Other resources get its address with <see cref="WithRegistryReference"/>.</summary>
     /// <param name="builder">The node.</param>
     /// <param name="port">The port; null for a free one.</param>
     public static IResourceBuilder<MoldauResource> WithRegistry(this IResourceBuilder<MoldauResource> builder, int? port = null) =>
         WithServer(builder, MoldauResource.RegistryEndpoint, port);
+
+    /// <summary>
+    /// Gives a service the address of a node's schema registry, as the property <c>schema.registry.url</c> of its client with the name of
+    /// the node. The connection string cannot have it, because other clients expect only the brokers there.
+    /// </summary>
+    /// <typeparam name="T">The type of the service's resource.</typeparam>
+    /// <param name="builder">The service.</param>
+    /// <param name="node">The node.</param>
+    /// <exception cref="InvalidOperationException">The node has no registry.</exception>
+    public static IResourceBuilder<T> WithRegistryReference<T>(this IResourceBuilder<T> builder, IResourceBuilder<MoldauResource> node)
+        where T : IResourceWithEnvironment
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        return node
+            .Resource.Annotations.OfType<EndpointAnnotation>()
+            .Any(static endpoint => endpoint.Name == MoldauResource.RegistryEndpoint)
+            ? builder.WithEnvironment($"Kafka__{node.Resource.Name}__SchemaRegistryUrl", node.GetEndpoint(MoldauResource.RegistryEndpoint))
+            : throw new InvalidOperationException($"node '{node.Resource.Name}' has no schema registry: call WithRegistry on it first");
+    }
 
     /// <summary>Sets a configuration key of Apache Kafka, such as <c>num.partitions</c>.</summary>
     public static IResourceBuilder<MoldauResource> WithConfiguration(

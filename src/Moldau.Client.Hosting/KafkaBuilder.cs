@@ -110,6 +110,36 @@ public sealed class KafkaBuilder
     }
 
     /// <summary>
+    /// Adds serializers that need a service with settings from the configuration, such as a schema registry. They replace those of
+    /// <see cref="UseSerde{T}(ISerde{T})"/> for the same types. The service is a singleton, also under the name of the client.
+    /// </summary>
+    /// <typeparam name="TService">The service, which the host disposes.</typeparam>
+    /// <param name="create">Creates the service from the properties of the client.</param>
+    /// <param name="add">Returns a set with the serializers.</param>
+    /// <example><code>
+    /// builder.AddKafka("kafka").UseSerdes(SchemaRegistryClient.Create, (registry, serdes) => serdes.With(registry.Json(ShopJson.Default.Order)));
+    /// </code></example>
+    public KafkaBuilder UseSerdes<TService>(Func<KafkaProperties, TService> create, Func<TService, SerdeSet, SerdeSet> add)
+        where TService : class
+    {
+        // A key for this call, because another one may create the same type with other options.
+        object key = new();
+        Services.AddKeyedSingleton(key, (services, _) => create(services.GetRequiredKeyedService<KafkaProperties>(Name)));
+        Services.TryAddKeyedSingleton(Name, (services, _) => services.GetRequiredKeyedService<TService>(key));
+        Services.TryAddSingleton(services => services.GetRequiredKeyedService<TService>(key));
+        registration.SerdeServices.Add((services, serdes) => add(services.GetRequiredKeyedService<TService>(key), serdes));
+        return this;
+    }
+
+    /// <summary>Adds middleware around the handlers of all workers of the client, outside that of <see cref="WorkerBuilder.Use"/>.</summary>
+    public KafkaBuilder UseMiddleware(HandlerMiddleware middleware)
+    {
+        ArgumentNullException.ThrowIfNull(middleware);
+        registration.Middleware.Add(middleware);
+        return this;
+    }
+
+    /// <summary>
     /// Adds a <see cref="Producer{TKey, TValue}"/> for a topic to the services, also as <see cref="IProducer{TKey, TValue}"/>. If the application has several with the same types, ask for
     /// the others by their topic: <c>[FromKeyedServices("invoices")]</c>.
     /// </summary>
@@ -220,13 +250,24 @@ public sealed class KafkaBuilder
             Services.AddSingleton(worker).TryAddSingleton(static services => new WorkerInstanceIds(services));
         Services.TryAddScoped<THandler>();
         // AddHostedService ignores a second worker with the same types.
-        Services.AddSingleton<IHostedService>(services => new WorkerService<TKey, TValue>(
-            settings.IsShared ? settings : services.GetRequiredService<WorkerInstanceIds>().SettingsOf(worker),
-            services.GetRequiredKeyedService<KafkaSource>(Name),
-            HandlerServices.For(typeof(THandler), Services, services),
-            call,
-            services.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(KafkaBuilder).Namespace!)
-        ));
+        Services.AddSingleton<IHostedService>(services =>
+        {
+            HandlerMiddleware[] middleware = [.. registration.Middleware, .. settings.Middleware];
+            HandlerServices handler = HandlerServices.For(typeof(THandler), Services, services);
+            return new WorkerService<TKey, TValue>(
+                settings.IsShared ? settings : services.GetRequiredService<WorkerInstanceIds>().SettingsOf(worker),
+                services.GetRequiredKeyedService<KafkaSource>(Name),
+                // Middleware may need scoped services, whatever the handler needs.
+                middleware.Length == 0
+                    ? handler
+                    : handler with
+                    {
+                        Singletons = null,
+                    },
+                HandlerContext.Wrap(call, middleware, settings.Group),
+                services.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(KafkaBuilder).Namespace!)
+            );
+        });
         return this;
     }
 }

@@ -12,7 +12,9 @@ internal static class KafkaConfiguration
     private const string Servers = "bootstrap.servers";
 
     // Environment variables have no dots, and .NET's own keys no lower case: linger.ms, linger_ms and LingerMs are the same.
-    private static readonly Dictionary<string, string> Names = KafkaProperties.Names.ToDictionary(Simplify, StringComparer.Ordinal);
+    private static readonly Dictionary<string, string> Names = KafkaProperties
+        .Names.Concat(KafkaProperties.RegistryNames)
+        .ToDictionary(Simplify, StringComparer.Ordinal);
 
     /// <exception cref="FormatException">The connection string is malformed.</exception>
     public static KafkaProperties Read(IConfiguration configuration, string name)

@@ -34,14 +34,21 @@ internal sealed class KafkaSource : IAsyncDisposable
         "auto.offset.reset",
         "isolation.level",
         "group.instance.id",
+        "group.protocol",
+        "group.remote.assignor",
+        "partition.assignment.strategy",
         "session.timeout.ms",
         "heartbeat.interval.ms",
+        "enable.auto.commit",
+        "auto.commit.interval.ms",
+        "max.partition.fetch.bytes",
     ];
 
     private readonly KafkaRegistration registration;
     private readonly ILogger logger;
     private readonly TimeProvider? ownClock;
     private readonly KafkaProperties properties;
+    private readonly Lazy<SerdeSet> serdes;
     private readonly Lazy<KafkaClient> client;
     private readonly Lazy<ProducerOptions> producerOptions;
     private readonly Lazy<Producer> producer;
@@ -54,12 +61,17 @@ internal sealed class KafkaSource : IAsyncDisposable
         properties = KafkaConfiguration.Read(configuration, registration.Name);
         logger = loggers.CreateLogger(typeof(KafkaSource).Namespace!);
         IEnumerable<string> clients = services.GetServices<KafkaRegistration>().Select(static each => each.Name);
-        string[] unknown = [.. properties.UnknownNames, .. KafkaConfiguration.UnreadPaths(configuration, registration.Name, clients)];
+        string[] unknown =
+        [
+            .. properties.UnknownNames.Except(registration.SerdeServices.Count > 0 ? KafkaProperties.RegistryNames : []),
+            .. KafkaConfiguration.UnreadPaths(configuration, registration.Name, clients),
+        ];
         if (unknown.Length > 0)
             logger.PropertiesIgnored(registration.Name, string.Join(", ", unknown));
 #pragma warning disable RS0030 // Frameworks register the system's clock by themselves, which must not replace that of a simulated client.
         ownClock = services.GetService<TimeProvider>() is { } registered && registered != TimeProvider.System ? registered : null;
 #pragma warning restore RS0030
+        serdes = new(() => registration.SerdeServices.Aggregate(registration.Serdes, (set, add) => add(services, set)));
         client = new(() => registration.CreateClient(OptionsWith(services, loggers)));
         producerOptions = new(() => registration.ChangeProducer(properties.ApplyTo(new ProducerOptions { TraceHeaders = true })));
         producer = new(() => new Producer(Client, producerOptions.Value));
@@ -103,7 +115,7 @@ internal sealed class KafkaSource : IAsyncDisposable
     /// <summary>Gets the workers of the client, for its health check.</summary>
     public ConcurrentQueue<WorkerWatch> Workers { get; } = new();
 
-    public SerdeSet Serdes => registration.Serdes;
+    public SerdeSet Serdes => serdes.Value;
 
     public KafkaProperties Properties => properties;
 
@@ -132,6 +144,18 @@ internal sealed class KafkaSource : IAsyncDisposable
             }
         );
 
+    /// <summary>Warns of the properties that a worker with these options overrules.</summary>
+    public void WarnOfOverruled(WorkerSettings worker, ConsumerOptions options)
+    {
+        WarnOfGroup(worker, options.GroupId);
+        if (!properties.ApplyTo(new ConsumerOptions()).AutoCommit)
+            logger.PropertyOverruled(
+                worker.Group,
+                "enable.auto.commit",
+                "it always commits the records that are done, every auto.commit.interval.ms"
+            );
+    }
+
     /// <summary>
     /// Returns the options of the consumer of a worker in a share group, and warns of properties that do not apply to it.
     /// </summary>
@@ -154,6 +178,9 @@ internal sealed class KafkaSource : IAsyncDisposable
                 RenewAcrossPolls = true,
             }
         );
+        WarnOfGroup(worker, options.GroupId);
+        if (properties.ApplyTo(options).AcknowledgementMode != options.AcknowledgementMode)
+            logger.PropertyOverruled(worker.Group, "share.acknowledgement.mode", "it acknowledges each record when its handler has ended");
         return options.AcknowledgementMode == AcknowledgementMode.Explicit
             ? options
             : throw new InvalidOperationException(
@@ -163,21 +190,44 @@ internal sealed class KafkaSource : IAsyncDisposable
 
     /// <summary>Delivers the records in the buffer of the producer and closes the connections.</summary>
     /// <param name="cancellation">Fails the remaining records.</param>
+    /// <exception cref="KafkaException">Records were not delivered, and nobody has awaited them.</exception>
     public async Task CloseAsync(CancellationToken cancellation)
     {
-        foreach (Producer created in CreatedProducers)
-            await created.CloseAsync(cancellation);
-        if (client.IsValueCreated)
-            await client.Value.DisposeAsync();
+        try
+        {
+            // Only the application enqueues records without awaiting them, so that its producer is the last one.
+            foreach (Producer created in CreatedProducers.Reverse())
+                await created.CloseAsync(cancellation);
+        }
+        finally
+        {
+            await DisposeAsync();
+        }
     }
 
     /// <summary>Closes what <see cref="CloseAsync"/> has not closed, because the host was never started.</summary>
     public async ValueTask DisposeAsync()
     {
-        foreach (Producer created in CreatedProducers)
-            await created.DisposeAsync();
-        if (client.IsValueCreated)
-            await client.Value.DisposeAsync();
+        try
+        {
+            foreach (Producer created in CreatedProducers.Reverse())
+                await created.DisposeAsync();
+        }
+        finally
+        {
+            if (client.IsValueCreated)
+                await client.Value.DisposeAsync();
+        }
+    }
+
+    private void WarnOfGroup(WorkerSettings worker, string? group)
+    {
+        if (properties["group.id"] is { } configured && configured != group)
+            logger.PropertyOverruled(
+                group ?? worker.Group,
+                $"group.id={configured}",
+                $"its group is the argument 'group' of {(worker.IsShared ? "AddShareWorker" : "AddWorker")}. To take it from the configuration, pass builder.Configuration[\"Kafka:group.id\"] there"
+            );
     }
 
     private ClientOptions OptionsWith(IServiceProvider services, ILoggerFactory loggers)
@@ -196,6 +246,12 @@ internal sealed class KafkaRegistration(string name)
     public string Name => name;
 
     public SerdeSet Serdes { get; set; } = SerdeSet.Default;
+
+    /// <summary>Gets what adds the serializers that need a service, such as a schema registry.</summary>
+    public List<Func<IServiceProvider, SerdeSet, SerdeSet>> SerdeServices { get; } = [];
+
+    /// <summary>Gets the middleware of all workers, the outermost first.</summary>
+    public List<HandlerMiddleware> Middleware { get; } = [];
 
     public Func<ClientOptions, KafkaClient> CreateClient { get; set; } = static options => KafkaClient.Create(options);
 

@@ -155,6 +155,33 @@ internal static partial class LogMessages
     )]
     public static partial void PropertiesNotShared(this ILogger logger, string group, string names);
 
+    [LoggerMessage(330, LogLevel.Warning, "The worker of group '{Group}' ignores the property {Name}: {Reason}")]
+    public static partial void PropertyOverruled(this ILogger logger, string group, string name, string reason);
+
+    [LoggerMessage(
+        331,
+        LogLevel.Warning,
+        "The worker of group '{Group}' leaves records in its retry topic '{Topic}' to group '{Owner}', which has written them. If that is its former name, nobody handles them: add AdoptRetries(group: \"{Owner}\"), and reset the offsets of the retry topic"
+    )]
+    public static partial void RetriesOfOtherGroup(this ILogger logger, string group, string topic, string owner);
+
+    [LoggerMessage(
+        332,
+        LogLevel.Warning,
+        "Up to {Count} failed records of group '{Group}' wait in '{Topic}', which is no longer a retry topic of its worker. To handle them, add FormerRetryTopic(\"{Topic}\")"
+    )]
+    public static partial void RetriesStranded(this ILogger logger, long count, string group, string topic);
+
+    [LoggerMessage(333, LogLevel.Debug, "The worker of group '{Group}' cannot look for former retry topics at the moment: {Reason}")]
+    public static partial void RetriesNotChecked(this ILogger logger, string group, string reason);
+
+    [LoggerMessage(
+        334,
+        LogLevel.Warning,
+        "{Partition}, offset {Offset}: a record that the handler has enqueued was not delivered. The partition is handled again from its first uncommitted record"
+    )]
+    public static partial void OutputNotDelivered(this ILogger logger, Exception failure, TopicPartition partition, long offset);
+
     [LoggerMessage(306, LogLevel.Warning, "Client '{Client}': properties without effect: {Names}")]
     public static partial void PropertiesIgnored(this ILogger logger, string client, string names);
 }

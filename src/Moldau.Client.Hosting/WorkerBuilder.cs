@@ -14,6 +14,27 @@ public sealed class WorkerBuilder
     internal WorkerSettings Settings { get; private set; }
 
     /// <summary>
+    /// Reads further topics with the same handler, retries and dead letters. <c>Partition.Topic</c> of a record tells them apart.
+    /// </summary>
+    public WorkerBuilder AlsoRead(params IEnumerable<string> topics)
+    {
+        foreach (string topic in topics)
+        {
+            RefuseIfUsed(topic);
+            With(Settings with { Topics = [.. Settings.Topics, topic] });
+        }
+
+        return this;
+    }
+
+    /// <summary>Adds middleware around the handler. That of the first call is the outermost.</summary>
+    public WorkerBuilder Use(HandlerMiddleware middleware)
+    {
+        ArgumentNullException.ThrowIfNull(middleware);
+        return With(Settings with { Middleware = [.. Settings.Middleware, middleware] });
+    }
+
+    /// <summary>
     /// Handles up to this number of records, or batches, at the same time. Records of a partition with the same key are handled one after the
     /// other in their order, except in a share group. Default 1.
     /// </summary>
@@ -86,19 +107,35 @@ public sealed class WorkerBuilder
     /// Writes a record that has failed in all retries to another topic, from which the worker handles it again later. The following records
     /// with its key do not wait for it. Several calls make several stages.
     /// </summary>
-    /// <param name="topic">The topic, for this worker only. Create it with the partitions of the original topic.</param>
+    /// <param name="topic">The topic, which no other worker of the group may use. Create it with the partitions of the original topic.</param>
     /// <param name="after">The time until the record is handled again. Each topic has one, so that records do not overtake each other.</param>
     /// <exception cref="InvalidOperationException">The group is a share group.</exception>
-    public WorkerBuilder RetryTopic(string topic, TimeSpan after)
+    public WorkerBuilder RetryTopic(string topic, TimeSpan after) => WithStage(new RetryStage(topic, after));
+
+    /// <summary>
+    /// Handles the records that still wait in a retry topic which was renamed or removed, at once, and writes none to it. Those that fail
+    /// again begin with the first <see cref="RetryTopic"/>.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The group is a share group.</exception>
+    public WorkerBuilder FormerRetryTopic(string topic) => WithStage(new RetryStage(topic, TimeSpan.Zero) { IsFormer = true });
+
+    /// <summary>
+    /// Handles the records in the retry topics that the worker has written under a former group or for a former topic. Otherwise it leaves
+    /// those of other groups to them, and treats those of other topics as unreadable.
+    /// </summary>
+    /// <param name="group">The former group; null if it is the same.</param>
+    /// <param name="topic">The former topic; null if it is the same.</param>
+    /// <exception cref="InvalidOperationException">The group is a share group.</exception>
+    public WorkerBuilder AdoptRetries(string? group = null, string? topic = null)
     {
-        RefuseIfShared("has no retry topics: the group delivers a released record again, up to its share.delivery.count.limit");
-        ArgumentException.ThrowIfNullOrEmpty(topic);
-        ArgumentOutOfRangeException.ThrowIfLessThan(after, TimeSpan.Zero);
-        if (Reads(topic))
-            throw new ArgumentException($"the worker reads topic '{topic}' already: each stage needs a topic of its own", nameof(topic));
-        if (topic == Settings.DeadLetterTopic)
-            throw new ArgumentException($"topic '{topic}' is that of the dead letters, which are not handled again", nameof(topic));
-        return With(Settings with { RetryTopics = [.. Settings.RetryTopics, new RetryStage(topic, after)] });
+        RefuseIfShared("has no retry topics");
+        return With(
+            Settings with
+            {
+                FormerGroups = group is null ? Settings.FormerGroups : [.. Settings.FormerGroups, group],
+                FormerTopics = topic is null ? Settings.FormerTopics : [.. Settings.FormerTopics, topic],
+            }
+        );
     }
 
     /// <summary>
@@ -159,7 +196,24 @@ public sealed class WorkerBuilder
             throw new InvalidOperationException($"the worker of share group '{Settings.Group}' {reason}");
     }
 
-    private bool Reads(string topic) => topic == Settings.Topic || Settings.RetryTopics.Any(stage => stage.Topic == topic);
+    private WorkerBuilder WithStage(RetryStage stage)
+    {
+        RefuseIfShared("has no retry topics: the group delivers a released record again, up to its share.delivery.count.limit");
+        RefuseIfUsed(stage.Topic);
+        ArgumentOutOfRangeException.ThrowIfLessThan(stage.Delay, TimeSpan.Zero, "after");
+        return With(Settings with { RetryTopics = [.. Settings.RetryTopics, stage] });
+    }
+
+    private void RefuseIfUsed(string topic)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        if (Reads(topic))
+            throw new ArgumentException($"the worker reads topic '{topic}' already: each stage needs a topic of its own", nameof(topic));
+        if (topic == Settings.DeadLetterTopic)
+            throw new ArgumentException($"topic '{topic}' is that of the dead letters, which are not handled again", nameof(topic));
+    }
+
+    private bool Reads(string topic) => Settings.Subscription.Contains(topic);
 
     // The copies that a record makes of itself have its own type.
     private WorkerBuilder With(FailurePolicy settings)

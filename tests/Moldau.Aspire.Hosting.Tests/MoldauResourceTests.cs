@@ -23,6 +23,23 @@ public sealed class MoldauResourceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_service_gets_the_address_of_the_registry_as_a_property_of_its_client()
+    {
+        IResourceBuilder<MoldauResource> kafka = Create();
+        IResourceBuilder<ExecutableResource> shop = kafka.ApplicationBuilder.AddExecutable("shop", "shop", folder);
+        Assert.Throws<InvalidOperationException>(() => shop.WithRegistryReference(kafka));
+        shop.WithRegistryReference(kafka.WithRegistry());
+        Allocate(kafka.Resource, "registry", proxy: 8081, target: 30_001);
+        var context = new EnvironmentCallbackContext(
+            new DistributedApplicationExecutionContext(DistributedApplicationOperation.Run),
+            shop.Resource
+        );
+        foreach (EnvironmentCallbackAnnotation annotation in shop.Resource.Annotations.OfType<EnvironmentCallbackAnnotation>())
+            await annotation.Callback(context);
+        Assert.Equal("http://localhost:8081", ((EndpointReference)context.EnvironmentVariables["Kafka__kafka__SchemaRegistryUrl"]).Url);
+    }
+
+    [Fact]
     public void A_node_has_a_health_check_that_others_wait_for()
     {
         IResourceBuilder<MoldauResource> kafka = Create();

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
+using Moldau.Client.Serialization;
 using Moldau.Protocol;
 
 namespace Moldau.Client.Hosting.Workers;
@@ -21,6 +22,12 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
     private readonly Consumer consumer;
     private readonly FailedRecords failed;
     private readonly DamagedRecords damaged;
+    private readonly KafkaClient client;
+    private readonly RetryOwnership retries;
+    private readonly CancellationTokenSource closing = new();
+
+    // By the topic whose serializers they use for the retry topics.
+    private readonly Dictionary<string, Consumer<TKey, TValue>> retryReaders = [];
     private long committedAt;
 
     public ConsumerGroupWork(
@@ -32,7 +39,8 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
     )
     {
         (this.settings, this.dispatcher, this.logger) = (settings, dispatcher, logger);
-        time = source.Client.Scheduler.Time;
+        (client, time) = (source.Client, source.Client.Scheduler.Time);
+        source.WarnOfOverruled(settings, options);
         commitInterval = options.AutoCommitInterval;
         string[] retryTopics = [.. settings.RetryTopics.Select(static stage => stage.Topic)];
         Reader = new Consumer<TKey, TValue>(
@@ -48,7 +56,14 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
         );
         consumer = Reader.Untyped;
         dispatcher.Follow(consumer.Lease!);
-        failed = new FailedRecords(source, settings, logger);
+        foreach (string origin in settings.Topics.Concat(settings.FormerTopics))
+        {
+            SerdeSet serdes = source.Serdes.WithCopies(origin, retryTopics);
+            retryReaders[origin] = new Consumer<TKey, TValue>(consumer, serdes.Get<TKey>(), serdes.Get<TValue>());
+        }
+
+        retries = new RetryOwnership(settings, options.GroupId!, logger);
+        failed = new FailedRecords(source, settings, options.GroupId!, logger);
         damaged = new DamagedRecords(settings, failed, consumer, logger, source.Clock);
     }
 
@@ -63,14 +78,18 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
     public void Subscribe(CancellationToken hurry)
     {
         committedAt = time.GetTimestamp();
-        consumer.Subscribe(
-            [settings.Topic, .. settings.RetryTopics.Select(static stage => stage.Topic)],
-            new RebalanceDrain(settings, dispatcher, consumer, logger, time, hurry)
-        );
+        _ = client.Scheduler.Start("former retry topics", () => retries.WatchAsync(client, closing.Token));
+        consumer.Subscribe(settings.Subscription, new RebalanceDrain(settings, dispatcher, consumer, logger, time, hurry));
     }
 
     public async Task PollAsync(CancellationToken hurry)
     {
+        foreach ((TopicPartition partition, long offset) in dispatcher.TakeRewound())
+        {
+            consumer.Seek(partition, offset);
+            consumer.Resume(partition);
+        }
+
         if (time.GetElapsedTime(committedAt) >= commitInterval)
         {
             await CommitAsync(hurry);
@@ -88,11 +107,29 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
         }
 
         damaged.EndPauseIfPassed();
-        (List<TopicPartition> pause, List<TopicPartition> resume) = dispatcher.Add(records);
+        (List<TopicPartition> pause, List<TopicPartition> resume) = dispatcher.Add(retries.OwnOf(records));
         foreach (TopicPartition partition in pause)
             consumer.Pause(partition);
         foreach (TopicPartition partition in resume)
             consumer.Resume(partition);
+    }
+
+    public ValueTask<ConsumedRecord<TKey, TValue>> DeserializeAsync(in ConsumedRecord record, CancellationToken cancellation)
+    {
+        if (retries.OriginOf(record) is not { } origin)
+            return Reader.DeserializeAsync(record, cancellation);
+        if (retryReaders.TryGetValue(origin, out Consumer<TKey, TValue>? reader))
+            return reader.DeserializeAsync(record, cancellation);
+        // No other member of the group gets the record, so that it cannot be left to its own worker.
+        throw SerializationException.ForReading(
+            new SerializationContext(record.Partition.Topic, RecordPart.Value),
+            record.Partition,
+            record.Offset,
+            record.Value,
+            typeof(TValue),
+            new InvalidOperationException($"it has failed in topic '{origin}', which this worker does not read"),
+            $"Give each worker of the group its own retry topic. If this worker has read '{origin}' before, add AdoptRetries(topic: \"{origin}\")"
+        );
     }
 
     public void Wake() => consumer.Wake();
@@ -113,7 +150,11 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
     }
 
     // Calls the rebalance listener, which waits for handlers that are still busy, and commits what is done.
-    public Task CloseAsync() => consumer.CloseAsync(CancellationToken.None);
+    public Task CloseAsync()
+    {
+        closing.Cancel();
+        return consumer.CloseAsync(CancellationToken.None);
+    }
 
     private async Task CommitAsync(CancellationToken hurry)
     {

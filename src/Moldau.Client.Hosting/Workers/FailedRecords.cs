@@ -12,7 +12,7 @@ namespace Moldau.Client.Hosting.Workers;
 /// of the added headers, another limit, or because it was compressed. Then it is compressed. If that does not help, a retry topic is left out,
 /// and a dead letter lacks parts and says so.
 /// </summary>
-internal sealed class FailedRecords(KafkaSource source, WorkerSettings settings, ILogger logger)
+internal sealed class FailedRecords(KafkaSource source, WorkerSettings settings, string group, ILogger logger)
 {
     /// <summary>Writes a record, and waits until it is in the log.</summary>
     /// <param name="item">The record.</param>
@@ -39,7 +39,15 @@ internal sealed class FailedRecords(KafkaSource source, WorkerSettings settings,
         )
         {
             RecordHeader[] time = source.Clock == source.Client.Scheduler.Time ? [] : [FailureHeaders.FailedAt(source.Clock.GetUtcNow())];
-            if (await TryWriteAsync(stage.Topic, record.Key, record.Value, [.. own, .. added, .. time], cancellation))
+            if (
+                await TryWriteAsync(
+                    stage.Topic,
+                    record.Key,
+                    record.Value,
+                    [.. own, .. added, FailureHeaders.Owner(group), .. time],
+                    cancellation
+                )
+            )
                 return stage.Topic;
             logger.RetryTooLarge(record.Partition, record.Offset, stage.Topic);
         }

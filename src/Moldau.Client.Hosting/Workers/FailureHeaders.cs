@@ -73,6 +73,23 @@ internal static class FailureHeaders
     /// </summary>
     public static RecordHeader FailedAt(DateTimeOffset time) => Header("failed.at", TextOf(time.ToUnixTimeMilliseconds()));
 
+    /// <summary>
+    /// Returns the header with the group that handles a record of a retry topic. The header <c>group</c> has the name with which the worker
+    /// was added, which its consumer's options can replace.
+    /// </summary>
+    public static RecordHeader Owner(string group) => Header("retry.group", group);
+
+    /// <summary>Returns the topic in which a record has first failed; null if it has no such header.</summary>
+    public static string? OriginOf(in ConsumedRecord record) => record.Headers.GetText(Prefix + "topic");
+
+    /// <summary>Returns the group that a record of a retry topic is meant for; null if it names none.</summary>
+    /// <param name="record">The record.</param>
+    /// <param name="declared">The group with which this worker was added, which is all that its earlier releases have written.</param>
+    /// <param name="actual">The group that this worker is a member of.</param>
+    public static string? OwnerOf(in ConsumedRecord record, string declared, string actual) =>
+        record.Headers.GetText(Prefix + "retry.group")
+        ?? (record.Headers.GetText(Prefix + "group") is var named && named == declared ? actual : named);
+
     /// <summary>Returns when a record of a retry topic has failed, in milliseconds since 1970.</summary>
     public static long FailedAtMs(in ConsumedRecord record)
     {

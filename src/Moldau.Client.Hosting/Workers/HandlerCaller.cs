@@ -24,6 +24,7 @@ internal sealed class HandlerCaller<TKey, TValue>(
         using RecordProcessing processing = single is { TraceParent: not null }
             ? consumer.Untyped.BeginProcessing(RecordTrace.ForRetry(single))
             : consumer.BeginProcessing(records);
+        slot.Enqueued.Begin();
         try
         {
             await (settings.TimeLimit is { } limit ? CallWithinAsync(limit, slot, records) : CallInScopeAsync(records, slot.Cancellation));
@@ -34,6 +35,10 @@ internal sealed class HandlerCaller<TKey, TValue>(
             if (single is not null)
                 RecordTrace.Remember(single);
             throw;
+        }
+        finally
+        {
+            slot.Enqueued.TakeOpen(slot.Outputs);
         }
     }
 

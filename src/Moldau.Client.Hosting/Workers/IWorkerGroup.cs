@@ -21,6 +21,10 @@ internal interface IWorkerGroup<TKey, TValue> : IWorkerProgress
     /// <exception cref="KafkaException">The poll has failed. The worker polls again if the error is retriable.</exception>
     Task PollAsync(CancellationToken hurry);
 
+    /// <summary>Reads key and value of a record.</summary>
+    /// <exception cref="Serialization.SerializationException">The record cannot be read, or is not meant for this handler.</exception>
+    ValueTask<ConsumedRecord<TKey, TValue>> DeserializeAsync(in ConsumedRecord record, CancellationToken cancellation);
+
     /// <summary>Ends the current poll, or the next one if there is none.</summary>
     void Wake();
 

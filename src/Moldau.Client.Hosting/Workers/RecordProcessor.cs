@@ -14,6 +14,7 @@ internal sealed class RecordProcessor<TKey, TValue>(
     WorkDispatcher dispatcher,
     IWorkerGroup<TKey, TValue> group,
     HandlerCaller<TKey, TValue> caller,
+    HandlerOutputs<TKey, TValue> outputs,
     IScheduler scheduler,
     ILogger logger
 )
@@ -63,7 +64,7 @@ internal sealed class RecordProcessor<TKey, TValue>(
 
             try
             {
-                records.Add(await group.Reader.DeserializeAsync(item.Record, slot.Cancellation));
+                records.Add(await group.DeserializeAsync(item.Record, slot.Cancellation));
             }
             catch (Exception e) when (!slot.Cancellation.IsCancellationRequested)
             {
@@ -77,6 +78,8 @@ internal sealed class RecordProcessor<TKey, TValue>(
             slot.Cancellation.ThrowIfCancellationRequested();
             if (records.Count > 0)
                 await caller.CallAsync(slot, records);
+            if (slot.Outputs.Count > 0 && !outputs.MayDefer)
+                await outputs.WaitAsync(slot);
         }
         catch (Exception e) when (!slot.Cancellation.IsCancellationRequested)
         {
@@ -86,6 +89,8 @@ internal sealed class RecordProcessor<TKey, TValue>(
 
         // A handler may return early when it is cancelled, as a loop over a batch does.
         slot.Cancellation.ThrowIfCancellationRequested();
+        if (slot.Outputs.Count > 0)
+            outputs.Defer(slot);
         group.Accept(slot);
         slot.HasSucceeded = true;
     }

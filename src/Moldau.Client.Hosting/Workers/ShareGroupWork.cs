@@ -47,7 +47,7 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
 
     public bool IsMember => consumer.IsMember;
 
-    public void Subscribe(CancellationToken hurry) => consumer.Subscribe([settings.Topic]);
+    public void Subscribe(CancellationToken hurry) => consumer.Subscribe(settings.Topics);
 
     public async Task PollAsync(CancellationToken hurry)
     {
@@ -68,6 +68,9 @@ internal sealed class ShareGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValue>
             logger.RecordsDamaged(e.Partition, e.Offset, e.Message);
         }
     }
+
+    public ValueTask<ConsumedRecord<TKey, TValue>> DeserializeAsync(in ConsumedRecord record, CancellationToken cancellation) =>
+        Reader.DeserializeAsync(record, cancellation);
 
     public void Wake() => consumer.Wake();
 

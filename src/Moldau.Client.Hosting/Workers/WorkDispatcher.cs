@@ -126,13 +126,79 @@ internal sealed class WorkDispatcher
             wakePoll();
     }
 
+    /// <summary>Holds back the commit of the only record of a slot until <see cref="EndOutput"/>.</summary>
+    public void AwaitOutput(WorkSlot slot)
+    {
+        lock (gate)
+            (slot.Items[0].AwaitsOutput, slot.Items[0].HeldSince) = (true, slot.StartedAt);
+    }
+
+    /// <summary>Lets a record be committed whose <see cref="WorkItem{T}.AwaitsOutput"/> is over.</summary>
+    public void EndOutput(WorkItem<ConsumedRecord> item)
+    {
+        bool hasRoom;
+        lock (gate)
+        {
+            item.AwaitsOutput = false;
+            item.Partition.Advance();
+            hasRoom = room.IsNew(item.Partition);
+            NotifyEnded();
+        }
+
+        if (hasRoom)
+            wakePoll();
+    }
+
+    /// <summary>Returns whether the open records of a partition are handled again, by this worker or by another one.</summary>
+    public bool IsAbandoned(WorkPartition<ConsumedRecord> partition)
+    {
+        lock (gate)
+            return partition.Limit < 0;
+    }
+
+    /// <summary>
+    /// Starts no further records of a partition. Unless it is being revoked, <see cref="TakeRewound"/> then begins again at its first open
+    /// record, so that each key keeps its order.
+    /// </summary>
+    public void Rewind(WorkPartition<ConsumedRecord> partition)
+    {
+        lock (gate)
+        {
+            bool isKept = partition.Limit == long.MaxValue || partition.IsRewinding;
+            Abandon([partition]);
+            partition.IsRewinding = isKept;
+            NotifyEnded();
+        }
+
+        wakePoll();
+    }
+
+    /// <summary>Returns the partitions of <see cref="Rewind"/> whose handlers have ended, with the offsets to which the caller seeks.</summary>
+    public List<(TopicPartition Partition, long Offset)> TakeRewound()
+    {
+        List<(TopicPartition Partition, long Offset)> rewound = [];
+        lock (gate)
+        {
+            foreach (WorkPartition<ConsumedRecord> partition in queue.Partitions)
+            {
+                if (partition is { IsRewinding: true, Running: 0 })
+                    rewound.Add((partition.Name, partition.First!.Offset));
+            }
+
+            foreach ((TopicPartition name, _) in rewound)
+                queue.Assign(name);
+        }
+
+        return rewound;
+    }
+
     /// <summary>Ends a record that has to start again after a time.</summary>
     public void Return(WorkItem<ConsumedRecord> item, TimeSpan delay)
     {
         lock (gate)
         {
             if (item.Failures > 0)
-                item.FailedAt ??= time.GetTimestamp();
+                item.HeldSince ??= time.GetTimestamp();
             queue.Return(item, delay > TimeSpan.Zero ? NowMs + (long)delay.TotalMilliseconds : 0);
             NotifyEnded();
         }

@@ -43,8 +43,8 @@ internal sealed class WorkItem<T>
     /// <summary>Gets or sets how often the handler has failed.</summary>
     public int Failures { get; set; }
 
-    /// <summary>Gets or sets when the record has first been returned for a retry, as a timestamp of the worker's clock.</summary>
-    public long? FailedAt { get; set; }
+    /// <summary>Gets or sets since when the record waits for a retry or for its output, as a timestamp of the worker's clock.</summary>
+    public long? HeldSince { get; set; }
 
     /// <summary>Gets or sets the <see cref="WorkPause.Successes"/> when the record has last paused the worker; null if it never has.</summary>
     public long? PausedAt { get; set; }
@@ -63,6 +63,9 @@ internal sealed class WorkItem<T>
 
     /// <summary>Gets or sets whether nothing is left to do for the record, so that it can be committed.</summary>
     public bool IsDone { get; set; }
+
+    /// <summary>Gets or sets whether records that the handler has enqueued are not in the log yet, which holds back the commit.</summary>
+    public bool AwaitsOutput { get; set; }
 
     /// <summary>Gets or sets whether the log has another record at the offset now, so that this one cannot be committed.</summary>
     public bool IsReplaced { get; set; }

@@ -16,17 +16,17 @@ internal sealed class WorkOffsets(WorkQueue<ConsumedRecord> queue, Lock gate)
             return queue.TryGet(name, out WorkPartition<ConsumedRecord>? partition) ? partition.First?.Offset : null;
     }
 
-    /// <summary>Returns the record that has held back the commits of its partition for longest, because it keeps failing; null for none.</summary>
-    public (TopicPartition Partition, long Offset, long Since)? OldestFailure()
+    /// <summary>Returns the record that has held back the commits of its partition for longest, by failures or by its output; null for none.</summary>
+    public (TopicPartition Partition, long Offset, long Since, bool AwaitsOutput)? LongestHeld()
     {
         lock (gate)
             return
                 queue
                     .Partitions.Select(static partition => partition.First)
-                    .Where(static first => first?.FailedAt is not null)
-                    .MinBy(static first => first!.FailedAt)
+                    .Where(static first => first?.HeldSince is not null)
+                    .MinBy(static first => first!.HeldSince)
                     is { } item
-                ? (item.Partition.Name, item.Offset, item.FailedAt!.Value)
+                ? (item.Partition.Name, item.Offset, item.HeldSince!.Value, item.AwaitsOutput)
                 : null;
     }
 

@@ -44,6 +44,9 @@ internal sealed class WorkPartition<T>(TopicPartition name)
     /// <summary>Gets or sets whether the loop that polls was told that further records can be polled.</summary>
     public bool IsContinuing { get; set; }
 
+    /// <summary>Gets or sets whether the partition was closed only to be read again from its first open record.</summary>
+    public bool IsRewinding { get; set; }
+
     /// <summary>Gets the number of the last record that may start.</summary>
     public long Limit { get; private set; } = long.MaxValue;
 
@@ -55,13 +58,14 @@ internal sealed class WorkPartition<T>(TopicPartition name)
     /// Whether the records still start that are before one which has started. A commit covers only records before the first one that is not
     /// done: without them, the next owner of the partition would repeat those that are done.
     /// </param>
-    public void Close(bool finishesStarted) => Limit = finishesStarted ? Math.Min(Limit, lastStarted) : -1;
+    public void Close(bool finishesStarted) => (Limit, IsRewinding) = (finishesStarted ? Math.Min(Limit, lastStarted) : -1, false);
 
     /// <summary>Returns the offset to commit; null if it has not changed since the last commit.</summary>
     /// <param name="position">The offset of the next record that the consumer will return.</param>
     public CommittedOffset? Uncommitted(long position)
     {
-        (long offset, int epoch) = Finished ?? (-1, -1);
+        // Also before any record is done: only its offsets tell a later version of the worker which retry topics it has had.
+        (long offset, int epoch) = Finished ?? (open.TryPeek(out WorkItem<T>? first) && !first.IsReplaced ? first.Offset : -1, -1);
         // The position is also after offsets without records, such as the markers of transactions. A partition without any record gets an
         // offset too, so that the group continues there and not where auto.offset.reset says. A lower position is that in a log which was
         // truncated or created again.
@@ -112,15 +116,7 @@ internal sealed class WorkPartition<T>(TopicPartition name)
         lane.Running--;
         if (item.IsDone)
             laned--;
-        while (open.TryPeek(out WorkItem<T>? first) && first.IsDone)
-        {
-            open.Dequeue();
-            first.IsOpen = false;
-            OpenBytes -= first.Bytes;
-            if (!first.IsReplaced)
-                Finished = (first.Offset + 1, first.LeaderEpoch);
-        }
-
+        Advance();
         if (lane.Running > 0)
             return false;
         while (lane.First is { IsDone: true } done)
@@ -133,6 +129,19 @@ internal sealed class WorkPartition<T>(TopicPartition name)
         else if (item.Key.HasValue)
             lanes.Remove(item.Key);
         return false;
+    }
+
+    /// <summary>Moves <see cref="Finished"/> over the first records that are done, and whose output is written.</summary>
+    public void Advance()
+    {
+        while (open.TryPeek(out WorkItem<T>? first) && first is { IsDone: true, AwaitsOutput: false })
+        {
+            open.Dequeue();
+            first.IsOpen = false;
+            OpenBytes -= first.Bytes;
+            if (!first.IsReplaced)
+                Finished = (first.Offset + 1, first.LeaderEpoch);
+        }
     }
 
     private WorkLane<T> LaneFor(WorkItem<T> item)

@@ -157,7 +157,7 @@ internal sealed class WorkQueue<T>
                 continue;
             (item.Record, item.Key) = (default!, default);
             (item.Lane, item.NextOfKey, item.TraceParent) = (null, null, null);
-            (item.Batch, item.Failures, item.Relapses, item.FailedAt, item.PausedAt) = (0, 0, 0, null, null);
+            (item.Batch, item.Failures, item.Relapses, item.HeldSince, item.PausedAt) = (0, 0, 0, null, null);
             item.IsAlone = item.IsDone = item.IsReplaced = false;
             idle.Push(item);
         }

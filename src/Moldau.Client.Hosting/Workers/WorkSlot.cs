@@ -1,4 +1,5 @@
 using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
 using Moldau.Protocol;
 
 namespace Moldau.Client.Hosting.Workers;
@@ -17,6 +18,12 @@ internal sealed class WorkSlot
     /// Gets or sets whether the handler has succeeded, so that all records are done. Used by the handler's own loop only.
     /// </summary>
     public bool HasSucceeded { get; set; }
+
+    /// <summary>Gets what collects the records that the handler enqueues.</summary>
+    public EnqueuedRecords Enqueued { get; } = new();
+
+    /// <summary>Gets those of them that were not in the log when the handler has ended. Used by the handler's own loop only.</summary>
+    public List<ValueTask<Delivery>> Outputs { get; } = [];
 
     /// <summary>Gets or sets when the records have started, as a timestamp of the worker's clock.</summary>
     public long StartedAt { get; set; }
@@ -38,6 +45,7 @@ internal sealed class WorkSlot
     public void Clear()
     {
         Items.Clear();
+        Outputs.Clear();
         HasSucceeded = false;
         if (isCancelled)
             cancelling = new CancellationTokenSource();

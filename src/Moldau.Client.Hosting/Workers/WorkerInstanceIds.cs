@@ -24,6 +24,7 @@ internal sealed class WorkerInstanceIds
         WorkerRegistration[] workers = [.. services.GetServices<WorkerRegistration>()];
         foreach (WorkerRegistration worker in workers)
             options[worker] = services.GetRequiredKeyedService<KafkaSource>(worker.Client).ConsumerOptionsOf(worker.Settings);
+        RefuseSharedRetryTopics(workers);
         HashSet<(string? Group, string? Id)> taken = [.. workers.Select(MemberOf)];
         WorkerRegistration[] colliding =
         [
@@ -41,6 +42,23 @@ internal sealed class WorkerInstanceIds
 
     /// <summary>Returns the settings of a worker with its name.</summary>
     public WorkerSettings SettingsOf(WorkerRegistration worker) => worker.Settings with { ChangeConsumer = _ => options[worker] };
+
+    // The group would divide the partitions of the topic among the workers, whoever has written their records.
+    private void RefuseSharedRetryTopics(WorkerRegistration[] workers)
+    {
+        var shared =
+            from one in workers
+            from other in workers
+            where
+                one.Client == other.Client
+                && options[one].GroupId == options[other].GroupId
+                && !one.Settings.Topics.SequenceEqual(other.Settings.Topics)
+            from stage in one.Settings.RetryTopics
+            where other.Settings.Subscription.Contains(stage.Topic)
+            select $"the workers of group '{options[one].GroupId}' for topics '{one.Settings.Topic}' and '{other.Settings.Topic}' both read the retry topic '{stage.Topic}', and would get each other's records: give each its own retry topic, or let one worker read both topics with AlsoRead";
+        if (shared.FirstOrDefault() is { } reason)
+            throw new InvalidOperationException(reason);
+    }
 
     private (string? Group, string? Id) MemberOf(WorkerRegistration worker) => (options[worker].GroupId, options[worker].GroupInstanceId);
 }

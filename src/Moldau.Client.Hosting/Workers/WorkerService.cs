@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Consuming;
 using Moldau.Client.Failures;
+using Moldau.Client.Producing;
 using Moldau.Client.Sharing;
 
 namespace Moldau.Client.Hosting.Workers;
@@ -62,7 +63,8 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
             ? new ShareGroupWork<TKey, TValue>(settings, shared!, source, dispatcher, logger)
             : new ConsumerGroupWork<TKey, TValue>(settings, options, source, dispatcher, logger);
         var caller = new HandlerCaller<TKey, TValue>(settings, group.Reader, services, call, clock);
-        processor = new RecordProcessor<TKey, TValue>(settings, dispatcher, group, caller, client.Scheduler, logger);
+        var outputs = new HandlerOutputs<TKey, TValue>(settings, dispatcher, group, client.Scheduler, Fail, logger);
+        processor = new RecordProcessor<TKey, TValue>(settings, dispatcher, group, caller, outputs, client.Scheduler, logger);
         watch = new WorkerWatch(settings, dispatcher, pause, group, clock, logger);
         source.Workers.Enqueue(watch);
     }
@@ -193,6 +195,7 @@ internal sealed class WorkerService<TKey, TValue> : BackgroundService, IHostedLi
         // Records do not belong to the trace in which the host was started.
         Activity.Current = null;
         WorkSlot slot = dispatcher.AddSlot();
+        EnqueuedRecords.Current = slot.Enqueued;
         List<ConsumedRecord<TKey, TValue>> records = [];
         while (await dispatcher.NextAsync(slot))
         {

@@ -11,6 +11,18 @@ internal sealed record WorkerSettings(string Topic, string Group) : FailurePolic
     /// <summary>Gets whether the group is a share group.</summary>
     public bool IsShared { get; init; }
 
+    /// <summary>Gets the topics without the retry topics. <see cref="Topic"/> is the first one, and names the worker.</summary>
+    public IReadOnlyList<string> Topics { get; init; } = [Topic];
+
+    /// <summary>Gets the topics and the retry topics.</summary>
+    public IEnumerable<string> Subscription => Topics.Concat(RetryTopics.Select(static stage => stage.Topic));
+
+    public IReadOnlyList<string> FormerGroups { get; init; } = [];
+
+    public IReadOnlyList<string> FormerTopics { get; init; } = [];
+
+    public IReadOnlyList<HandlerMiddleware> Middleware { get; init; } = [];
+
     public int Handlers { get; init; } = 1;
 
     public int BatchMax { get; init; } = 1;
@@ -37,11 +49,11 @@ internal sealed record WorkerSettings(string Topic, string Group) : FailurePolic
     /// </summary>
     public long OpenBytesMax { get; init; } = 50 * 1024 * 1024;
 
-    /// <summary>Returns the stage after that of a topic: the first one for the original topic, null after the last one.</summary>
+    /// <summary>Returns the stage after that of a topic: the first one for any other topic, null after the last one.</summary>
     public RetryStage? NextStage(string topic)
     {
-        int next = topic == Topic ? 0 : RetryTopics.TakeWhile(stage => stage.Topic != topic).Count() + 1;
-        return next < RetryTopics.Count ? RetryTopics[next] : null;
+        List<RetryStage> stages = [.. RetryTopics.Where(static stage => !stage.IsFormer)];
+        return stages.ElementAtOrDefault(stages.FindIndex(stage => stage.Topic == topic) + 1);
     }
 
     /// <summary>
@@ -62,4 +74,8 @@ internal sealed record WorkerSettings(string Topic, string Group) : FailurePolic
 }
 
 /// <summary>Represents a topic from which failed records are handled again.</summary>
-internal sealed record RetryStage(string Topic, TimeSpan Delay);
+internal sealed record RetryStage(string Topic, TimeSpan Delay)
+{
+    /// <summary>Gets whether the topic is only read.</summary>
+    public bool IsFormer { get; init; }
+}

@@ -77,10 +77,10 @@ internal sealed class WorkerWatch(
             yield return (HealthStatus.Unhealthy, $"{Name} has stopped: {reason.Message}");
         else if (PauseReason is { } cause)
             yield return (HealthStatus.Degraded, $"{Name} is paused: {cause}");
-        else if (dispatcher.Offsets.OldestFailure() is { } failing && clock.GetElapsedTime(failing.Since) >= Expected)
+        else if (dispatcher.Offsets.LongestHeld() is { } held && clock.GetElapsedTime(held.Since) >= Expected)
             yield return (
                 HealthStatus.Degraded,
-                $"{Name} has been retrying {failing.Partition}, offset {failing.Offset} for {clock.GetElapsedTime(failing.Since).TotalSeconds:0} s"
+                $"{Name} has been {(held.AwaitsOutput ? "waiting for the output of" : "retrying")} {held.Partition}, offset {held.Offset} for {clock.GetElapsedTime(held.Since).TotalSeconds:0} s"
             );
         if (failure is null && group.Stall is { } stall)
             yield return (HealthStatus.Degraded, $"{Name} makes no progress: {stall}");
