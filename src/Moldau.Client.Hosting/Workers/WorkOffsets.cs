@@ -7,7 +7,8 @@ namespace Moldau.Client.Hosting.Workers;
 /// <summary>Tells how far a worker has come in its partitions, and what it has to commit. Thread-safe.</summary>
 /// <param name="queue">The records.</param>
 /// <param name="gate">The lock of the <see cref="WorkDispatcher"/>, which guards the queue.</param>
-internal sealed class WorkOffsets(WorkQueue<ConsumedRecord> queue, Lock gate)
+/// <param name="settings">The settings of the worker.</param>
+internal sealed class WorkOffsets(WorkQueue<ConsumedRecord> queue, Lock gate, WorkerSettings settings)
 {
     /// <summary>Returns the offset of the first polled record of a partition that is not done; null if there is none.</summary>
     public long? FirstOpen(TopicPartition name)
@@ -43,7 +44,9 @@ internal sealed class WorkOffsets(WorkQueue<ConsumedRecord> queue, Lock gate)
         {
             foreach (WorkPartition<ConsumedRecord> partition in removed ?? queue.Partitions)
             {
-                if (positionOf(partition.Name) is { } position && partition.Uncommitted(position) is { } offset)
+                // Only its offsets tell a later version of the worker which retry topics it has had.
+                bool isRetryTopic = settings.RetryTopics.Any(stage => stage.Topic == partition.Name.Topic);
+                if (positionOf(partition.Name) is { } position && partition.Uncommitted(position, isRetryTopic) is { } offset)
                     offsets.Add(offset);
             }
         }

@@ -62,10 +62,10 @@ internal sealed class WorkPartition<T>(TopicPartition name)
 
     /// <summary>Returns the offset to commit; null if it has not changed since the last commit.</summary>
     /// <param name="position">The offset of the next record that the consumer will return.</param>
-    public CommittedOffset? Uncommitted(long position)
+    /// <param name="commitsStart">Whether the partition gets an offset before any of its records is done.</param>
+    public CommittedOffset? Uncommitted(long position, bool commitsStart = false)
     {
-        // Also before any record is done: only its offsets tell a later version of the worker which retry topics it has had.
-        (long offset, int epoch) = Finished ?? (open.TryPeek(out WorkItem<T>? first) && !first.IsReplaced ? first.Offset : -1, -1);
+        (long offset, int epoch) = Finished ?? (commitsStart && First is { IsReplaced: false } first ? first.Offset : -1, -1);
         // The position is also after offsets without records, such as the markers of transactions. A partition without any record gets an
         // offset too, so that the group continues there and not where auto.offset.reset says. A lower position is that in a log which was
         // truncated or created again.

@@ -52,10 +52,13 @@ internal sealed class JsonConstraints
     /// <exception cref="SchemaException">The schema is invalid.</exception>
     public static JsonConstraints Read(JsonDocuments documents) => new Reader(documents).Read(documents.Root, new JsonConstraints());
 
-    private sealed class Reader(JsonDocuments documents)
+    private sealed class Reader
     {
-        private readonly bool isModern = documents.IsModern;
+        private readonly JsonDocuments documents;
+        private readonly bool isModern;
         private readonly Dictionary<string, JsonConstraints> referenced = new(StringComparer.Ordinal);
+
+        public Reader(JsonDocuments documents) => (this.documents, isModern) = (documents, documents.IsModern);
 
         public JsonConstraints Read(JsonPlace place, JsonConstraints target)
         {
