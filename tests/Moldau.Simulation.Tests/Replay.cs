@@ -141,6 +141,7 @@ internal static class Replay
             ["power-5-1"] = static (seed, lines) => PowerFailureScenario.Play(seed, 5, 1, lines),
             ["power-5-2"] = static (seed, lines) => PowerFailureScenario.Play(seed, 5, 2, lines),
             ["registry"] = static (seed, lines) => RegistryScenario.Play(seed, lines),
+            ["rewind"] = static (seed, lines) => Rewinds.RewindScenario.Play(seed, Lie.None, lines).Hash,
             ["tier"] = static (seed, lines) => TierScenario.Play(seed, Lie.None, lines).Hash,
             ["transactions"] = TransactionScenario.Play,
             ["upkeep"] = UpkeepScenario.Play,
@@ -158,6 +159,8 @@ internal static class Replay
             Add("tier", lie, (seed, lines) => TierScenario.Play(seed, lie, lines).Hash);
         foreach (Lie lie in CorruptionLies.All)
             Add("corruption", lie, (seed, lines) => CorruptionScenario.Play(seed, lie, lines).Hash);
+        foreach (Lie lie in RewindLies.All)
+            Add("rewind", lie, (seed, lines) => Rewinds.RewindScenario.Play(seed, lie, lines).Hash);
         return all;
 
         void Add(string scenario, Lie lie, Func<ulong, Action<string>?, ulong> play)

@@ -20,6 +20,9 @@ internal sealed record Lie(string Name, string Finding, DiskLie Disk)
     /// <summary>Gets whether damage to files is kept from the checks, so that a node's report of it is a false alarm.</summary>
     public bool HidesDamage { get; init; }
 
+    /// <summary>Gets the ends of the paths of files that go back in time with a folder, as if a single node did not read them.</summary>
+    public (Rewinds.Rewind Of, string[] Files)? Witnesses { get; init; }
+
     /// <summary>Gets what alters the objects of the store after each request has taken effect; null: nothing does.</summary>
     public Func<MemoryObjectStore, StoreRequest, Task>? Store { get; init; }
 

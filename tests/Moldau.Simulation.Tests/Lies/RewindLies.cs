@@ -1,0 +1,23 @@
+using Moldau.Simulation.Disk;
+using Moldau.Simulation.Tests.Rewinds;
+
+namespace Moldau.Simulation.Tests.Lies;
+
+/// <summary>The lies that <see cref="RewindScenario"/> has to notice.</summary>
+internal static class RewindLies
+{
+    /// <summary>Gets all of them.</summary>
+    public static IReadOnlyList<Lie> All { get; } =
+    [
+        // A node takes older metadata for the latest, and hands out producer ids again.
+        new("no-promises", "is acknowledged twice", DiskLie.None)
+        {
+            Witnesses = (Rewind.MetadataFolder, ["/moldau.promises", "/moldau.broker-epoch", "/.kafka_cleanshutdown"]),
+        },
+        // A node takes an older log for the latest.
+        new("no-watermarks", "was acknowledged, and is lost", DiskLie.None)
+        {
+            Witnesses = (Rewind.PartitionFolder, ["-offset-checkpoint"]),
+        },
+    ];
+}

@@ -1,0 +1,242 @@
+using Moldau.Broker.Node.Parts;
+using Moldau.Simulation.Tests.Lies;
+using Moldau.Simulation.Tests.Nodes;
+using Moldau.Storage.Scrubbing;
+
+namespace Moldau.Simulation.Tests.Rewinds;
+
+/// <summary>Contains the trace hash of a seed, and for each of its rounds what went back in time and how that ended.</summary>
+internal readonly record struct RewindOutcome(ulong Hash, IReadOnlyList<string> Rounds);
+
+/// <summary>
+/// One node or three, of which one is stopped or killed and gets back a file or folder of an earlier time, or is formatted again. Three
+/// nodes lose nothing, with the remedy of a refusal if there is one. One node loses nothing either, or refuses, or reports the loss and
+/// serves nothing wrong.
+/// </summary>
+internal sealed class RewindScenario
+{
+    private const string Format = "format";
+
+    private readonly SimulatedWorld world;
+    private readonly Lie lie;
+    private readonly OperatedCluster cluster;
+    private readonly Business business;
+    private readonly List<string> rounds = [];
+    private int topics;
+
+    private RewindScenario(SimulatedWorld world, Lie lie)
+    {
+        (this.world, this.lie) = (world, lie);
+        bool isAlone = Random.Chance(400) || lie.Witnesses is not null;
+        SortedDictionary<string, string> properties = new(StringComparer.Ordinal)
+        {
+            ["min.insync.replicas"] = isAlone ? "1" : Random.Pick(["1", "2"]),
+        };
+        NodeProperties.DrawQuietCluster(properties, Random);
+        cluster = new OperatedCluster(world, isAlone ? Remedies.One : Remedies.Three, isDynamic: Random.Chance(500), properties);
+        if (Random.Chance(500))
+            Array.ForEach(cluster.Ids, id => cluster[id].Properties["log.dirs"] = OperatedCluster.Data);
+        business = new Business(world, cluster);
+    }
+
+    private SeededRandom Random => world.Random;
+
+    private bool IsAlone => cluster.Ids.Length == 1;
+
+    /// <summary>Plays a seed.</summary>
+    public static RewindOutcome Play(ulong seed, Lie lie, Action<string>? lines = null)
+    {
+        using SimulatedWorld world = new(seed);
+        world.Trace.Lines = lines;
+        RewindScenario scenario = new(world, lie);
+        world.Run(scenario.RunAsync, TimeSpan.FromMinutes(20));
+        return new(world.Trace.Hash, scenario.rounds);
+    }
+
+    private async Task RunAsync()
+    {
+        await cluster.FoundAsync();
+        await business.OpenAsync();
+        await business.WorkAsync();
+        for (int left = 1 + Random.Below(3); left > 0; left--)
+        {
+            int victim = Random.Pick(cluster.Ids);
+            (DiskCopy copy, bool hasRunSince) = await CopyAsync(victim);
+            (int[] down, Task working) = await EndAsync(victim);
+            string what = await RewindAsync(victim, copy, hasRunSince);
+            try
+            {
+                (string outcome, bool goesOn) = await ReturnAsync(
+                    victim,
+                    down,
+                    working,
+                    what.Contains("log director", StringComparison.Ordinal)
+                );
+                rounds.Add($"{what.Split(':')[0]} on {cluster.Ids.Length}: {outcome}");
+                if (!goesOn)
+                    return;
+                await business.ContinueAsync();
+            }
+            catch (BrokenPromiseException broken)
+            {
+                throw new BrokenPromiseException($"{broken.Message} (after {what} on node {victim} of {cluster.Ids.Length})", broken);
+            }
+        }
+    }
+
+    // Takes a snapshot under load or a copy of the stopped node, and lets time go on.
+    private async Task<(DiskCopy, bool HasRunSince)> CopyAsync(int victim)
+    {
+        await cluster.WholeAsync();
+        bool isCold = Random.Chance(400),
+            restarts = Random.Chance(300);
+        Task working = isCold ? Task.CompletedTask : world.Driver.Scheduler.Start("work", business.WorkAsync);
+        await cluster.PauseAsync(Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
+        DiskCopy copy = isCold ? await cluster.BackUpAsync(victim) : new DiskCopy(cluster[victim].Host.Disk);
+        await working;
+        if (restarts)
+            await cluster.BackUpAsync(victim);
+        if (Random.Chance(400))
+            await business.AddStreamAsync($"later{topics++}");
+        for (int times = 1 + Random.Below(3); times > 0; times--)
+        {
+            await business.WorkAsync();
+            if (Random.Chance(500))
+                await business.TrimAsync();
+        }
+
+        return (copy, isCold || restarts);
+    }
+
+    // Ends the victim, alone and under load or as the last of all. A single node first writes the checkpoints that are its witnesses.
+    private async Task<(int[] Down, Task Working)> EndAsync(int victim)
+    {
+        await cluster.WholeAsync();
+        bool endsAll = IsAlone || Random.Chance(500);
+        Task working = endsAll ? Task.CompletedTask : world.Driver.Scheduler.Start("work", business.WorkAsync);
+        await cluster.PauseAsync(IsAlone ? TimeSpan.FromSeconds(6) : Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
+        int[] down = endsAll ? [.. cluster.Ids.Where(id => id != victim), victim] : [victim];
+        int graceful = Random.Pick([0, down.Length - 1, down.Length]);
+        await cluster.StopAsync(down[..graceful]);
+        await cluster.KillAsync(down[graceful..]);
+        return (down, working);
+    }
+
+    private async Task<string> RewindAsync(int victim, DiskCopy copy, bool hasRunSince)
+    {
+        SimulatedNode node = cluster[victim];
+        node.MayBeDamaged = true;
+        string? what = null;
+        if (!IsAlone && Random.Chance(120))
+        {
+            cluster.Empty(victim);
+            await cluster.FormatAsync(victim);
+            what = Format;
+        }
+
+        // Nothing is a witness against all that a single node has, or against a directory that has the present run.
+        Rewind[] kinds =
+        [
+            .. from kind in lie.Witnesses is { } lost ? [lost.Of] : Rewind.All
+            where !IsAlone || (kind != Rewind.Everything && (kind != Rewind.Directory || (hasRunSince && node.Directories.Count > 1)))
+            from _ in Enumerable.Range(0, kind.Weight)
+            select kind,
+        ];
+        while (what is null)
+        {
+            Rewind kind = Random.Pick(kinds);
+            what = kind.Apply(node.Host.Disk, copy, Random) is { } path ? $"{kind.Name}: {path}" : null;
+        }
+
+        foreach (
+            string witness in copy.Paths.Where(path =>
+                lie.Witnesses?.Files.Any(name => path.EndsWith(name, StringComparison.Ordinal)) == true
+            )
+        )
+            copy.PutBack(witness);
+        world.Driver.Note($"puts back {what} on node {victim}");
+        return what;
+    }
+
+    private async Task<(string Outcome, bool GoesOn)> ReturnAsync(int victim, int[] down, Task working, bool hasLostPromises)
+    {
+        cluster.Launch(victim);
+        foreach (int other in down[..^1].OrderBy(_ => Random.Next()))
+        {
+            await cluster.PauseAsync(Random.Pick([TimeSpan.Zero, Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(20))]));
+            cluster.Launch(other);
+        }
+
+        string? refusal = await cluster.OutcomeAsync(victim);
+        // An empty voter and a second one wait for the third.
+        while (!IsAlone && refusal?.Contains("could not register", StringComparison.Ordinal) == true)
+        {
+            cluster.Launch(victim);
+            refusal = await cluster.OutcomeAsync(victim);
+        }
+
+        foreach (int other in down[..^1])
+        {
+            // Without its promises, the victim may elect a voter that lags before the third is there.
+            if (await cluster.OutcomeAsync(other) is { } witness)
+                return hasLostPromises && witness.Contains("the quorum has gone back in time", StringComparison.Ordinal)
+                    ? ("refused by another", false)
+                    : throw new BrokenPromiseException($"node {other} refuses: {witness}");
+        }
+
+        if (refusal is not null && !await RemedyAsync(victim, refusal))
+            return ("refused", false);
+        // The replicas of an empty disk that led last wait for an election.
+        if (!IsAlone && (refusal is not null || !cluster[victim].Running!.Part<StoragePart>().HadReplicas))
+            await cluster.ElectAsync();
+        await working;
+        if (IsAlone)
+            await business.CheckAsync(victim);
+        await ScrubAsync(victim);
+        if (IsAlone && cluster.DamageOf(victim).Length > 0)
+        {
+            await business.CheckAsync(victim);
+            return ("reported", false);
+        }
+
+        await cluster.UntilAsync(() => cluster.DamageOf(victim) is [var open, ..] ? $"damage is not repaired: {open}" : null);
+        return (refusal is null ? "whole" : "remedied", true);
+    }
+
+    // Returns false if the remedy would give up records.
+    private async Task<bool> RemedyAsync(int victim, string refusal)
+    {
+        if (
+            !((string[])["no intact copy", "has gone back in time", "formatted again"]).Any(cause =>
+                refusal.Contains(cause, StringComparison.Ordinal)
+            )
+        )
+            throw new BrokenPromiseException($"a refusal names no cause: {refusal}");
+        await cluster.RefusalAsync(victim);
+        if (!IsAlone)
+        {
+            await cluster.ReplaceAsync(victim);
+            return true;
+        }
+
+        if (
+            !refusal.Contains(OperatedCluster.Recover, StringComparison.Ordinal)
+            || refusal.Contains("older copies", StringComparison.Ordinal)
+        )
+            return false;
+        cluster.Agree(victim, refusal);
+        cluster.Launch(victim);
+        if (await cluster.OutcomeAsync(victim) is not null)
+            return false;
+        await cluster.ResumeAsync();
+        return true;
+    }
+
+    private async Task ScrubAsync(int id)
+    {
+        Scrubber scrubber = cluster[id].Running!.Part<StoragePart>().Store.Scrubber;
+        scrubber.StartPass();
+        await cluster.PauseAsync(TimeSpan.FromSeconds(1));
+        await cluster.UntilAsync(() => scrubber.Progress.Any(static each => each.IsRunning) ? "the scrub pass has not ended" : null);
+    }
+}

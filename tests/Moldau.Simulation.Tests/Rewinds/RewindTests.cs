@@ -1,0 +1,38 @@
+using System.Collections.Concurrent;
+using Moldau.Simulation.Tests.Lies;
+using Moldau.Simulation.Tests.Nodes;
+
+namespace Moldau.Simulation.Tests.Rewinds;
+
+/// <summary>The seeds of nodes whose files go back in time. <c>MOLDAU_SEEDS</c> or <c>MOLDAU_MINUTES</c> sets how many.</summary>
+public sealed class RewindTests
+{
+    [Fact]
+    public void No_node_goes_on_with_an_earlier_state_while_a_later_one_is_recorded()
+    {
+        ConcurrentBag<string> rounds = [];
+        (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
+            ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
+            : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
+        string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail";
+        IEnumerable<string> outcomes = rounds
+            .CountBy(static round => round)
+            .Select(static each => $"{each.Key} {each.Value}")
+            .Order(StringComparer.Ordinal);
+        TestContext.Current.TestOutputHelper?.WriteLine($"{summary}. Rounds: {string.Join(", ", outcomes)}");
+        IEnumerable<string> lines = failures
+            .Take(20)
+            .Select(static failure => $"{failure.Value.Message}{Environment.NewLine}  {Replay.Command(failure.Key, "rewind")}");
+        Assert.True(failures.Count == 0, $"{summary}:{Environment.NewLine}{string.Join(Environment.NewLine, lines)}");
+
+        void Play(ulong seed)
+        {
+            foreach (string round in RewindScenario.Play(seed, Lie.None).Rounds)
+                rounds.Add(round);
+        }
+    }
+
+    [Fact]
+    public void The_same_seed_rewinds_in_the_same_way() =>
+        Assert.Equal(RewindScenario.Play(1, Lie.None).Hash, RewindScenario.Play(1, Lie.None).Hash);
+}
