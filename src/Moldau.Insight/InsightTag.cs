@@ -9,7 +9,7 @@ namespace Moldau.Insight;
 /// </summary>
 public static class InsightTag
 {
-    private static readonly OwnTag Question = OwnTags.DescribeCluster.Insight,
+    private static readonly OwnField Question = OwnTags.DescribeCluster.Insight,
         Order = OwnTags.DescribeCluster.IntegrityOrder;
 
     /// <summary>Maximum size of an order. One with the longest name of a topic takes 400 bytes.</summary>

@@ -9,13 +9,13 @@ public sealed class OwnTagsTests
     {
         Type[] messages = typeof(OwnTags).GetNestedTypes();
         Assert.NotEmpty(messages);
-        Assert.All(messages, static message => Assert.Distinct(message.GetFields().Select(static field => (OwnTag)field.GetValue(null)!)));
+        Assert.All(messages, static message => Assert.Distinct(message.GetFields().Select(static field => (OwnField)field.GetValue(null)!)));
     }
 
     [Fact]
     public void A_field_is_found_among_others()
     {
-        OwnTag own = OwnTags.DescribeCluster.Refill;
+        OwnField own = OwnTags.DescribeCluster.Refill;
         Assert.Equal([2], own.In([new UnknownTag(7, [1]), own.With([2])]));
         Assert.Null(own.In([new UnknownTag(7, [1])]));
         Assert.Null(own.In(null));

@@ -4,7 +4,7 @@ namespace Moldau.Protocol.Messages;
 
 /// <summary>Represents a tagged field that only Moldau knows.</summary>
 /// <param name="Number">The tag.</param>
-public readonly record struct OwnTag(int Number)
+public readonly record struct OwnField(int Number)
 {
     /// <summary>Returns the field with its data.</summary>
     public UnknownTag With(byte[] data) => new(Number, data);
@@ -33,43 +33,43 @@ public static class OwnTags
     public static class DescribeCluster
     {
         /// <summary>A question in the request, and the node's report in the response (docs/adr/0020).</summary>
-        public static readonly OwnTag Insight = new(0x4D4F);
+        public static readonly OwnField Insight = new(0x4D4F);
 
         /// <summary>An order to scrub or to accept a gap, beside a question.</summary>
-        public static readonly OwnTag IntegrityOrder = new(0x4D50);
+        public static readonly OwnField IntegrityOrder = new(0x4D50);
 
         /// <summary>A step of a restore point, and its outcome (docs/adr/0037).</summary>
-        public static readonly OwnTag RestorePoint = new(0x4D51);
+        public static readonly OwnField RestorePoint = new(0x4D51);
 
         /// <summary>A question about the refills of a topic from the backup, and their state.</summary>
-        public static readonly OwnTag Refill = new(0x4D52);
+        public static readonly OwnField Refill = new(0x4D52);
     }
 
     /// <summary>The fields of ApiVersions.</summary>
     public static class ApiVersions
     {
         /// <summary>The claim that a connection comes from a node (docs/adr/0029).</summary>
-        public static readonly OwnTag NodeClaim = new(0x4D4F);
+        public static readonly OwnField NodeClaim = new(0x4D4F);
     }
 
     /// <summary>The fields of Envelope.</summary>
     public static class Envelope
     {
         /// <summary>Present, without data, if the forwarded request comes from a verified node.</summary>
-        public static readonly OwnTag FromNode = new(0x4D4F);
+        public static readonly OwnField FromNode = new(0x4D4F);
     }
 
     /// <summary>The fields of BrokerHeartbeat.</summary>
     public static class BrokerHeartbeat
     {
         /// <summary>The pauses and flush times that the broker has measured (docs/adr/0036).</summary>
-        public static readonly OwnTag Delays = new(0x4D51);
+        public static readonly OwnField Delays = new(0x4D51);
     }
 
     /// <summary>The fields of the header of a metadata snapshot.</summary>
     public static class SnapshotHeader
     {
         /// <summary>The end offset of the snapshot.</summary>
-        public static readonly OwnTag EndOffset = new(0x4D4F);
+        public static readonly OwnField EndOffset = new(0x4D4F);
     }
 }

@@ -61,7 +61,7 @@ internal sealed record PointAnswer(PointOutcome Outcome)
 /// <summary>Carries orders and answers between brokers, in a tagged field of DescribeCluster (docs/adr/0037).</summary>
 internal static class PointTag
 {
-    private static readonly OwnTag Field = OwnTags.DescribeCluster.RestorePoint;
+    private static readonly OwnField Field = OwnTags.DescribeCluster.RestorePoint;
 
     private const int OrderBytes = 1 + sizeof(long);
 

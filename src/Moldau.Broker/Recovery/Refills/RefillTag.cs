@@ -42,7 +42,7 @@ internal sealed record RefillReport(IReadOnlyList<RefillProgress> Refills, IRead
 /// <summary>Carries a <see cref="RefillReport"/> to brokers and commands, in a tagged field of DescribeCluster (docs/adr/0025).</summary>
 internal static class RefillTag
 {
-    private static readonly OwnTag Field = OwnTags.DescribeCluster.Refill;
+    private static readonly OwnField Field = OwnTags.DescribeCluster.Refill;
 
     private const int IdBytes = 2 * sizeof(long);
 
