@@ -1,7 +1,6 @@
 namespace Moldau.Protocol.Transport;
 
-/// <summary>Provides further ways to wait on a scheduler.</summary>
-public static class SchedulerExtensions
+internal static class SchedulerExtensions
 {
     /// <summary>Waits for a time. Returns false, instead of throwing, if <paramref name="cancellation"/> is cancelled meanwhile.</summary>
     public static async Task<bool> PauseAsync(this IScheduler scheduler, TimeSpan time, CancellationToken cancellation)
