@@ -71,6 +71,11 @@ internal sealed class ManifestKeeper(LogState log)
                 covered = null;
                 return false;
             }
+            catch (IOException) when (log.Closed)
+            {
+                // The log was deleted or moved meanwhile.
+                return false;
+            }
         }
     }
 

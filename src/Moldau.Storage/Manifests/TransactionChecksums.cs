@@ -62,15 +62,8 @@ internal sealed class TransactionChecksums(LogState log)
         {
             long end = log.Segments.Max(each => Below(each, log.Flush.InPlace.Offset) is [.., var last] ? last.LastOffset + 1 : 0);
             Words = end == 0 ? "" : Format(end);
-            try
-            {
-                if (log.Manifest.TrySave())
-                    Volatile.Write(ref guardedEnd, end);
-            }
-            catch (IOException) when (log.Closed)
-            {
-                // The log was deleted meanwhile.
-            }
+            if (log.Manifest.TrySave())
+                Volatile.Write(ref guardedEnd, end);
         }
     }
 

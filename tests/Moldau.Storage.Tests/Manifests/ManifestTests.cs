@@ -3,6 +3,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Manifests;
@@ -285,6 +286,22 @@ public sealed class ManifestTests
             Scrub(store);
             Assert.Equal((operation, "", 0), (operation, string.Join(", ", store["t", 0].Damage), store.Logs.Directories[0].DamagedFiles));
         }
+    }
+
+    [Fact]
+    public async Task A_log_that_is_deleted_while_its_start_is_recorded_does_not_fail_the_directory()
+    {
+        CompactedLog log = await WriteAsync(disk, "a");
+        LogDirectory directory = log.Log.Directory;
+        disk.BeforeOperation += operation =>
+        {
+            if (operation.Path == TestStore.Manifest + ".tmp" && !log.Log.State.Closed)
+                LogRemoval.Run(log.Log, "t-0.0-delete", isStray: false);
+        };
+
+        Assert.Equal(ErrorCode.None, log.Log.DeleteRecords((Offset)1));
+
+        Assert.Equal((ErrorCode.NotLeaderOrFollower, false), (log.Log.PersistLogStart(), directory.IsOffline));
     }
 
     [Fact]
