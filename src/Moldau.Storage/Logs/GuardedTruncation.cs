@@ -56,9 +56,9 @@ internal static class GuardedTruncation
                 log.Locked(static _ => true, beforehand: state.Directory.WriteCleanedOffsets);
             }
 
-            // No flush can write the manifest again before the lock is released. A log that continues elsewhere keeps no segment.
+            // No flush can write the manifest again before the lock is released.
             if (leaderEpoch >= state.Fence)
-                log.Locked(static _ => true, beforehand: () => state.Manifest.EndAt(argument == offset ? offset : -1));
+                log.Locked(static _ => true, beforehand: () => state.Manifest.EndAt(offset));
             bool isStartToSave = false;
             ErrorCode error = log.Locked(now =>
             {

@@ -96,7 +96,8 @@ internal sealed class ManifestKeeper(LogState log)
     public void EndAt(long offset)
     {
         end = Math.Min(end, log.Segments[LogState.Floor(log.Segments, offset)].BaseOffset);
-        if (offset < Math.Max(first, log.Segments[0].BaseOffset))
+        // A log that starts over, wherever that is, is truncated at 0.
+        if (offset == 0 || offset < Math.Max(first, log.Segments[0].BaseOffset))
             Clear();
         else
             SaveOrClear();

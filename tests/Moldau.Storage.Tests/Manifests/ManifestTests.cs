@@ -305,6 +305,27 @@ public sealed class ManifestTests
     }
 
     [Fact]
+    public async Task A_power_cut_while_a_compacted_log_starts_over_at_0_raises_no_alarm()
+    {
+        CompactedLog log = await WriteAsync(disk, "a");
+        await log.Store.Clean();
+        log.Write(("k", "b"));
+        log.Roll();
+        List<(string Operation, SimulatedDisk Disk)> images = [];
+        disk.BeforeOperation += operation => images.Add(($"{operation}", disk.Clone((ulong)images.Count)));
+
+        Assert.Equal(ErrorCode.None, log.Log.TruncateFullyAndStartAt(Offset.Zero));
+
+        foreach ((string operation, SimulatedDisk image) in images.ToArray())
+        {
+            image.PowerCut();
+            await using TestStore store = await TestStore.Open(image, "/data", CompactedLog.Config);
+            store["t", 0].DropDoubtfulStart();
+            Assert.Equal((operation, ""), (operation, string.Join(", ", store["t", 0].Damage)));
+        }
+    }
+
+    [Fact]
     public async Task Appends_and_new_leader_epochs_do_not_write_the_manifest()
     {
         CompactedLog log = await WriteAsync(disk, "a");
