@@ -23,8 +23,9 @@ internal static class EarlierMarks
     public static Manifest Read(LogState log, IReadOnlyList<string> names, bool isClean)
     {
         string[][] lines = Lines(Segments);
-        string[] epochs = lines is [.., ["epochs", .. var words]] ? words : ["0"];
         List<long> logs = SegmentNames.OffsetsIn(names, SegmentNames.Log);
+        string[] epochs =
+            lines is [.., ["epochs", .. var words]] && (isClean || Manifest.Number(words[0]) >= logs.FirstOrDefault()) ? words : ["0"];
         return new Manifest
         {
             End = Manifest.Number(epochs[0]),

@@ -326,6 +326,24 @@ public sealed class ManifestTests
     }
 
     [Fact]
+    public async Task A_list_that_the_last_release_without_manifests_left_during_retention_raises_no_alarm()
+    {
+        CompactedLog log = await WriteAsync(disk, "a");
+        int size = log.Log.State.Segments[0].Size;
+        Trim(log.Log, 8);
+        await log.Store.Close(clean: false);
+        disk.DeleteFile(TestStore.Manifest);
+        OffsetCheckpointFile.Write(disk, "/data", OffsetCheckpointFile.LogStart, []);
+        AtomicFile.Write(disk, Folder, $"moldau.topic-id.{new Uuid(1, 1)}", "");
+        AtomicFile.Write(disk, Folder, "moldau.segments", TextChecksum.Seal("t-0", $"0 {size}\nepochs 4 1 0\n"));
+
+        await using TestStore store = await TestStore.Open(disk, "/data", Plain);
+
+        Assert.Empty(DamageOf(store));
+        Assert.Equal((8, 0), (store["t", 0].LogStartOffset.Value, store.Logs.Directories[0].DamagedFiles));
+    }
+
+    [Fact]
     public async Task Appends_and_new_leader_epochs_do_not_write_the_manifest()
     {
         CompactedLog log = await WriteAsync(disk, "a");
