@@ -67,14 +67,15 @@ internal static class ManifestCheck
         // Retention was interrupted. A power cut may have undone any of its renames.
         List<long> removed = logs.FindAll(offset => offset < recorded.First);
         removed.ForEach(offset => log.Files.DeleteFile(PathOf(log, offset)));
+        if (removed.Count > 0)
+            LogMessages.RemovalCompleted(log.Directory.Logger, log.Partition, removed.Count, recorded.First);
         foreach (RecordedSegment segment in recorded.Segments)
         {
             int at = logs.BinarySearch(segment.BaseOffset);
             while (at >= 0 && ++at < logs.Count && logs[at] < segment.NextOffset && IsAsRecorded(log, segment))
             {
-                string path = PathOf(log, logs[at]);
                 removed.Add(logs[at]);
-                FileHealing.Run(log, path, "a later segment has replaced it", "removed", () => log.Files.DeleteFile(path));
+                RemoveMerged(log, PathOf(log, logs[at]));
             }
         }
 
@@ -164,6 +165,19 @@ internal static class ManifestCheck
     {
         LogMessages.ManifestOutdated(log.Directory.Logger, log.Partition, evidence);
         return Manifest.None;
+    }
+
+    // Not by FileHealing, which reads a whole file into memory.
+    private static void RemoveMerged(LogState log, string path)
+    {
+        using (IFile file = log.Files.Open(path, FileOpen.Read))
+        {
+            var bytes = new FileRegion(file, 0, (int)Math.Min(file.Length, int.MaxValue));
+            log.Directory.Quarantine.Keep(log.Partition, Path.GetFileName(path), bytes);
+        }
+
+        log.Files.DeleteFile(path);
+        log.Directory.Report(new DamagedFile(path, "a later segment has replaced it", true, "removed"));
     }
 
     private static bool IsAsRecorded(LogState log, RecordedSegment segment) =>

@@ -75,6 +75,8 @@ public sealed class ManifestTests
         await using TestStore store = await TestStore.Open(disk, "/data", CompactedLog.Config);
 
         Assert.Equal((0, 1), (store["t", 0].Damage.Count, store.Logs.Directories[0].DamagedFiles));
+        string kept = Assert.Single(disk.ListFiles("/data"), static name => name.StartsWith(Quarantine.Prefix, StringComparison.Ordinal));
+        Assert.Equal(yesterday.Damage.Read($"{Folder}/{SegmentNames.File(30, SegmentNames.Log)}"), disk.Damage.Read($"/data/{kept}"));
         Assert.Equal(contents, new CompactedLog(store, store["t", 0]).Contents());
     }
 
