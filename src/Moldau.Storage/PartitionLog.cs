@@ -119,7 +119,7 @@ public sealed class PartitionLog
             long bytes = 0;
             for (int i = 0; i < segments.Length - 1; i++)
             {
-                if (segments[i + 1].BaseOffset > log.CleanedTo)
+                if (segments[i + 1].BaseOffset > log.FirstDirty)
                     bytes += segments[i].Size;
             }
 

@@ -34,7 +34,7 @@ internal readonly record struct DirtySection(
         if (!log.Config.Compact || log.Closed)
             return false;
         LogSegment[] segments = log.Segments;
-        return segments.Length > 1 && segments[^1].BaseOffset > log.CleanedTo && !log.Directory.IsMoving(log.Partition);
+        return segments.Length > 1 && segments[^1].BaseOffset > log.FirstDirty && !log.Directory.IsMoving(log.Partition);
     }
 
     /// <summary>Determines the dirty part of a log. May read the headers of first batches.</summary>
@@ -43,7 +43,7 @@ internal readonly record struct DirtySection(
         int truncations = log.Truncations;
         LogSegment[] segments = log.Segments;
         long start = log.LocalStartOffset;
-        long dirty = log.CleanedTo < start || log.CleanedTo > log.End.Offset ? start : log.CleanedTo;
+        long dirty = log.FirstDirty < start || log.FirstDirty > log.End.Offset ? start : log.FirstDirty;
         ReadOnlySpan<LogSegment> closed = segments.AsSpan(LogState.Floor(segments, dirty)..^1);
         // Segments that are not durable are excluded, since recovery takes a gap in them for lost records.
         long bound = Math.Min(Math.Min(log.LastStableOffset, segments[^1].BaseOffset), log.Flush.InPlace.Offset);

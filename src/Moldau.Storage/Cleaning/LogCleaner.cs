@@ -179,7 +179,7 @@ internal sealed class LogCleaner(LogStore store)
         {
             if (log.Closed || log.Truncations != truncations)
                 return;
-            log.CleanedTo = cleanedTo;
+            (log.CleanedTo, log.IsWhollyDirty) = (cleanedTo, false);
             try
             {
                 log.Manifest.SaveOrClear();

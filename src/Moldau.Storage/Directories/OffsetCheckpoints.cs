@@ -207,7 +207,7 @@ internal static class OffsetCheckpoints
             OffsetCheckpointFile.HighWatermark => log.Flush.IsOnAppend
                 ? Math.Min(log.HighWatermark, log.Flush.Durable.Offset)
                 : log.HighWatermark,
-            OffsetCheckpointFile.Cleaner => log.CleanedTo >= 0 ? log.CleanedTo : null,
+            OffsetCheckpointFile.Cleaner => log.FirstDirty >= 0 ? log.FirstDirty : null,
             _ when log.Config.IsTiered => log.LogStartOffset,
             // While a power cut can still bring back removed segments, the start offset is needed to keep their records deleted.
             _ => log.LogStartOffset > log.Segments[0].BaseOffset || log.Flush.HasNewRemovals ? log.LogStartOffset : null,

@@ -29,7 +29,7 @@ internal sealed class UnopenedLogs
             log.Directory,
             log.Partition,
             log.Folder,
-            new LogCheckpoints(true, log.Flush.InPlace.Offset, log.LogStartOffset, log.HighWatermark, log.CleanedTo)
+            new LogCheckpoints(true, log.Flush.InPlace.Offset, log.LogStartOffset, log.HighWatermark, log.FirstDirty)
         );
 
     /// <summary>Removes and returns a log, which the caller opens, renames or deletes. Returns null if there is none.</summary>

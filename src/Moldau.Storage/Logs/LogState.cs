@@ -177,12 +177,18 @@ internal sealed class LogState
         set => Volatile.Write(ref truncations, Owned(value));
     }
 
-    /// <summary>Gets or sets the offset up to which the log is clean, as in the cleaner's checkpoint; -1 if it was never cleaned.</summary>
+    /// <summary>Gets or sets the offset up to which the log has been compacted; -1 if it was never cleaned.</summary>
     public long CleanedTo
     {
         get => Volatile.Read(ref cleanedTo);
         set => Volatile.Write(ref cleanedTo, value);
     }
+
+    /// <summary>Gets or sets whether the cleaner's checkpoint lacks the log although it was cleaned. Operators so ask for a full pass.</summary>
+    public bool IsWhollyDirty { get; set; }
+
+    /// <summary>Gets the offset at which the cleaner continues, as in its checkpoint; -1 for the start of the log.</summary>
+    public long FirstDirty => IsWhollyDirty ? -1 : CleanedTo;
 
     /// <summary>Gets or sets when the last batch was appended.</summary>
     public long AppendedMs { get; set; }

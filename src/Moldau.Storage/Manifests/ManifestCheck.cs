@@ -45,6 +45,7 @@ internal static class ManifestCheck
             log.LogStartOffset = Math.Max(log.LogStartOffset, recorded.LogStart);
             long cleanedTo = log.CleanedTo;
             log.CleanedTo = cleanedTo < 0 ? recorded.CleanedTo : Math.Min(cleanedTo, recorded.CleanedTo);
+            log.IsWhollyDirty = cleanedTo < 0 && recorded.CleanedTo >= 0;
             // The cleaner writes its checkpoint last.
             if (cleanedTo > recorded.CleanedTo)
             {

@@ -186,7 +186,7 @@ internal sealed class LogCopy
     private void StartAt(LogState source, long offset)
     {
         // Segments that are cleaned during the move may have been copied before.
-        State.CleanedTo = source.CleanedTo;
+        (State.CleanedTo, State.IsWhollyDirty) = (source.CleanedTo, source.IsWhollyDirty);
         State.LogStartOffset = offset;
         State.End = new LogMark(offset, offset, 0);
         State.Producers.Clear(offset);

@@ -191,7 +191,7 @@ public sealed class ManifestTests
     }
 
     [Fact]
-    public async Task A_compacted_log_that_is_moved_by_hand_stays_clean()
+    public async Task A_compacted_log_that_is_moved_by_hand_keeps_its_compacted_offset()
     {
         (CompactedLog log, _) = await CompactAsync(2);
         long cleanedTo = log.Log.State.CleanedTo;
@@ -343,6 +343,22 @@ public sealed class ManifestTests
 
         Assert.Empty(DamageOf(store));
         Assert.Equal((8, 0), (store["t", 0].LogStartOffset.Value, store.Logs.Directories[0].DamagedFiles));
+    }
+
+    [Fact]
+    public async Task Deleting_the_checkpoint_of_the_cleaner_has_the_log_compacted_again()
+    {
+        (CompactedLog log, _) = await CompactAsync(2);
+        long cleanedTo = log.Log.State.CleanedTo;
+        await log.Store.Close();
+        disk.DeleteFile("/data/" + OffsetCheckpointFile.Cleaner);
+        await (await TestStore.Open(disk, "/data", CompactedLog.Config)).Close();
+
+        await using TestStore store = await TestStore.Open(disk, "/data", CompactedLog.Config);
+
+        Assert.Equal(cleanedTo, Recorded().CleanedTo);
+        Assert.Equal((1, 0), (await store.Clean(), await store.Clean()));
+        Assert.Equal(cleanedTo, Assert.Single(OffsetCheckpointFile.Read(disk, "/data", OffsetCheckpointFile.Cleaner)).Value);
     }
 
     [Fact]
