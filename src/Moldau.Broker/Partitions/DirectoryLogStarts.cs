@@ -6,8 +6,8 @@ namespace Moldau.Broker.Partitions;
 
 /// <summary>
 /// Persists the new log start offsets of partitions in one log directory after DeleteRecords. The first partition writes the checkpoint
-/// file of the directory, which contains the offsets of all logs, so that the others write only their manifests. The work continues after the
-/// request has timed out.
+/// file of the directory, which contains the offsets of all logs, so that the others write only their manifests. The work continues
+/// after the request has timed out.
 /// </summary>
 internal sealed class DirectoryLogStarts(List<IPartition> partitions)
 {
