@@ -21,7 +21,7 @@ internal sealed class UnobservedFailures
     }
 
     /// <summary>Reports the failures since the last call.</summary>
-    /// <exception cref="KafkaException">There are some. The exception has the code of the first one.</exception>
+    /// <exception cref="KafkaException">There are some. The exception has the type and the code of the first one.</exception>
     public void ThrowIfAny()
     {
         Tally taken;
@@ -34,11 +34,16 @@ internal sealed class UnobservedFailures
             (taken, current) = (current, new Tally());
         }
 
-        throw new KafkaException(
-            taken.First!.Code,
-            $"{records} enqueued {(records == 1 ? "record was" : "records were")} not delivered, and nobody has awaited the Delivery. The first failure: {taken.First.Message}",
-            taken.First
-        );
+        KafkaException first = taken.First!;
+        string message =
+            $"{records} enqueued {(records == 1 ? "record was" : "records were")} not delivered, and nobody has awaited the Delivery. The first failure: {first.Message}";
+        // From a disposal, it replaces the exception of a delivery that is leaving the block, and has to reach the same catch clause.
+        throw first switch
+        {
+            KafkaTimeoutException => new KafkaTimeoutException(message, first),
+            KafkaConnectionException connection => new KafkaConnectionException(message, first) { IsPermanent = connection.IsPermanent },
+            _ => new KafkaException(first.Code, message, first),
+        };
     }
 
     /// <summary>Represents the failures between two reports.</summary>

@@ -1,5 +1,7 @@
 using System.Text;
+using Moldau.Client.Admin;
 using Moldau.Client.Producing;
+using Moldau.Client.Tests.Simulated;
 using Moldau.Protocol;
 
 namespace Moldau.Client.Tests.Sequences;
@@ -60,6 +62,23 @@ public sealed class UnobservedFailureTests
             },
             new ProducerOptions { ThrowOnUnobservedFailures = false }
         );
+
+    [Fact]
+    public void A_timeout_stays_a_timeout_when_the_disposal_reports_the_other_records() =>
+        SimulatedCluster.Run(async cluster =>
+        {
+            await using KafkaClient client = cluster.Client();
+            await client.Admin.Topics.CreateAsync([new NewTopic("orders", 1)]);
+            KafkaTimeoutException failure = await Assert.ThrowsAsync<KafkaTimeoutException>(async () =>
+            {
+                var stuck = new ProducerOptions { Linger = TimeSpan.FromMinutes(1), DeliveryTimeout = TimeSpan.FromSeconds(5) };
+                await using var producer = new Producer(client, stuck);
+                Delivery first = await producer.EnqueueAsync(new("orders", "a"u8.ToArray()));
+                await producer.EnqueueAsync(new("orders", "b"u8.ToArray()));
+                await first;
+            });
+            Assert.StartsWith("1 enqueued record was not delivered", failure.Message, StringComparison.Ordinal);
+        });
 
     // Enqueues 100 records, of which the broker refuses every tenth. The disposal at the end must not throw.
     private static void Run(Func<Producer, List<Delivery>, Task> scenario, ProducerOptions? options = null)
