@@ -68,14 +68,31 @@ internal static class JsonLosses
     /// <summary>Lets a type read the properties that it writes, and that have no public setter.</summary>
     public static void AddHiddenSetters(JsonTypeInfo type)
     {
+        // Such properties are not written then, and a setter would hide that from OfRoundTrip.
+        if (type.Options.IgnoreReadOnlyProperties)
+            return;
         foreach (JsonPropertyInfo property in Written(type))
         {
             if (!IsRead(type, property) && property.AttributeProvider is PropertyInfo member)
-                property.Set = HiddenSetterOf(member);
+                property.Set = HiddenSetterOf(member, property.IsGetNullable);
         }
     }
 
-    private static Action<object, object?>? HiddenSetterOf(PropertyInfo property)
+    /// <summary>Returns whether the objects of a type hold their items. Others, such as iterators and queries, may yield them only once.</summary>
+    public static bool IsCollection(Type type) =>
+        typeof(ICollection).IsAssignableFrom(type)
+        || Array.Exists(type.GetInterfaces(), static each =>
+            each.IsGenericType
+            && (
+                each.GetGenericTypeDefinition() == typeof(ICollection<>) || each.GetGenericTypeDefinition() == typeof(IReadOnlyCollection<>)
+            )
+        );
+
+    /// <summary>Returns the default of a struct; null for a class.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "The type is that of an object, and no constructor is called.")]
+    public static object? DefaultOf(Type type) => type.IsValueType ? RuntimeHelpers.GetUninitializedObject(type) : null;
+
+    private static Action<object, object?>? HiddenSetterOf(PropertyInfo property, bool isNullable)
     {
         if (property.SetMethod is not null)
             return property.SetValue;
@@ -90,7 +107,18 @@ internal static class JsonLosses
                     ? typeof(IEnumerable).IsAssignableFrom(type) && (type.IsArray || type.IsInterface)
                     : typeof(IEnumerable).IsAssignableFrom(type) || Array.Exists(type.GetProperties(), static each => each.CanWrite)
             );
-        return backing is not null && isReadable ? backing.SetValue : null;
+        if (backing is null || !isReadable)
+            return null;
+        // The getter may compute its result from a field that another member has set, such as a gross price from the net one.
+        bool mayCompute = (type.IsValueType || type == typeof(string)) && !backing.IsDefined(typeof(CompilerGeneratedAttribute));
+        return (target, value) =>
+        {
+            // Many languages write an empty list as null, which a type with an initialized one does not expect.
+            if (value is null && !isNullable)
+                return;
+            if (!mayCompute || backing.GetValue(target) is null || !Equals(property.GetValue(target), value))
+                backing.SetValue(target, value);
+        };
     }
 
     private static string? DerivedLoss(JsonTypeInfo written, Type actual)
@@ -114,8 +142,12 @@ internal static class JsonLosses
     // The public properties that are not computed from others.
     private static IEnumerable<PropertyInfo> StateOf(Type type) =>
         type.GetProperties(Public)
-            .Where(static member => member.GetIndexParameters().Length == 0 && !member.IsDefined(typeof(JsonIgnoreAttribute)))
+            .Where(static member => member.GetIndexParameters().Length == 0 && !IsIgnored(member))
             .Where(static member => member.CanRead && (member.CanWrite || HasField(member)));
+
+    // With another condition, such as WhenWritingNull, the member is meant to be written.
+    private static bool IsIgnored(MemberInfo member) =>
+        member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting;
 
     // Such as the capacity of a list, also in a collection that implements the interfaces by itself.
     private static bool IsOfFramework(PropertyInfo member) =>
@@ -151,7 +183,7 @@ internal static class JsonLosses
     private static IEnumerable<FieldInfo> LostFields(JsonTypeInfo written, Type actual) =>
         actual
             .GetFields(Public)
-            .Where(field => !field.IsDefined(typeof(JsonIgnoreAttribute)))
+            .Where(static field => !IsIgnored(field))
             // A property of the same name shows the field.
             .Where(field =>
                 !Written(written).Any(each => NameOf(each).Equals(field.Name.TrimStart('_'), StringComparison.OrdinalIgnoreCase))

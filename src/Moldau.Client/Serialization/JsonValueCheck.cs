@@ -46,11 +46,13 @@ internal sealed class JsonValueCheck
             throw new InvalidOperationException(plan.Loss);
         foreach ((JsonPropertyInfo member, JsonTypeInfo type) in plan.Members)
         {
-            if (!Visit(type, member.Get!(value), depth + 1, seen))
+            object? content = member.Get!(value);
+            if (member.ShouldSerialize?.Invoke(value, content) != false && !Visit(type, content, depth + 1, seen))
                 return false;
         }
 
-        return plan.Items is null || VisitItems(plan.Items, value, depth + 1, seen);
+        // The default of an ImmutableArray cannot be enumerated, and the options may leave it out.
+        return plan.Items is null || plan.Default?.Equals(value) == true || VisitItems(plan.Items, value, depth + 1, seen);
     }
 
     private bool VisitItems(JsonTypeInfo items, object collection, int depth, HashSet<object>? seen)
@@ -86,12 +88,11 @@ internal sealed class JsonValueCheck
                 members.Add((member, type));
         }
 
-        // An iterator may yield its items only once, and they belong to the serializer then.
         bool hasItems =
-            typeof(IEnumerable).IsAssignableFrom(actual)
-            && !typeof(IEnumerator).IsAssignableFrom(actual)
+            JsonLosses.IsCollection(actual)
             && (written.Kind != JsonTypeInfoKind.Dictionary || typeof(IDictionary).IsAssignableFrom(actual));
-        return new Plan(JsonLosses.OfValue(written, actual), [.. members], hasItems ? ToVisit(written.ElementType) : null);
+        JsonTypeInfo? items = hasItems ? ToVisit(written.ElementType) : null;
+        return new Plan(JsonLosses.OfValue(written, actual), [.. members], items, items is null ? null : JsonLosses.DefaultOf(actual));
     }
 
     // Only object, Nullable and the types of [JsonDerivedType] are written as another type than the declared one.
@@ -108,5 +109,5 @@ internal sealed class JsonValueCheck
         type is not null && options.TryGetTypeInfo(type, out JsonTypeInfo? found) && JsonLosses.DependOnValue(found) ? found : null;
 
     /// <summary>Represents what to do with the objects of one type at places with one declared type.</summary>
-    private sealed record Plan(string? Loss, (JsonPropertyInfo Member, JsonTypeInfo Type)[] Members, JsonTypeInfo? Items);
+    private sealed record Plan(string? Loss, (JsonPropertyInfo Member, JsonTypeInfo Type)[] Members, JsonTypeInfo? Items, object? Default);
 }

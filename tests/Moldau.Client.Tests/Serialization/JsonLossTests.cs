@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Collections;
+using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -73,6 +75,42 @@ public abstract partial class JsonLossTests(IJsonTypeInfoResolver resolver) : ID
             while (queue.TryDequeue(out Payment? next))
                 yield return next;
         }
+    }
+
+    [Fact]
+    public void A_sequence_that_is_no_collection_is_left_to_the_serializer() =>
+        Assert.Equal("""[{"Cents":7}]""", Write<IEnumerable<Payment>>(new Cursor(new Queue<Payment>([new Payment(7)]))));
+
+    [Fact]
+    public void Members_that_are_not_written_are_not_checked()
+    {
+        Same(new Receipt { Draft = new Card(5, "4111") });
+        Refused(new Receipt { Payments = [new Card(5, "4111")] }, "without Number");
+        var sparse = new JsonSerializerOptions(options) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
+        var buffer = new ArrayBufferWriter<byte>();
+        SerdeSet.Default.WithJson(sparse).Get<Bundle>().Serialize(new Bundle(default), buffer, default);
+        Assert.Equal("{}", Encoding.UTF8.GetString(buffer.WrittenSpan));
+    }
+
+    [Fact]
+    public void A_derived_member_that_is_ignored_only_when_null_is_refused() =>
+        Refused<Payment>(new Voucher(5) { Code = "a" }, "without Code");
+
+    [Fact]
+    public void A_computed_property_does_not_overwrite_the_field_with_its_name() =>
+        Assert.Equal(100, Read<Offer>(Write(new Offer { Net = 100 })).Net);
+
+    [Fact]
+    public void Null_does_not_replace_a_get_only_list() => Assert.Empty(Read<Account>("""{"Bookings":null}""").Bookings);
+
+    [Fact]
+    public void State_is_refused_if_the_options_leave_out_its_private_setters()
+    {
+        SerdeSet serdes = SerdeSet.Default.WithJson(new JsonSerializerOptions(options) { IgnoreReadOnlyProperties = true });
+        InvalidOperationException refusal = Assert.Throws<InvalidOperationException>(() =>
+            serdes.GetLossless<Account>(new("state", RecordPart.Value))
+        );
+        Assert.Contains("Account.Cents", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -188,6 +226,47 @@ public abstract partial class JsonLossTests(IJsonTypeInfoResolver resolver) : ID
         public int Euros => Cents / 100;
     }
 
+    internal sealed record Voucher(int Cents) : Payment(Cents)
+    {
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Code { get; init; }
+    }
+
+    internal sealed record Bundle(ImmutableArray<Payment> Payments);
+
+    internal sealed class Receipt
+    {
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public ImmutableArray<Payment> Payments { get; set; }
+
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
+        public Payment? Draft { get; set; }
+    }
+
+    internal sealed class Offer
+    {
+        private int price;
+
+        public int Net
+        {
+            get => price;
+            set => price = value;
+        }
+
+        public int Price => price * 119 / 100;
+    }
+
+    internal sealed class Cursor(Queue<Payment> rows) : IEnumerable<Payment>
+    {
+        public IEnumerator<Payment> GetEnumerator()
+        {
+            while (rows.TryDequeue(out Payment? next))
+                yield return next;
+        }
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
+
     internal readonly record struct Slot(Payment Payment);
 
     [JsonDerivedType(typeof(Circle), "circle")]
@@ -251,6 +330,7 @@ public abstract partial class JsonLossTests(IJsonTypeInfoResolver resolver) : ID
     [JsonSerializable(typeof(IEvent)), JsonSerializable(typeof(IAmount)), JsonSerializable(typeof(Cart)), JsonSerializable(typeof(Card))]
     [JsonSerializable(typeof(Shape)), JsonSerializable(typeof(Mixed)), JsonSerializable(typeof(Page)), JsonSerializable(typeof(Open))]
     [JsonSerializable(typeof(List<Account>)), JsonSerializable(typeof(Shelf)), JsonSerializable(typeof(Twins))]
-    [JsonSerializable(typeof(IEnumerable<Payment>))]
+    [JsonSerializable(typeof(IEnumerable<Payment>)), JsonSerializable(typeof(Receipt)), JsonSerializable(typeof(Offer))]
+    [JsonSerializable(typeof(Bundle))]
     internal sealed partial class LossJson : JsonSerializerContext;
 }
