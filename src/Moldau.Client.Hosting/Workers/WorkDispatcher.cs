@@ -182,7 +182,7 @@ internal sealed class WorkDispatcher
             foreach (WorkPartition<ConsumedRecord> partition in queue.Partitions)
             {
                 if (partition is { IsRewinding: true, Running: 0 })
-                    rewound.Add((partition.Name, partition.First!.Offset));
+                    rewound.Add((partition.Name, partition.LowestOpenOffset));
             }
 
             foreach ((TopicPartition name, _) in rewound)

@@ -26,6 +26,9 @@ internal sealed class WorkPartition<T>(TopicPartition name)
     /// <summary>Gets the first record that is not done; null if all are done.</summary>
     public WorkItem<T>? First => open.TryPeek(out WorkItem<T>? first) ? first : null;
 
+    /// <summary>Gets the lowest offset of these records. After a truncation of the log it is not that of the first one.</summary>
+    public long LowestOpenOffset => open.Min(static item => item.Offset);
+
     /// <summary>Gets the size of these records.</summary>
     public long OpenBytes { get; private set; }
 

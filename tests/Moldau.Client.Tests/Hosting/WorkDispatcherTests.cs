@@ -37,6 +37,27 @@ public sealed class WorkDispatcherTests
     public void A_record_from_a_clock_that_is_ahead_waits_for_the_time_of_its_stage_only() =>
         Assert.Equal(Delay, Waiting(new FakeTimeProvider(), 3_600_000).TimeToNext());
 
+    [Fact]
+    public async Task A_rewind_after_a_truncation_begins_at_the_first_record_of_the_new_log()
+    {
+        var time = new FakeTimeProvider();
+        WorkDispatcher dispatcher = Waiting(time, 0, 0, 0);
+        time.Advance(Delay);
+        WorkSlot slot = dispatcher.AddSlot();
+        for (int offset = 0; offset < 2; offset++)
+        {
+            Assert.True(await dispatcher.NextAsync(slot));
+            slot.HasSucceeded = true;
+        }
+
+        Assert.True(await dispatcher.NextAsync(slot));
+        dispatcher.AwaitOutput(slot);
+        dispatcher.Finish(slot.Items[0]);
+        dispatcher.Add([new ConsumedRecord(Later, 1, default, default, timestamp: time.GetUtcNow())]);
+        dispatcher.Rewind(slot.Items[0].Partition);
+        Assert.Equal([(Later, 1L)], dispatcher.TakeRewound());
+    }
+
     // Returns a dispatcher with records of a retry topic, whose age is some milliseconds less than Age.
     private static WorkDispatcher Waiting(FakeTimeProvider time, params int[] laterMs)
     {
