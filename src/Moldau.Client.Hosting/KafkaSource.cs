@@ -132,6 +132,7 @@ internal sealed class KafkaSource : IAsyncDisposable
                 {
                     AutoCommitInterval = TimeSpan.FromSeconds(1),
                     OffsetReset = OffsetReset.Earliest,
+                    CommitStart = true,
                     // The last commit waits for a rebalance, which takes some heartbeats. With the time for handlers (DrainWithin), that is
                     // the time of a host.
                     CloseTimeout = TimeSpan.FromSeconds(10),

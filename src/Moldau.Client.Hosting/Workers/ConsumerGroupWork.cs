@@ -48,6 +48,8 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
             options with
             {
                 AutoCommit = false,
+                // Its default would follow AutoCommit.
+                CommitStart = options.CommitStart,
                 // Their records are committed in the original topic already, and would be lost if the worker began after them.
                 TopicsFromStart = retryTopics,
                 FirstInWork = dispatcher.Offsets.FirstOpen,

@@ -7,8 +7,9 @@ namespace Moldau.Client.Consuming;
 
 /// <summary>
 /// Defines where a consumer starts in a partition without a committed offset, or with one beyond the end of the log
-/// (<c>auto.offset.reset</c>). A group reads partitions that were created after its start from their beginning. If retention has removed
-/// the records at its position, a consumer continues at the start of the log, except with <see cref="None"/>.
+/// (<c>auto.offset.reset</c>). With <see cref="ConsumerOptions.CommitStart"/>, a group reads partitions that were created after its start
+/// from their beginning. If retention has removed the records at its position, a consumer continues at the start of the log, except with
+/// <see cref="None"/>.
 /// </summary>
 public enum OffsetReset
 {
@@ -29,6 +30,8 @@ public enum OffsetReset
 /// <remarks><inheritdoc cref="ClientOptions" path="/remarks"/></remarks>
 public sealed record ConsumerOptions
 {
+    private readonly bool? commitStart;
+
     /// <summary>
     /// Gets the name of the group (<c>group.id</c>). Without a group, partitions are assigned with <see cref="Consumer.Assign"/> and
     /// offsets are not committed.
@@ -75,11 +78,16 @@ public sealed record ConsumerOptions
     public bool AutoCommit { get; init; } = true;
 
     /// <summary>
-    /// Gets whether a member commits the offset at which its group starts, before it returns the first record, also without
-    /// <see cref="AutoCommit"/>. Otherwise a restart before the first commit skips records with <see cref="OffsetReset.Latest"/> and
-    /// <see cref="OffsetReset.ByDuration"/>. Default true; false for a consumer that never commits and starts at the end each time.
+    /// Gets whether a member with <see cref="OffsetReset.Latest"/> or <see cref="OffsetReset.ByDuration"/> commits the offset at which its
+    /// group starts, before it returns the first record, and reads partitions that are created later from their beginning. Otherwise a
+    /// restart before the first commit skips records, and so does an added partition. Default: the value of <see cref="AutoCommit"/>, and
+    /// true for workers. Set it in a consumer that commits by itself.
     /// </summary>
-    public bool CommitStart { get; init; } = true;
+    public bool CommitStart
+    {
+        get => commitStart ?? AutoCommit;
+        init => commitStart = value;
+    }
 
     /// <summary>
     /// Gets what a poll calls when retention has removed records that the consumer has not read, before it continues at the start of the

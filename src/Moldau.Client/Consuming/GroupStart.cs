@@ -23,12 +23,12 @@ internal sealed class GroupStart(Cluster cluster, ConsumerOptions options)
     // Lists the topics that exist when the consumer subscribes to a regular expression, and returns whether it could.
     private Task<bool>? listing;
 
-    /// <summary>Gets whether the consumer is a member whose start depends on the time.</summary>
+    /// <summary>Gets whether the consumer is a member that records a start which depends on the time.</summary>
     public bool IsActive => isActive;
 
     /// <summary>Notes whether the consumer is subscribed.</summary>
     public void Subscribe(bool isSubscribed) =>
-        isActive = isSubscribed && options.OffsetReset is OffsetReset.Latest or OffsetReset.ByDuration;
+        isActive = isSubscribed && options is { CommitStart: true, OffsetReset: OffsetReset.Latest or OffsetReset.ByDuration };
 
     /// <summary>Notes that the consumer subscribes to a regular expression, and so to topics that do not exist yet.</summary>
     public void SubscribePattern()

@@ -90,7 +90,7 @@ internal sealed class PositionFinder(Cluster cluster, ConsumerOptions options, C
         if (spec is null)
             partition.Settle(offset, epoch);
         if (beginsGroup)
-            partition.BeginGroup(awaitsCommit: options.CommitStart && start is { IsActive: true } && spec != OffsetSpec.Earliest);
+            partition.BeginGroup(awaitsCommit: start is { IsActive: true } && spec != OffsetSpec.Earliest);
         if (partition.AwaitsStart)
             metadata.Wake();
     }

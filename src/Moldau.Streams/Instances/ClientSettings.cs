@@ -37,7 +37,7 @@ internal sealed class ClientSettings
         Consumer = options.Consumer(consumer);
         if (FixedOf(Consumer) != FixedOf(consumer))
             throw new ArgumentException(
-                "StreamsOptions.Consumer must keep GroupId, GroupProtocol, Assignors, IsolationLevel and AutoCommit, on which stream processing depends",
+                "StreamsOptions.Consumer must keep GroupId, GroupProtocol, Assignors, IsolationLevel, AutoCommit and CommitStart, on which stream processing depends",
                 nameof(options)
             );
         // The transaction of an instance that has died ends before its session does, and does not delay its successors.
@@ -105,6 +105,6 @@ internal sealed class ClientSettings
             }
             : producer;
 
-    private static (string?, GroupProtocol, int, IsolationLevel, bool) FixedOf(ConsumerOptions of) =>
-        (of.GroupId, of.GroupProtocol, of.Assignors.Count, of.IsolationLevel, of.AutoCommit);
+    private static (string?, GroupProtocol, int, IsolationLevel, bool, bool) FixedOf(ConsumerOptions of) =>
+        (of.GroupId, of.GroupProtocol, of.Assignors.Count, of.IsolationLevel, of.AutoCommit, of.CommitStart);
 }

@@ -113,7 +113,6 @@ internal sealed class Instance : IRecordHandler<string, string>, IBatchHandler<s
             SessionTimeout = application.Protocol == GroupProtocol.Classic ? Trial.Session : options.SessionTimeout,
             HeartbeatInterval = TimeSpan.FromSeconds(1),
             PollRecordsMax = 20,
-            CommitStart = application.Bug != PlantedBug.CommitsNoStart,
             OnRecordsLost = application.Bug == PlantedBug.HidesLosses ? static _ => { } : ledger.Lost.Add,
         };
 
@@ -152,7 +151,7 @@ internal sealed class Instance : IRecordHandler<string, string>, IBatchHandler<s
     private async Task RunLoopAsync(SimulatedService service)
     {
         await using KafkaClient client = service.CreateClient(Configure(ClientOptions.For(kafka.BootstrapServers)));
-        ConsumerOptions options = Configure(new ConsumerOptions { AutoCommit = application.Reader != Reader.CommitLoop });
+        ConsumerOptions options = Configure(new ConsumerOptions { AutoCommit = application.Reader != Reader.CommitLoop, CommitStart = application.Bug != PlantedBug.CommitsNoStart });
         await using var consumer = new Consumer<string, string>(client, options);
         consumer.Subscribe([application.Topic]);
         _ = WatchAsync(() => Task.FromResult(consumer.Untyped.Stall));

@@ -33,6 +33,33 @@ public abstract class StartTests(GroupProtocol protocol)
         );
 
     [Fact]
+    public void A_reader_that_never_commits_starts_at_the_end_whenever_it_gets_a_partition() =>
+        Run(
+            async (cluster, client) =>
+            {
+                await using Consumer tail = await JoinAsync(client, Options with { AutoCommit = false });
+                await client.Admin.Topics.AddPartitionsAsync(Topic, 2);
+                await tail.UnsubscribeAsync();
+                await cluster.ProduceAsync(client, Topic, 2, 10);
+                tail.Subscribe([Topic]);
+                Assert.Empty(await ReadAsync(tail, 10));
+                Assert.Equal(2, tail.Assignment.Count);
+                Assert.Empty(await client.Admin.Groups.OffsetsAsync(Group));
+            }
+        );
+
+    [Theory, InlineData(false, null, ""), InlineData(true, null, "moldau.partitions=1"), InlineData(true, "mine", "mine")]
+    public void Only_a_consumer_that_records_its_start_adds_metadata_and_replaces_none(bool commitStart, string? given, string expected) =>
+        Run(
+            async (_, client) =>
+            {
+                await using Consumer consumer = await JoinAsync(client, Options with { AutoCommit = false, CommitStart = commitStart });
+                await consumer.CommitAsync([new CommittedOffset(First, 5, Metadata: given)]);
+                Assert.Equal(expected, Assert.Single(await client.Admin.Groups.OffsetsAsync(Group)).Metadata);
+            }
+        );
+
+    [Fact]
     public void No_record_is_returned_while_the_start_cannot_be_committed() =>
         Run(
             async (cluster, client) =>

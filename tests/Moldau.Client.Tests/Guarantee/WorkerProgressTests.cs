@@ -51,6 +51,26 @@ public sealed class WorkerProgressTests
         });
 
     [Fact]
+    public void A_worker_commits_its_start_whatever_the_properties_say_about_automatic_commits() =>
+        SimulatedCluster.Run(async cluster =>
+        {
+            await using KafkaClient client = cluster.Client();
+            await using var workers = new SimulatedWorkers(cluster)
+            {
+                Properties =
+                {
+                    ["Kafka:auto.offset.reset"] = "latest",
+                    ["Kafka:enable.auto.commit"] = "false",
+                    ["Kafka:auto.commit.interval.ms"] = "60000",
+                },
+            };
+            await ProduceAsync(client, "orders", 1, 2, 3);
+            await using var worker = new RunningWorker(cluster, workers, static (_, _) => Task.CompletedTask);
+            await cluster.Delay(10 * Second);
+            Assert.Equal(3, await SimulatedCluster.CommittedAsync(client, "billing", "orders"));
+        });
+
+    [Fact]
     public void An_idle_restart_keeps_the_committed_leader_epoch() =>
         SimulatedCluster.Run(async cluster =>
         {
