@@ -72,9 +72,9 @@ public sealed class WorkerBuilder
 
     /// <summary>
     /// Names exceptions that mean that a dependency has failed, and not the record. The worker pauses, and tries one record at intervals that
-    /// grow from 1 s to 30 s until it succeeds. No record uses up its retries meanwhile. A record that keeps failing while others succeed
-    /// is the reason itself, and is retried and given up like any other. Retriable errors of the client and of a schema registry always
-    /// pause the worker.
+    /// grow from 1 s to 30 s until it succeeds. No record uses up its retries meanwhile. Without <paramref name="when"/>, a record that
+    /// keeps failing while others succeed counts as the reason itself, and is retried and given up like any other. Retriable errors of the
+    /// client and of a schema registry always pause the worker.
     /// </summary>
     /// <typeparam name="TException">
     /// The type of the exceptions, or a base type. Inner exceptions count too. If several named types match, the most derived one applies.

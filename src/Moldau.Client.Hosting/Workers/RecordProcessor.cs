@@ -117,7 +117,7 @@ internal sealed class RecordProcessor<TKey, TValue>(
     private async Task HandleFailureAsync(WorkSlot slot, Exception failure, FailureKind kind)
     {
         WorkItem<ConsumedRecord>[] open = [.. slot.Items.Where(static item => !item.IsDone)];
-        if (kind == FailureKind.Outage && settings.Rules.IsNamedOutage(failure))
+        if (kind == FailureKind.Outage && settings.Rules.IsPresumedOutage(failure))
         {
             if (dispatcher.TryPause(slot, failure))
                 return;

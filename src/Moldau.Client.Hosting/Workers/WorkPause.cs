@@ -45,8 +45,8 @@ internal sealed class WorkPause(WorkerSettings settings, IScheduler scheduler, T
     public long Successes { get; set; }
 
     /// <summary>
-    /// Pauses for an exception that the application has named, unless the dependency works and the records are the reason: one status 404
-    /// must not stop all partitions.
+    /// Pauses for an exception whose whole type the application has named, unless the dependency works and the records are the reason: one
+    /// status 404 must not stop all partitions.
     /// </summary>
     /// <returns>False if the failure counts as that of the records.</returns>
     public bool TryPostpone(WorkQueue<ConsumedRecord> queue, WorkSlot slot, Exception failure)

@@ -44,10 +44,14 @@ internal sealed class FailureRules
 
     /// <summary>Returns what an exception means.</summary>
     public FailureKind KindOf(Exception failure) =>
-        failure is IOutage || IsOwnOutage(failure) ? FailureKind.Outage : Match(failure) ?? FailureKind.Retriable;
+        failure is IOutage || IsOwnOutage(failure) ? FailureKind.Outage : Match(failure)?.Kind ?? FailureKind.Retriable;
 
-    /// <summary>Returns whether an exception is an outage only because the application has named it, which may cover bad records too.</summary>
-    public bool IsNamedOutage(Exception failure) => failure is not IOutage && !IsOwnOutage(failure) && Match(failure) == FailureKind.Outage;
+    /// <summary>
+    /// Returns whether an exception is an outage only because the application has named its whole type, which may cover bad records too.
+    /// With a condition, the application has told them apart itself.
+    /// </summary>
+    public bool IsPresumedOutage(Exception failure) =>
+        failure is not IOutage && !IsOwnOutage(failure) && Match(failure) is { Kind: FailureKind.Outage, Condition: null };
 
     private static IEnumerable<Exception> CausesOf(Exception failure) =>
         failure is AggregateException several ? several.InnerExceptions
@@ -56,13 +60,11 @@ internal sealed class FailureRules
 
     private static int DepthOf(Type type) => type.BaseType is { } parent ? DepthOf(parent) + 1 : 0;
 
-    private FailureKind? Match(Exception failure)
+    private NamedFailure? Match(Exception failure)
     {
         List<Exception> all = [failure];
         for (int i = 0; i < all.Count; i++)
             all.AddRange(CausesOf(all[i]));
-        return Array
-            .Find(rules, rule => all.Exists(each => rule.Type.IsInstanceOfType(each) && rule.Condition?.Invoke(each) != false))
-            ?.Kind;
+        return Array.Find(rules, rule => all.Exists(each => rule.Type.IsInstanceOfType(each) && rule.Condition?.Invoke(each) != false));
     }
 }

@@ -132,6 +132,36 @@ public sealed class WorkerProgressTests
             Assert.Equal(HealthStatus.Healthy, (await workers.HealthAsync()).Status);
         });
 
+    [Theory, InlineData(1), InlineData(4)]
+    public void An_outage_that_a_condition_selects_gives_up_no_record_although_others_succeed(int handlers) =>
+        SimulatedCluster.Run(async cluster =>
+        {
+            await using KafkaClient client = cluster.Client();
+            await using var workers = new SimulatedWorkers(cluster);
+            await ProduceAsync(client, "orders", [.. Enumerable.Range(0, 30)]);
+            bool isDown = true;
+            await using var worker = new RunningWorker(
+                cluster,
+                workers,
+                async (order, cancellation) =>
+                {
+                    await cluster.Delay(Second / 10, cancellation);
+                    // The other orders do not need the service.
+                    if (isDown && order.Value.Number % 10 == 3)
+                        throw new HttpRequestException("unavailable", null, HttpStatusCode.ServiceUnavailable);
+                },
+                worker =>
+                    worker
+                        .InParallel(handlers)
+                        .PauseOn<HttpRequestException>(static e => e.StatusCode >= HttpStatusCode.InternalServerError)
+                        .DeadLetters("failed")
+            );
+            await cluster.Delay(120 * Second);
+            isDown = false;
+            await cluster.Delay(60 * Second);
+            Assert.Equal(Enumerable.Range(0, 30), worker.Done.Order());
+        });
+
     [Theory, InlineData(false), InlineData(true)]
     public void Retries_and_probes_do_not_wait_for_a_clock_that_is_set_back(bool pauses) =>
         SimulatedCluster.Run(async cluster =>
