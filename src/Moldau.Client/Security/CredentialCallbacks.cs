@@ -1,3 +1,4 @@
+using Moldau.Client.Groups.Standby;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
 
@@ -26,7 +27,12 @@ internal static class CredentialCallbacks
         using var limit = new CancellationTokenSource(Limits.TokenProviderTime, time);
         try
         {
-            return await callback(limit.Token).OrCancelled(limit.Token);
+            // A callback that blocks on a task would deadlock the standby thread, and with it the renewal of a token for all connections.
+            Task<T> call =
+                SynchronizationContext.Current is StandbyThread
+                    ? await BlockingTransport.RunAsync(() => callback(limit.Token))
+                    : callback(limit.Token);
+            return await call.OrCancelled(limit.Token);
         }
         catch (OperationCanceledException e) when (limit.IsCancellationRequested)
         {

@@ -151,7 +151,13 @@ internal sealed class Instance : IRecordHandler<string, string>, IBatchHandler<s
     private async Task RunLoopAsync(SimulatedService service)
     {
         await using KafkaClient client = service.CreateClient(Configure(ClientOptions.For(kafka.BootstrapServers)));
-        ConsumerOptions options = Configure(new ConsumerOptions { AutoCommit = application.Reader != Reader.CommitLoop, CommitStart = application.Bug != PlantedBug.CommitsNoStart });
+        ConsumerOptions options = Configure(
+            new ConsumerOptions
+            {
+                AutoCommit = application.Reader != Reader.CommitLoop,
+                CommitStart = application.Bug != PlantedBug.CommitsNoStart,
+            }
+        );
         await using var consumer = new Consumer<string, string>(client, options);
         consumer.Subscribe([application.Topic]);
         _ = WatchAsync(() => Task.FromResult(consumer.Untyped.Stall));
