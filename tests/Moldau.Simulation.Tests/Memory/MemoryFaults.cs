@@ -8,8 +8,9 @@ namespace Moldau.Simulation.Tests.Memory;
 /// Adds the faults of a small heap to those of any scenario: allocations that fail where state grows or a file is used, and a share for
 /// state that is full for a while. The scenario keeps its checks. A node may stop, but only with the failed allocation as the cause.
 /// </summary>
+/// <param name="aimsAtAppends">Whether only the allocations of appends fail.</param>
 /// <param name="isUnguarded">Plants a bug: the node does not notice that a change of a log was interrupted.</param>
-internal sealed class MemoryFaults(bool isUnguarded)
+internal sealed class MemoryFaults(bool aimsAtAppends = false, bool isUnguarded = false)
 {
     // A seed is played on one thread.
     [ThreadStatic]
@@ -45,7 +46,7 @@ internal sealed class MemoryFaults(bool isUnguarded)
         SimulatedNode node = random.Pick(nodes);
         if (node.Running is not { } running)
             return;
-        switch (isUnguarded ? 0 : random.Below(5))
+        switch (aimsAtAppends ? 0 : random.Below(5))
         {
             case 0:
                 FailGrowth(node, running);
@@ -69,7 +70,7 @@ internal sealed class MemoryFaults(bool isUnguarded)
     private void FailGrowth(SimulatedNode node, BrokerNode running)
     {
         StateMemory state = running.Memory.State;
-        StateAccount? aim = isUnguarded || random!.Chance(400) ? state.Producers : null;
+        StateAccount? aim = aimsAtAppends || random!.Chance(400) ? state.Producers : null;
         Action<string> allocate = FailOnce(node, nth: 1 + random!.Below(aim is null ? 6 : 2));
         state.Growing = account =>
         {

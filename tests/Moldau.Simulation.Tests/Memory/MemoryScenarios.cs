@@ -26,11 +26,11 @@ internal static class MemoryScenarios
     /// <summary>Returns the trace hash, and the number of allocations that have failed.</summary>
     public static (ulong Hash, int Failed) Play(ulong seed, Action<string>? lines = null)
     {
-        var faults = new MemoryFaults(isUnguarded: false);
+        var faults = new MemoryFaults();
         return (faults.Play(() => Scenarios[seed % (ulong)Scenarios.Length](seed, lines)), faults.Failed);
     }
 
     /// <summary>Plays one node that goes on after an interrupted append.</summary>
     public static ulong PlayUnguarded(ulong seed, Action<string>? lines = null) =>
-        new MemoryFaults(isUnguarded: true).Play(() => NodeScenario.Play(seed, lines));
+        new MemoryFaults(aimsAtAppends: true, isUnguarded: true).Play(() => NodeScenario.Play(seed, lines));
 }

@@ -31,13 +31,9 @@ public sealed class MemoryTests
     [Trait("category", "full")]
     public void A_node_that_goes_on_after_an_interrupted_append_is_found()
     {
-        var unguarded = new Lie("unguarded", "", Lie.None.Disk);
+        var unguarded = new Lie("unguarded", "is acknowledged at offset", Lie.None.Disk);
         LieSearch.Find(unguarded, kept: 1, static (seed, lie) =>
-        {
-            if (lie == Lie.None)
-                new MemoryFaults(isUnguarded: false).Play(() => NodeScenario.Play(seed));
-            else
-                MemoryScenarios.PlayUnguarded(seed);
-        });
+            new MemoryFaults(aimsAtAppends: true, isUnguarded: lie != Lie.None).Play(() => NodeScenario.Play(seed))
+        );
     }
 }
