@@ -269,7 +269,7 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     /// truncation takes precedence over one of compaction.
     /// </summary>
     /// <exception cref="InvalidOperationException">The partition is not assigned.</exception>
-    public LogGap? TakeGap(TopicPartition partition)
+    internal LogGap? TakeGap(TopicPartition partition)
     {
         using CallGuard.Scope call = calls.Enter();
         AssignedPartition known = assigned[partition];

@@ -6,4 +6,4 @@ namespace Moldau.Client.Consuming;
 /// Whether compaction has removed the record. Otherwise the position was not in the log, because of retention or a truncation.
 /// </param>
 /// <param name="LogStart">The log start offset as of the last fetch; -1 if it is unknown.</param>
-public readonly record struct LogGap(long Offset, bool IsCompacted, long LogStart);
+internal readonly record struct LogGap(long Offset, bool IsCompacted, long LogStart);
