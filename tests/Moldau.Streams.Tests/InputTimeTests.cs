@@ -23,6 +23,23 @@ public sealed class InputTimeTests
         Assert.Equal(Enumerable.Range(0, 100).Select(static i => $"tea {(2 * i) + 1}:{2 * i}"), await driver.TakeAsync());
     }
 
+    [Theory, InlineData(1), InlineData(2), InlineData(3), InlineData(4)]
+    public async Task A_tombstone_at_the_end_of_a_poll_delays_no_later_price(int recordsPerPoll)
+    {
+        TopologyDriver driver = Drive(static app => Prices(app, Timed(app, "orders")), Options);
+        driver.Append("prices tea 0 0", $"prices rum ~ {Now}", $"prices gin ~ {Now}", "prices tea 2 2", "prices tea 4 4");
+        driver.Append("orders tea 1 1", "orders tea 3 3", "orders tea 5 5");
+        MemoryTask task = driver.Application.Tasks[0];
+        for (int poll = 0; poll < 5; poll++)
+        {
+            task.Poll(recordsPerPoll);
+            task.Core.Process(int.MaxValue);
+        }
+
+        await driver.CommitAllAsync();
+        Assert.Equal(["tea 1:0", "tea 3:2", "tea 5:4"], await driver.TakeAsync());
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public async Task A_tombstone_has_the_time_of_its_partition_and_closes_no_window(bool isLive)
     {

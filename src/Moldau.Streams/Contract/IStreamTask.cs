@@ -91,6 +91,9 @@ internal interface IStreamTask
     /// <summary>Returns the number of records of a partition that wait to be processed.</summary>
     int Buffered(TopicPartition partition);
 
+    /// <summary>Returns whether the task cannot go on without further records of a partition, although it has buffered ones.</summary>
+    bool NeedsRecords(TopicPartition partition);
+
     /// <summary>Tells how far a partition has been read, after its records were added.</summary>
     /// <param name="partition">An input partition.</param>
     /// <param name="position">The position of the consumer, which is also behind markers and aborted records; null if it is unknown.</param>

@@ -159,7 +159,7 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
             if (input.Core.TakeSeek(partition) is { } offset)
                 input.Task.Seek(partition, offset);
             int buffered = input.Core.Buffered(partition);
-            bool isFull = buffered >= BufferedRecordsMax || buffered * input.RecordBytes >= BufferedBytesMax;
+            bool isFull = (buffered >= BufferedRecordsMax || buffered * input.RecordBytes >= BufferedBytesMax) && !input.Core.NeedsRecords(partition);
             if (isFull && !input.IsPaused)
                 thread.Consumer.Pause(partition);
             else if (!isFull && input.IsPaused)

@@ -48,6 +48,9 @@ internal abstract class SourceQueue(Node node, string topic)
     /// <summary>Gets whether this is a table, whose rows go before records of the same time that are joined with them.</summary>
     public abstract bool IsTable { get; }
 
+    /// <summary>Gets whether the place of the first record depends on records that are not buffered yet.</summary>
+    public abstract bool NeedsRecords { get; }
+
     protected Queue<ConsumedRecord> Records { get; } = new();
 
     public void Add(in ConsumedRecord record)
@@ -65,7 +68,7 @@ internal abstract class SourceQueue(Node node, string topic)
         return first.TimestampMs < 0 ? existed.AsOfMs : Math.Min(first.TimestampMs, existed.AsOfMs);
     }
 
-    /// <summary>Returns the place of the first record among those of other partitions, as a time; null while its deserializer is not ready.</summary>
+    /// <summary>Returns the place of the first record among those of other partitions, as a time; null while that is unknown.</summary>
     public abstract long? PeekTime();
 
     /// <summary>Processes the first record, after <see cref="PeekTime"/> has returned its time.</summary>
@@ -90,6 +93,9 @@ internal sealed record SourceDefinition<TKey, TValue>(BoundSerde<TKey> Keys, Bou
 /// </summary>
 internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 {
+    // Bounds the buffer while a tombstone waits for the next record with a time.
+    private const int LookAheadMax = 1000;
+
     private readonly Node node;
     private readonly TaskContext task;
     private readonly SourceDefinition<TKey, TValue> source;
@@ -144,6 +150,9 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 
     public override bool IsInternal => source.IsInternal;
 
+    public override bool NeedsRecords =>
+        state == Head.Decoded && kind == TimeKind.Tombstone && lookedAhead == (Position, null) && !IsAtEnd && Count < LookAheadMax;
+
     /// <summary>Gets the timestamp of the last processed record with a time of its own; -1 if it is unknown.</summary>
     public long TimestampMs { get; private set; } = -1;
 
@@ -154,8 +163,9 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
         if (state is Head.Raw or Head.Prepared)
             Decode(Records.Peek());
         return state != Head.Decoded ? null
-            : failure is null ? placeMs
-            : TimeMs;
+            : failure is not null ? TimeMs
+            : kind == TimeKind.Tombstone ? PlaceTombstone()
+            : placeMs;
     }
 
     public override void ProcessFirst(ITaskHost host)
@@ -257,11 +267,15 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 
     private void Prepared(Exception? refusal) => (state, failure) = (refusal is null ? Head.Prepared : Head.Decoded, refusal);
 
-    /// <summary>Returns the time of the first record, and sets its kind and its place.</summary>
+    /// <summary>Returns the time of the first record, and sets its kind, and its place unless it is a tombstone.</summary>
     private long AssignTime(in ConsumedRecord record, Maybe<TValue> value)
     {
         if (source.Time is not null && !value.HasValue && !task.IgnoresWatermarks)
-            return AssignToTombstone(record);
+        {
+            kind = TimeKind.Tombstone;
+            return Math.Max(0, TimeMs);
+        }
+
         long ownMs = OwnTime(record, value);
         if (IsFuture(record, ownMs))
             return AssignToFuture(record);
@@ -270,11 +284,10 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
     }
 
     // Its time moves no clock. But a row must stay for the records of other topics that were written before its deletion.
-    private long AssignToTombstone(in ConsumedRecord record)
+    private long? PlaceTombstone()
     {
-        kind = TimeKind.Tombstone;
-        placeMs = Math.Max(0, TimestampMs < 0 || task.Sources.Count == 1 ? TimeMs : TimeAfter(WrittenMs(record) - TimestampMs));
-        return Math.Max(0, TimeMs);
+        placeMs = Math.Max(0, TimestampMs < 0 || task.Sources.Count == 1 ? TimeMs : TimeAfter(WrittenMs(Records.Peek()) - TimestampMs));
+        return NeedsRecords ? null : placeMs;
     }
 
     // Time must also pass in a partition whose only producer has a wrong clock, so the intervals between such records count.
@@ -307,14 +320,14 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
     {
         if (elapsedMs <= 0)
             return TimeMs;
-        if (lookedAhead.Offset <= HeadOffset)
+        if (lookedAhead.Offset <= HeadOffset || (lookedAhead.TimeMs is null && lookedAhead.Offset < Position))
             lookedAhead = FindOwnTime();
         return Math.Clamp(lookedAhead.TimeMs ?? long.MaxValue, TimeMs, TimeMs + elapsedMs);
     }
 
     private (long Offset, long? TimeMs) FindOwnTime()
     {
-        foreach (ConsumedRecord next in Records.Where(next => source.Time is null || next.Value.HasValue))
+        foreach (ConsumedRecord next in Records.Where(next => next.Offset >= lookedAhead.Offset && (source.Time is null || next.Value.HasValue)))
         {
             try
             {

@@ -86,6 +86,8 @@ internal sealed class StreamTask : IStreamTask
 
     public int Buffered(TopicPartition partition) => Source(partition).Count;
 
+    public bool NeedsRecords(TopicPartition partition) => Source(partition).NeedsRecords;
+
     public void SetPosition(TopicPartition partition, long? position, bool atEnd)
     {
         SourceQueue source = Source(partition);
