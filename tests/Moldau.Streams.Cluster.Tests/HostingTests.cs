@@ -80,6 +80,11 @@ public sealed partial class HostingTests
             await kafka.WaitAsync(10);
             Assert.Equal(HealthStatus.Healthy, (await CheckAsync()).Status);
             Assert.Equal(2, (await kafka.Client.Admin.Groups.DescribeAsync("app")).Members.Count);
+            await kafka.ProduceAsync(new ProducerRecord("late", "x"u8.ToArray()) { Timestamp = kafka.Time.GetUtcNow().AddMinutes(10) });
+            await kafka.WaitAsync(3);
+            Assert.Equal(HealthStatus.Degraded, (await CheckAsync()).Status);
+            Assert.StartsWith("Running", (await CheckAsync()).Description, StringComparison.Ordinal);
+            Mentions((await CheckAsync()).Description!, "the time of a record is ahead");
             stopping.Cancel();
             await service.Ended;
             Assert.Equal(HealthStatus.Unhealthy, (await CheckAsync()).Status);

@@ -76,8 +76,11 @@ internal interface IStreamTask
     /// <summary>Gets whether the task is between two parts of final results. <see cref="Process"/> sends the next one.</summary>
     bool HasUnsentResults { get; }
 
-    /// <summary>Gets why calls are paused or keep failing, which input has lost records, and which one is awaited for long.</summary>
+    /// <summary>Gets why calls are paused or keep failing, and which input is awaited for long.</summary>
     IEnumerable<string> Problems { get; }
+
+    /// <summary>Gets which input has lost records that results depend on.</summary>
+    IEnumerable<string> Losses { get; }
 
     /// <summary>Gets the clocks of the operators.</summary>
     IEnumerable<WatermarkReport> Watermarks { get; }

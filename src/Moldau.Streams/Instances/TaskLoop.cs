@@ -114,6 +114,7 @@ internal sealed class TaskLoop : IRebalanceListener
                 await membership.LeaveAsync(options);
             context.Problems.Clear(this, isSolved: false);
             context.Problems.Clear(tasks, isSolved: false);
+            context.Problems.Clear(parts.Incidents, isSolved: false);
         }
     }
 
@@ -198,6 +199,12 @@ internal sealed class TaskLoop : IRebalanceListener
             context.Problems.Raise(tasks, problem);
         else
             context.Problems.Clear(tasks);
+
+        // A loss is shown for long. As a part of the other problem it would delay the logging of a new wait by up to an hour.
+        if (tasks.Loss is { } loss)
+            context.Problems.Raise(parts.Incidents, loss);
+        else
+            context.Problems.Clear(parts.Incidents, isSolved: false);
     }
 
     private TimeSpan PollTimeout()

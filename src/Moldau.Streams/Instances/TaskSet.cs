@@ -33,18 +33,11 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
 
     public bool HasPausedCalls => Running.Exists(static task => task.Core!.HasPausedCalls);
 
-    /// <summary>Gets what the tasks wait for and which records their results lack; null if nothing is wrong.</summary>
-    public string? Problem =>
-        Running
-            .SelectMany(static task => task.Core!.Problems)
-            .Append(thread.Calls.Problem)
-            .OfType<string>()
-            .Concat(thread.Incidents.Problems)
-            .Distinct()
-            .ToList()
-            is { Count: > 0 } all
-            ? string.Join("; ", all.Take(ProblemsNamed)) + (all.Count > ProblemsNamed ? $"; and {all.Count - ProblemsNamed} more" : "")
-            : null;
+    /// <summary>Gets what the tasks wait for; null if nothing is wrong.</summary>
+    public string? Problem => Summarize(Running.SelectMany(static task => task.Core!.Problems).Append(thread.Calls.Problem));
+
+    /// <summary>Gets which records the results lack; null if they lack none.</summary>
+    public string? Loss => Summarize(Running.SelectMany(static task => task.Core!.Losses).Concat(thread.Incidents.Problems));
 
     public long UncommittedBytes => thread.Outbox.Bytes + Running.Sum(static task => task.Stores.Sum(static store => store.Writes.Bytes));
 
@@ -159,7 +152,8 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
             if (input.Core.TakeSeek(partition) is { } offset)
                 input.Task.Seek(partition, offset);
             int buffered = input.Core.Buffered(partition);
-            bool isFull = (buffered >= BufferedRecordsMax || buffered * input.RecordBytes >= BufferedBytesMax) && !input.Core.NeedsRecords(partition);
+            bool isFull =
+                (buffered >= BufferedRecordsMax || buffered * input.RecordBytes >= BufferedBytesMax) && !input.Core.NeedsRecords(partition);
             if (isFull && !input.IsPaused)
                 thread.Consumer.Pause(partition);
             else if (!isFull && input.IsPaused)
@@ -167,6 +161,11 @@ internal sealed class TaskSet(ThreadParts thread, CancellationToken ending)
             input.IsPaused = isFull;
         }
     }
+
+    private static string? Summarize(IEnumerable<string?> problems) =>
+        problems.OfType<string>().Distinct().ToList() is { Count: > 0 } all
+            ? string.Join("; ", all.Take(ProblemsNamed)) + (all.Count > ProblemsNamed ? $"; and {all.Count - ProblemsNamed} more" : "")
+            : null;
 
     private bool TakeTurns()
     {

@@ -66,12 +66,9 @@ internal sealed class StreamTask : IStreamTask
 
     public bool HasUnsentResults => task.Pausables.Exists(static each => each.HasUnsentResults);
 
-    public IEnumerable<string> Problems =>
-        task
-            .CallPauses.Select(static pause => pause.Problem)
-            .Append(merge.Problem)
-            .Concat(sources.Select(static source => source.Gaps.Problem))
-            .OfType<string>();
+    public IEnumerable<string> Problems => task.CallPauses.Select(static pause => pause.Problem).Append(merge.Problem).OfType<string>();
+
+    public IEnumerable<string> Losses => sources.Select(static source => source.Gaps.Problem).OfType<string>();
 
     public IEnumerable<WatermarkReport> Watermarks =>
         from clock in task.Clocks

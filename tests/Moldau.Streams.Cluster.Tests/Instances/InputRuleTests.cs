@@ -37,6 +37,27 @@ public sealed class InputRuleTests
             await one.UntilAsync(() => one.Status!.Problems.Count == 0);
         });
 
+    [Fact]
+    public Task A_wait_is_logged_at_once_and_resolved_while_the_status_shows_records_with_wrong_times() =>
+        PlayAsync(async kafka =>
+        {
+            await kafka.CreateTopicAsync("payments");
+            Machine one = await new Machine(kafka, "one", Payments).RunAsync();
+            await kafka.ProduceAsync(Record("in", "early", "x") with { Timestamp = kafka.Time.GetUtcNow().AddMinutes(10) });
+            await one.UntilProblemAsync("the time of a record is ahead");
+            Task writing = WriteInTransactionsAsync(kafka, "payments", orders: 70, perTransaction: 70, isBefore: false);
+            await one.UntilProblemAsync("waited for an open transaction");
+            Assert.Contains(one.Entries, static entry =>
+                entry.Id == 601 && entry.Text.Contains("open transaction", StringComparison.Ordinal)
+            );
+            await writing;
+            await kafka.WaitAsync(3);
+            Assert.Contains(one.Entries, static entry =>
+                entry.Id == 602 && entry.Text.Contains("open transaction", StringComparison.Ordinal)
+            );
+            Mentions(Assert.Single(one.Status!.Problems), "the time of a record is ahead");
+        });
+
     [Theory, InlineData(false), InlineData(true)]
     public Task A_backlog_is_joined_with_the_rows_that_compaction_has_left(bool repartitions) =>
         PlayAsync(async kafka =>
