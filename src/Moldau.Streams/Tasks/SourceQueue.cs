@@ -1,6 +1,7 @@
 using Moldau.Client.Consuming;
 using Moldau.Client.Serialization;
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 using Moldau.Streams.Contract;
 using Moldau.Streams.Formats;
 
@@ -185,12 +186,12 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
     }
 
     /// <summary>Removes the first record without processing it, after <see cref="PeekTime"/> has returned its time.</summary>
-    /// <returns>Its key, and its value unless the record would be dropped.</returns>
-    public (Maybe<TKey> Key, Maybe<TValue> Value) TakeFirst()
+    /// <returns>Its key as it was written, its key if that can be read, and its value unless the record would be dropped.</returns>
+    public (NullableBytes RawKey, Maybe<TKey> Key, Maybe<TValue> Value) TakeFirst()
     {
         ConsumedRecord record = Records.Dequeue();
         bool isDecoded = state == Head.Decoded && failure is null;
-        (Maybe<TKey>, Maybe<TValue>) taken = (isDecoded ? first.Key : KeyOrNone(record), first.TimeMs < 0 ? default : first.Value);
+        var taken = (record.Key, isDecoded ? first.Key : KeyOrNone(record), first.TimeMs < 0 ? default : first.Value);
         (state, first, failure) = (Head.Raw, default, null);
         return taken;
     }
@@ -354,7 +355,7 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // No row has a key that cannot be read.
+            // The record reports its failure when it is processed.
             return default;
         }
     }

@@ -186,8 +186,10 @@ internal sealed class TableRepair<TKey, TValue> : ITableRepair
             return RepairStep.Waits;
         task.NeedsCommit = true;
         bool isAhead = source.HeadOffset >= resumeOffset;
-        (Maybe<TKey> key, Maybe<TValue> value) = source.TakeFirst();
-        if (!key.HasValue || Notes.TryGet(NoteKey(keys.Write(key.Value).Span), out _))
+        (NullableBytes rawKey, Maybe<TKey> key, Maybe<TValue> value) = source.TakeFirst();
+
+        // A key that cannot be read now may have a row from when it could.
+        if (!rawKey.HasValue || Notes.TryGet(NoteKey(key.HasValue ? keys.Write(key.Value).Span : rawKey.Span), out _))
             return RepairStep.Worked;
         NullableBytes row = isAhead && IsJoined ? rows.Values.WriteOrNull(value) : NullableBytes.Null;
         Notes.Put(noteKey.Span, row.HasValue ? note.Reset().Byte(1).Bytes(row.Span).Span : [0]);
