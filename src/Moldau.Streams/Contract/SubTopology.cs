@@ -72,9 +72,6 @@ internal sealed record TaskStart(TaskId Id, IReadOnlyList<TaskOffset> Committed,
     /// <summary>Gets the latest gap in the stores; null if they are complete.</summary>
     public StateGap? Gap { get; init; }
 
-    /// <summary>
-    /// Gets whether time ignores records in flight, and tombstones always have their timestamps, as in Kafka Streams. Only the comparison with
-    /// Kafka Streams sets this.
-    /// </summary>
+    /// <summary>Gets whether time ignores records in flight, as in Kafka Streams. Only the comparison with Kafka Streams sets this.</summary>
     public bool IgnoresWatermarks { get; init; }
 }

@@ -271,7 +271,7 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
     /// <summary>Returns the time of the first record, and sets its kind, and its place unless it is a tombstone.</summary>
     private long AssignTime(in ConsumedRecord record, Maybe<TValue> value)
     {
-        if (source.Time is not null && !value.HasValue && !task.IgnoresWatermarks)
+        if (source.Time is not null && !value.HasValue)
         {
             kind = TimeKind.Tombstone;
             return Math.Max(0, TimeMs);
@@ -328,7 +328,9 @@ internal sealed class SourceQueue<TKey, TValue> : SourceQueue
 
     private (long Offset, long? TimeMs) FindOwnTime()
     {
-        foreach (ConsumedRecord next in Records.Where(next => next.Offset >= lookedAhead.Offset && (source.Time is null || next.Value.HasValue)))
+        foreach (
+            ConsumedRecord next in Records.Where(next => next.Offset >= lookedAhead.Offset && (source.Time is null || next.Value.HasValue))
+        )
         {
             try
             {

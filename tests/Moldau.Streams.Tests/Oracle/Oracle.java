@@ -69,7 +69,7 @@ public class Oracle {
         KStream<String, String> s = op.length > 3 ? streams.get(op[3]) : null;
         KTable<String, String> t = op.length > 3 ? tables.get(op[3]) : null;
         Object result = op[2].equals("stream") ? builder.stream(id)
-            : op[2].equals("timed") ? builder.stream(id, Consumed.with((record, time) -> record.value() == null ? record.timestamp() : sum((String) record.value()) - 'a'))
+            : op[2].equals("timed") ? builder.stream(id, Consumed.with((record, time) -> record.value() == null ? Math.max(time, 0) : sum((String) record.value()) - 'a'))
             : op[2].equals("table") ? builder.table(id, Materialized.as(id))
             : s != null ? ofStream(id, s, op)
             : ofTable(id, t, op);

@@ -14,7 +14,7 @@ public sealed class OracleTests
 
     [Fact]
     public async Task Recorded_answers_of_Kafka_Streams_are_ours() =>
-        Assert.Equal(15, await CompareAsync(await File.ReadAllLinesAsync(Path.Combine(Folder, "answers.txt"))));
+        Assert.Equal(6, await CompareAsync(await File.ReadAllLinesAsync(Path.Combine(Folder, "answers.txt"))));
 
     /// <summary>MOLDAU_FIRST_SEED and MOLDAU_ORACLE_CASES or MOLDAU_MINUTES choose the cases. MOLDAU_ORACLE_ANSWERS names a file for the answers.</summary>
     [Fact]
@@ -53,11 +53,10 @@ public sealed class OracleTests
             end = Array.IndexOf(answers, "end", start);
             ILookup<string, string[]> lines = answers[start..end].Select(static line => line.Split(' ')).ToLookup(static line => line[0]);
 
-            // Watermarks keep records that Kafka Streams drops or joins by chance, and tombstones take the time of their partitions. Such a
-            // case must agree without both.
+            // Watermarks keep records that Kafka Streams drops or joins by chance. Such a case must agree without them.
             if ((await DifferencesAsync(answers[start], lines, ignoresWatermarks: false)).Length == 0)
                 continue;
-            Assert.Contains(lines["op"], static op => op[2] is "timed" or "pair" or "lookup" or "hopping" or "sliding" or "session");
+            Assert.Contains(lines["op"], static op => op[2] is "pair" or "lookup" or "hopping" or "sliding" or "session");
             improved++;
             differences.AddRange(await DifferencesAsync(answers[start], lines, ignoresWatermarks: true));
         }
