@@ -47,8 +47,12 @@ internal sealed class Sink<TKey, TValue>(Node node, bool needsKeys)
     private readonly ByteWriter buffer = new();
     private readonly Queue<(SinkTarget<TKey, TValue> Target, Message<TKey, TValue> Message, Origin? Origin)> waiting = new();
 
-    public void Send(SinkTarget<TKey, TValue> target, Message<TKey, TValue> message)
+    /// <summary>Gets or sets where the next record goes.</summary>
+    public SinkTarget<TKey, TValue> Target { get; set; } = null!;
+
+    public void Receive(Message<TKey, TValue> message)
     {
+        SinkTarget<TKey, TValue> target = Target;
         if (needsKeys && !message.Key.HasValue)
             node.Report(IncidentKind.NullKeyOrValue);
         else if (waiting.Count == 0 && Prepare(target, message))
@@ -60,7 +64,7 @@ internal sealed class Sink<TKey, TValue>(Node node, bool needsKeys)
     /// <summary>Returns whether the serializers are ready; otherwise starts a call.</summary>
     private bool Prepare(SinkTarget<TKey, TValue> target, Message<TKey, TValue> message)
     {
-        (BoundSerde<TKey> keys, BoundSerde<TValue> values, _) = target;
+        (BoundSerde<TKey> keys, BoundSerde<TValue> values) = (target.Keys, target.Values);
         Task? pending = SchemaCall.Pending(
             message.Key.HasValue ? keys.Serde.PrepareAsync(message.Key.Value, keys.Place, CancellationToken.None) : default,
             message.Value.HasValue ? values.Serde.PrepareAsync(message.Value.Value, values.Place, CancellationToken.None) : default
@@ -98,7 +102,7 @@ internal sealed class Sink<TKey, TValue>(Node node, bool needsKeys)
 
     private void Write(SinkTarget<TKey, TValue> target, Message<TKey, TValue> message)
     {
-        (BoundSerde<TKey> keys, BoundSerde<TValue> values, int? partitions) = target;
+        (BoundSerde<TKey> keys, BoundSerde<TValue> values) = (target.Keys, target.Values);
         buffer.Reset();
         if (message.Key.HasValue)
             keys.Serde.Serialize(message.Key.Value, buffer, keys.Place);
@@ -109,7 +113,7 @@ internal sealed class Sink<TKey, TValue>(Node node, bool needsKeys)
         {
             task.Produce(
                 keys.Place.Topic,
-                message.Key.HasValue && partitions is { } count ? keys.PartitionOf(buffer.Span[..keyBytes], count) : null,
+                message.Key.HasValue && target.Partitions is { } count ? keys.PartitionOf(buffer.Span[..keyBytes], count) : null,
                 message.Key.HasValue ? buffer.Memory[..keyBytes] : NullableBytes.Null,
                 message.Value.HasValue ? buffer.Memory[keyBytes..] : NullableBytes.Null,
                 message.TimeMs

@@ -189,6 +189,9 @@ internal sealed class StoredTable<TKey, TValue>
         (TableHistory? replaced, TableRepair<TKey, TValue>? repair) = (view == TableView.AtRecordTime ? History(task) : null, Repair(task));
         repair?.IsJoined = true;
         return key =>
+            replaced is null && !(task.LookupTimeMs < repair?.IncompleteUntilMs) ? rows.Get(write(key).Span, key, view) : FindEarlier(key);
+
+        Row<TValue> FindEarlier(TKey key)
         {
             ByteWriter bytes = write(key);
             Row<TValue> row = rows.Get(bytes.Span, key, view);
@@ -206,7 +209,7 @@ internal sealed class StoredTable<TKey, TValue>
             }
 
             return isIncomplete ? repair!.Complete(bytes.Span, row) : row;
-        };
+        }
     }
 
     private void AddHistory(Step join)

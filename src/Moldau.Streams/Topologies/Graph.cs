@@ -208,9 +208,8 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
         bindings.Add(() => needsKeys = isInternal && !LeadsToOuterJoin(step, []));
         step.Wire = node =>
         {
-            var sink = new Sink<TKey, TValue>(node, needsKeys);
             var target = new SinkTarget<TKey, TValue>(boundKeys, boundValues, node.Task.Host.PartitionCount(topic));
-            node.Listen(input, message => sink.Send(target, message));
+            node.Listen(input, new Sink<TKey, TValue>(node, needsKeys) { Target = target }.Receive);
         };
     }
 
@@ -233,10 +232,14 @@ internal sealed class Graph(string applicationId, SerdeSet serdes)
             (var sink, var targets) = (new Sink<TKey, TValue>(node, needsKeys: false), new ChosenTopics<TKey, TValue>(this, keys, values));
             node.Listen(input, message =>
             {
-                if (topicOf(message) is { } topic)
-                    sink.Send(targets.Find(topic), message);
-                else
+                if (topicOf(message) is not { } topic)
+                {
                     node.Report(IncidentKind.NullKeyOrValue);
+                    return;
+                }
+
+                sink.Target = targets.Find(topic);
+                sink.Receive(message);
             });
         };
     }
