@@ -17,13 +17,14 @@ internal sealed class LimitedCluster : IAsyncDisposable
 
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-limited-").FullName;
     private readonly ConcurrentQueue<string> lines = new();
+    private readonly LimitedProgram program;
 
     private LimitedCluster(int nodes, int containerMebibytes, bool hasServices)
     {
         File.WriteAllText(KeyStore, TestAuthority.KeyStorePem(new TestAuthority().Issue(Subject, ["localhost"])));
         Directory.CreateDirectory(Store);
         Directory.CreateDirectory(Lake);
-        var program = new LimitedProgram(((long)containerMebibytes << 20) / 4 * 3);
+        program = new LimitedProgram { ContainerMebibytes = containerMebibytes };
         Nodes =
         [
             .. NodeSetup
@@ -81,6 +82,16 @@ internal sealed class LimitedCluster : IAsyncDisposable
             await cluster.DisposeAsync();
             throw new InvalidOperationException($"the nodes have not started:\n{string.Join('\n', cluster.lines.TakeLast(20))}", failure);
         }
+    }
+
+    /// <summary>Kills the first node, and starts it in a container of another size.</summary>
+    public async Task RestartAsync(int containerMebibytes)
+    {
+        if (Nodes[0].IsRunning)
+            await Nodes[0].KillAsync();
+        lines.Clear();
+        program.ContainerMebibytes = containerMebibytes;
+        Nodes[0].Start();
     }
 
     /// <summary>Returns the address of a service of the first node.</summary>
@@ -154,6 +165,7 @@ internal sealed class LimitedCluster : IAsyncDisposable
             ["remote.log.manager.task.interval.ms"] = "500",
             ["log.initial.task.delay.ms"] = "0",
             ["log.retention.check.interval.ms"] = "1000",
+            ["producer.id.expiration.check.interval.ms"] = "1000",
             ["log.cleaner.backoff.ms"] = "500",
             ["offsets.topic.num.partitions"] = "3",
             ["transaction.state.log.num.partitions"] = "3",
@@ -171,9 +183,11 @@ internal sealed class LimitedCluster : IAsyncDisposable
         return settings;
     }
 
-    private sealed class LimitedProgram(long heapBytes) : NodeProgram
+    private sealed class LimitedProgram : NodeProgram
     {
         private readonly MoldauProgram program = new(MoldauCli.Executable);
+
+        public int ContainerMebibytes { get; set; }
 
         public override string Name => program.Name;
 
@@ -182,7 +196,7 @@ internal sealed class LimitedCluster : IAsyncDisposable
         public override ProcessStartInfo Start(NodeSetup setup)
         {
             ProcessStartInfo start = program.Start(setup);
-            start.Environment["DOTNET_GCHeapHardLimit"] = $"{heapBytes:X}";
+            start.Environment["DOTNET_GCHeapHardLimit"] = $"{((long)ContainerMebibytes << 20) / 4 * 3:X}";
             return start;
         }
     }
