@@ -20,13 +20,20 @@ internal sealed record BrokerEpochFile(long BrokerEpoch, IReadOnlyList<Uuid> Run
 {
     public const string Name = "moldau.broker-epoch";
 
+    /// <summary>Gets some runs before <see cref="Runs"/>. The registration of one may reach the controller after that of a later run.</summary>
+    public IReadOnlyList<Uuid> Earlier { get; init; } = [];
+
+    /// <summary>Gets all runs that the file knows, oldest first.</summary>
+    public IEnumerable<Uuid> AllRuns => Earlier.Concat(Runs);
+
     /// <summary>Replaces the file. Blocking: flushes.</summary>
     public void Write(IFileSystem files, string directory) =>
         AtomicFile.Write(
             files,
             directory,
             Name,
-            $"{{\"version\":1,\"epoch\":{BrokerEpoch},\"runs\":[{Text(Runs)}],\"directories\":[{Text(Directories)}]}}"
+            $"{{\"version\":1,\"epoch\":{BrokerEpoch},\"runs\":[{Text(Runs)}],\"directories\":[{Text(Directories)}]"
+                + (Earlier.Count > 0 ? $",\"earlier\":[{Text(Earlier)}]}}" : "}")
         );
 
     /// <summary>
@@ -43,7 +50,10 @@ internal sealed record BrokerEpochFile(long BrokerEpoch, IReadOnlyList<Uuid> Run
                 json.RootElement.GetProperty(json.RootElement.GetProperty("version").GetInt32() == 0 ? "brokerEpoch" : "epoch").GetInt64(),
                 Ids(json.RootElement.GetProperty("runs")),
                 Ids(json.RootElement.GetProperty("directories"))
-            );
+            )
+            {
+                Earlier = json.RootElement.TryGetProperty("earlier", out JsonElement earlier) ? Ids(earlier) : [],
+            };
         }
         catch (Exception e)
             when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException or CheckpointException)

@@ -65,11 +65,15 @@ internal sealed class LastRun
     public static BrokerEpochFile? Read(IFileSystem files, string directory) =>
         files.FileExists(Path.Join(directory, OffsetCheckpointFile.HighWatermark)) ? BrokerEpochFile.Read(files, directory) : null;
 
-    /// <summary>Returns whether a directory has recorded earlier runs, and not a later one that would have recorded itself.</summary>
+    /// <summary>
+    /// Returns whether a directory has recorded an earlier registration, and not a later run that would have recorded itself. A file
+    /// without an epoch, or with as many runs as it can hold, may have forgotten that run.
+    /// </summary>
     public static bool Lacks(LogDirectory directory, long brokerEpoch, Uuid run) =>
-        directory is { IsOffline: false, HasDurableWatermarks: true, LastRegistration: { } last }
+        directory
+            is { IsOffline: false, HasDurableWatermarks: true, RecordedBrokerEpoch: >= 0, LastRegistration: { Runs.Count: < RunsMax } last }
         && directory.RecordedBrokerEpoch < brokerEpoch
-        && !last.Runs.Contains(run);
+        && !last.AllRuns.Contains(run);
 
     /// <summary>Stores a registration in all directories that are online. A run without one removes that of an earlier run.</summary>
     public static Task SaveAsync(BrokerEpochFile? registration, LogStore store) =>
@@ -96,7 +100,7 @@ internal sealed class LastRun
             if (!directory.Files.FileExists(Path.Join(directory.Path, OffsetCheckpointFile.HighWatermark)))
                 OffsetCheckpoints.WriteHighWatermarks(directory, store);
             if (!directory.IsOffline)
-                registration.Write(directory.Files, directory.Path);
+                (registration with { Earlier = EarlierRuns(directory, registration) }).Write(directory.Files, directory.Path);
         }
         catch (IOException broken)
         {
@@ -106,6 +110,9 @@ internal sealed class LastRun
                 Save(directory, null, store);
         }
     }
+
+    private static Uuid[] EarlierRuns(LogDirectory directory, BrokerEpochFile registration) =>
+        [.. (directory.LastRegistration?.AllRuns ?? []).Except(registration.Runs).TakeLast(RunsMax)];
 
     private static Uuid[] IdsOf(IReadOnlyList<LogDirectory> directories) =>
         [.. directories.Where(static directory => !directory.IsOffline).Select(static directory => directory.Id)];

@@ -43,6 +43,12 @@ public sealed class LastRunTests
         return store.Logs.PreviousBrokerEpoch;
     }
 
+    private async Task<string[]> OutdatedAsync(long epoch, long run)
+    {
+        await using TestStore store = await TestStore.Open(disk, "/a,/b");
+        return [.. store.Logs.FindOutdated(epoch, new Uuid(0x5555, run), [IdOf(1), IdOf(2)]).Select(static directory => directory.Path)];
+    }
+
     private async Task CrashAsync(params long[] epochs)
     {
         Format("/a", 1);
@@ -216,6 +222,44 @@ public sealed class LastRunTests
         await RunAsync(9);
         AtomicFile.Write(disk, "/b", BrokerEpochFile.Name, before);
         Assert.Equal(-1, await RestartAsync());
+    }
+
+    [Fact]
+    public async Task Directories_without_the_registered_run_are_older_copies()
+    {
+        await CrashAsync(5);
+        Assert.Equal(["/a", "/b"], await OutdatedAsync(epoch: 9, run: 9));
+    }
+
+    [Fact]
+    public async Task A_run_that_admits_a_loss_and_ends_before_it_registers_makes_no_directory_an_older_copy()
+    {
+        await CrashAsync(5);
+        disk.Rename("/b", "/broken");
+        Format("/b", 3);
+        // The first start removes the registration, so that the second one does not know its run.
+        await RestartAsync();
+        await RunAsync(9, isAnswered: false);
+        Assert.Empty(await OutdatedAsync(epoch: 5, run: 5));
+    }
+
+    [Fact]
+    public async Task A_late_registration_of_an_earlier_run_makes_no_directory_an_older_copy()
+    {
+        await CrashAsync(5);
+        await RunAsync(6, isAnswered: false);
+        await RunAsync(7);
+        await RunAsync(8, isAnswered: false);
+        Assert.Empty(await OutdatedAsync(epoch: 9, run: 6));
+    }
+
+    [Fact]
+    public async Task A_long_series_of_starts_without_an_answer_makes_no_directory_an_older_copy()
+    {
+        await CrashAsync(5);
+        for (long run = 6; run < 50; run++)
+            await RunAsync(run, isAnswered: false);
+        Assert.Empty(await OutdatedAsync(epoch: 6, run: 6));
     }
 
     [Fact]
