@@ -38,8 +38,14 @@ internal sealed class PreviousRegistration(NodeContext node, LogStore store, Fun
         LogDirectory directory = store.AllDirectories.First(each => each.Path == node.Options.MetadataLogDir);
         int self = node.Options.NodeId;
         MetadataImage image = node.Metadata.Image;
+        // Apache Kafka and earlier releases use the directory and leave the mark.
+        bool hasLogs = false;
+        await node.Scheduler.RunBlockingOn(directory.Path, () =>
+            hasLogs = directory.ListLogs().Any(static log => log.Partition != RaftNode.Partition)
+        );
         if (
-            image
+            !hasLogs
+            && image
                 .Topics.All.SelectMany(static topic => topic.Partitions.Values)
                 .Any(partition => partition.DirectoryOf(self) == directory.Id)
         )

@@ -7,8 +7,9 @@ using Moldau.Raft;
 namespace Moldau.Broker.Quorum;
 
 /// <summary>
-/// Reads the SCRAM credentials and the controllers in this node's replica of the metadata log, whether they are committed or not. Which records are committed
-/// is known only when the quorum has a leader, and its members must be able to log in to, and recognize, each other before that.
+/// Reads the SCRAM credentials and the controllers in this node's replica of the metadata log, whether they are committed or not. Which
+/// records are committed is known only when the quorum has a leader, and its members must be able to log in to, and recognize, each other
+/// before that.
 /// </summary>
 internal static class LocalCredentials
 {

@@ -1,3 +1,4 @@
+using Moldau.Broker.Quorum.Formatting;
 using Moldau.Simulation.Tests.Clusters;
 using static Moldau.Simulation.Tests.Rewinds.OperatedCluster;
 using static Moldau.Simulation.Tests.Rewinds.Remedies;
@@ -35,6 +36,32 @@ public sealed class VoterRemedyTests
             await cluster.ReplaceAsync(1);
             await cluster.ElectAsync();
         });
+
+    [Fact]
+    public void A_directory_that_another_program_has_used_since_it_was_marked_as_unused_is_not_refused() =>
+        Play(Three, isDynamic: true, static async (cluster, _) =>
+        {
+            await cluster.StopAsync(3);
+            UnusedDirectoryMark.Write(cluster[3].Host.Disk, Data);
+            await cluster.StartAsync(3);
+        });
+
+    [Fact]
+    public void A_node_with_a_new_metadata_disk_joins_through_one_bootstrap_server() =>
+        Play(
+            Three,
+            isDynamic: true,
+            static async (cluster, _) =>
+            {
+                const string Servers = "controller.quorum.bootstrap.servers";
+                await cluster.KillAsync(3);
+                DiskCopy.Remove(cluster[3].Host.Disk, Data);
+                await cluster.FormatAsync(3, InitialQuorum.NoInitialControllers);
+                cluster[3].Properties[Servers] = cluster[3].Properties[Servers].Split(',')[0];
+                await cluster.StartAsync(3);
+            },
+            $"cordoned.log.dirs={Data}"
+        );
 
     [Fact]
     public void A_controller_whose_first_format_is_repeated_catches_up_and_votes_again() =>

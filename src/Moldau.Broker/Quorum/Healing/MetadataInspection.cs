@@ -196,10 +196,13 @@ internal sealed class MetadataInspection
     private bool HasPeers()
     {
         VoterSet? voters = null;
+        bool isFormattedToJoin = false;
         if (snapshots is { Latest: { } id } && snapshots.Flaws.All(flaw => flaw.To != id.Offset))
         {
             using SnapshotReader snapshot = SnapshotReader.Open(files, Folder, id);
             voters = snapshot.Voters;
+            isFormattedToJoin =
+                id == OffsetAndEpoch.Bootstrap && voters is null && log.Pieces.Count == 0 && options.BootstrapServers.Count > 0;
         }
 
         foreach (LogPiece piece in log.Pieces.Where(piece => piece.To > snapshots.End.Offset))
@@ -213,7 +216,8 @@ internal sealed class MetadataInspection
         if (voters is not null && !voters.IsOnly(options.Core.Local))
             return true;
         // The lost records may have added voters.
-        return promises.Current.HasPeers || (!promises.IsComplete && (options.Endpoints.Count == 0 || options.BootstrapServers.Count > 1));
+        return promises.Current.HasPeers
+            || (!promises.IsComplete && (options.Endpoints.Count == 0 || options.BootstrapServers.Count > 1 || isFormattedToJoin));
     }
 
     private List<Flaw> CheckLegacyBootstrap()
