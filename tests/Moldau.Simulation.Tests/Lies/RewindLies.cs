@@ -9,15 +9,15 @@ internal static class RewindLies
     /// <summary>Gets all of them.</summary>
     public static IReadOnlyList<Lie> All { get; } =
     [
-        // A node takes older metadata for the latest, and hands out producer ids again.
-        new("no-promises", "is acknowledged twice", DiskLie.None)
+        // A node takes older metadata for the latest, and forgets a topic.
+        new("no-promises", "is gone", DiskLie.None)
         {
             Witnesses = (Rewind.MetadataFolder, ["/moldau.promises", "/moldau.broker-epoch", "/.kafka_cleanshutdown"]),
         },
         // A node takes an older log for the latest.
         new("no-watermarks", "was acknowledged, and is lost", DiskLie.None)
         {
-            Witnesses = (Rewind.PartitionFolder, ["-offset-checkpoint"]),
+            Witnesses = (new Rewind("partition folder", $@"(/\w+/{Business.Events}-0/).*"), ["-offset-checkpoint"]),
         },
     ];
 }

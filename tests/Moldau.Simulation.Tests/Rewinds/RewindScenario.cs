@@ -27,7 +27,7 @@ internal sealed class RewindScenario
     private RewindScenario(SimulatedWorld world, Lie lie)
     {
         (this.world, this.lie) = (world, lie);
-        bool isAlone = Random.Chance(400) || lie.Witnesses is not null;
+        bool isAlone = Random.Chance(400) || IsLying;
         SortedDictionary<string, string> properties = new(StringComparer.Ordinal)
         {
             ["min.insync.replicas"] = isAlone ? "1" : Random.Pick(["1", "2"]),
@@ -40,6 +40,9 @@ internal sealed class RewindScenario
     }
 
     private SeededRandom Random => world.Random;
+
+    // A lie gets the course in which its witnesses are the only ones: one node, a copy from an earlier run, and no journal after the stop.
+    private bool IsLying => lie.Witnesses is not null;
 
     private bool IsAlone => cluster.Ids.Length == 1;
 
@@ -88,7 +91,7 @@ internal sealed class RewindScenario
     private async Task<(DiskCopy, bool HasRunSince)> CopyAsync(int victim)
     {
         await cluster.WholeAsync();
-        bool isCold = Random.Chance(400),
+        bool isCold = Random.Chance(400) || IsLying,
             restarts = Random.Chance(300);
         Task working = isCold ? Task.CompletedTask : world.Driver.Scheduler.Start("work", business.WorkAsync);
         await cluster.PauseAsync(Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
@@ -116,7 +119,7 @@ internal sealed class RewindScenario
         Task working = endsAll ? Task.CompletedTask : world.Driver.Scheduler.Start("work", business.WorkAsync);
         await cluster.PauseAsync(IsAlone ? TimeSpan.FromSeconds(6) : Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
         int[] down = endsAll ? [.. cluster.Ids.Where(id => id != victim), victim] : [victim];
-        int graceful = Random.Pick([0, down.Length - 1, down.Length]);
+        int graceful = IsLying ? down.Length : Random.Pick([0, down.Length - 1, down.Length]);
         await cluster.StopAsync(down[..graceful]);
         await cluster.KillAsync(down[graceful..]);
         return (down, working);

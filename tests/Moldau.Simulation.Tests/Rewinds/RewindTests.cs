@@ -35,4 +35,12 @@ public sealed class RewindTests
     [Fact]
     public void The_same_seed_rewinds_in_the_same_way() =>
         Assert.Equal(RewindScenario.Play(1, Lie.None).Hash, RewindScenario.Play(1, Lie.None).Hash);
+
+    /// <summary>Proves that the checks notice a node that ignores its witnesses. Each lie has the seed that finds it.</summary>
+    [Theory]
+    [Trait("category", "full")]
+    [InlineData("no-promises", 2)]
+    [InlineData("no-watermarks", 1)]
+    public void Each_injected_bug_is_detected(string name, ulong kept) =>
+        LieSearch.Find(RewindLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => RewindScenario.Play(seed, lie));
 }
