@@ -216,10 +216,10 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
             return NextTurn.WhenWoken;
         }
 
-        if (isWritten && await PauseAsync(Until(nextMs - intervalMs / 6)) && !isWanted)
+        if (isWritten && await PauseAsync(Until(nextMs - intervalMs / 6)) && !isWanted && !isLast)
             await LookAsync();
         // The next point asks for a round in time, unless the broker that takes it has failed.
-        return isWanted
+        return isWanted || isLast
             ? NextTurn.Now
             : Until(isWritten ? nextMs + (takesPoints ? intervalMs / 4 : 0) : Math.Min(nextMs, services.NowMs + intervalMs / 4));
     }
