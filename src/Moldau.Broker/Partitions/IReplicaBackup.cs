@@ -10,8 +10,8 @@ internal interface IReplicaBackup
     /// <summary>Returns what the backup has of a partition, as far as it has been read for this state of the partition.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="end">The offset up to which the replica is known to have had records.</param>
-    /// <param name="own">Its log, if that has records of the topic. Their leader epochs are compared too.</param>
-    BackupCopy Compare(PartitionChange partition, long end, PartitionLog? own);
+    /// <param name="returned">Its log, if that has returned with records. Their epochs are compared, and a loss is logged.</param>
+    BackupCopy Compare(PartitionChange partition, long end, PartitionLog? returned);
 
     /// <summary>Has the backup read for <see cref="Compare"/>, in the background.</summary>
     void Read(PartitionChange partition);

@@ -144,18 +144,21 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
         // Before the log is looked at, which a refill changes until it has ended.
         RefillStage refill = log is null || backup is null ? RefillStage.None : backup.StageOf(log);
         (LocalLog local, long end) = log is null ? FindTraces(change, config) : (KindOf(log, change.TopicId), log.LogEndOffset.Value);
-        bool isMarked = store.Refills.Find(change.TopicId, change.Partition) is not null;
+        bool isMarked = store.Refills.Find(change.TopicId, change.Partition) is not null,
+            hasReturned = store.Returned.Find(change.TopicId, change.Partition) is not null;
+        // A log that has just been refilled, or opened as damaged, may lack saved records too, but is not put aside for that.
+        PartitionLog? returned = hasReturned && local == LocalLog.Records && refill != RefillStage.Done ? log : null;
         return new ReplicaFacts
         {
             Log = local,
             IsDirectoryGone = IsDirectoryGone(known) && (log is null || !IsSuspended(known, log)),
-            HasReturned = store.Returned.Find(change.TopicId, change.Partition) is not null,
+            HasReturned = hasReturned,
             Candidacy = CandidacyOf(known),
             Leads = known.Leader == nodeId,
             IsElectionUnclean = known.RecoveryState == LeaderRecoveryState.Recovering,
             IsFirstEpoch = known.LeaderEpoch == 0,
             Refill = refill == RefillStage.None && isMarked ? RefillStage.Begun : refill,
-            Backup = backup?.Compare(change, end, local == LocalLog.Records ? log : null) ?? BackupCopy.NotKept,
+            Backup = backup?.Compare(change, end, returned) ?? BackupCopy.NotKept,
         };
     }
 

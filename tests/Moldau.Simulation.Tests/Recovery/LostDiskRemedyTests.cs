@@ -172,6 +172,7 @@ public sealed class LostDiskRemedyTests
             await incident.AcceptGapAsync(1, 100, 150);
 
             await incident.AssertGoesOnAsync(Numbers(0, 100), 150);
+            Assert.False(incident.HasLogged("has gone on without it") || incident.HasLogged("come back with a volume"));
         });
 
     [Theory]

@@ -28,14 +28,16 @@ internal sealed class ReplicaBackup(BackupServices services, NodeBackup backup, 
     private readonly ConcurrentDictionary<(Uuid TopicId, int Partition), Question> unanswered = new();
 
     /// <inheritdoc/>
-    public BackupCopy Compare(PartitionChange partition, long end, PartitionLog? own)
+    public BackupCopy Compare(PartitionChange partition, long end, PartitionLog? returned)
     {
         if (!SavedTopic.HasSavedRecords(partition.Topic))
             return BackupCopy.NotKept;
         if (!questions.TryGetValue(partition.After!, out Question? asked) || asked.Answer is not var (saved, isOrdered))
             return BackupCopy.Unread;
-        if (own is not null)
-            return saved is not null && HasGoneOnWithout(own, saved, partition.After!.LeaderEpoch) ? BackupCopy.Ahead : BackupCopy.Behind;
+        if (returned is not null)
+            return saved is not null && HasGoneOnWithout(returned, saved, partition.After!.LeaderEpoch)
+                ? BackupCopy.Ahead
+                : BackupCopy.Behind;
         return saved switch
         {
             null => isOrdered ? BackupCopy.RestorePending : BackupCopy.Behind,
