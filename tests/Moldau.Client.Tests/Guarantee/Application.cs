@@ -48,6 +48,9 @@ internal sealed record Application(Reader Reader, GroupProtocol Protocol = Group
     /// <summary>Gets whether a cancelled handler returns instead of throwing.</summary>
     public bool ReturnsWhenCancelled { get; init; }
 
+    /// <summary>Gets whether the handler enqueues an invoice without awaiting its delivery. Only that makes a record count as handled.</summary>
+    public bool Enqueues { get; init; }
+
     /// <summary>Gets how many of a hundred attempts fail.</summary>
     public int FailurePercent { get; init; }
 
@@ -72,6 +75,7 @@ internal sealed record Application(Reader Reader, GroupProtocol Protocol = Group
             HasRetryTopic = chosen.GivesUp && random.Next(3) == 0,
             ReturnsWhenCancelled = chosen.IsWorker && random.Next(2) == 0,
             FailurePercent = random.Next(chosen.IsWorker ? 20 : 4),
+            Enqueues = chosen.GivesUp && random.Next(2) == 0,
         };
     }
 #pragma warning restore CA5394

@@ -62,6 +62,10 @@ public sealed class GuaranteeTests(ITestOutputHelper output)
     public Task Static_workers_get_a_new_retry_topic_and_then_another_topic(GroupProtocol protocol) =>
         RunAsync(1, new Application(Reader.Worker, protocol) { IsStatic = true }, Step.Deployment, Step.Deployment);
 
+    [Theory, InlineData(1, GroupProtocol.Classic), InlineData(2, GroupProtocol.Consumer)]
+    public Task The_output_of_a_handler_is_written_before_its_record_is_committed(int seed, GroupProtocol protocol) =>
+        RunAsync(seed, new Application(Reader.Worker, protocol) { Enqueues = true }, Step.Cut, Step.Kill, Step.Freeze, Step.Shutdown);
+
     [Fact]
     public Task An_unclean_election_after_an_idle_restart_skips_no_records() =>
         RunAsync(1, new Application(Reader.Worker) { Handlers = 8 }, Step.UncleanElection);

@@ -1,10 +1,12 @@
 using System.Globalization;
+using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Moldau.Client.Consuming;
 using Moldau.Client.Hosting;
+using Moldau.Client.Producing;
 using Moldau.Testing;
 
 namespace Moldau.Client.Tests.Guarantee;
@@ -19,6 +21,7 @@ internal sealed class Instance : IRecordHandler<string, string>, IBatchHandler<s
     private readonly Ledger ledger;
     private readonly CancellationTokenSource stopping = new();
     private readonly TaskCompletionSource stopRequest = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Producer? invoices;
 
     public Instance(SimulatedKafka kafka, string name, Application application, Ledger ledger)
     {
@@ -91,7 +94,10 @@ internal sealed class Instance : IRecordHandler<string, string>, IBatchHandler<s
         await Task.Delay(TimeSpan.FromMilliseconds(random.Next(random.Next(20) == 0 ? 5000 : 600)), Service.Time, cancellation);
         if (random.Next(100) < application.FailurePercent || ledger.Poisoned.Contains(record.Value))
             throw new InvalidOperationException($"{record.Value} has failed");
-        ledger.Handled.Add(record.Value);
+        if (invoices is null)
+            ledger.Handled.Add(record.Value);
+        else
+            await invoices.EnqueueAsync(new ProducerRecord("invoices", Encoding.UTF8.GetBytes(record.Value)), cancellation);
     }
 
     private ClientOptions Configure(ClientOptions options) =>
@@ -138,7 +144,17 @@ internal sealed class Instance : IRecordHandler<string, string>, IBatchHandler<s
             client.AddBatchWorker<string, string, Instance>(application.Topic, Trial.Group, batchMax: 8, Configure);
         else
             client.AddShareWorker<string, string, Instance>(application.Topic, Trial.Group, Configure);
+        // An isolation can outlast the delivery timeout.
+        if (application.Enqueues)
+            client.ConfigureProducer(static options =>
+                options with
+                {
+                    Linger = TimeSpan.FromSeconds(2),
+                    DeliveryTimeout = TimeSpan.FromSeconds(5),
+                }
+            );
         IHost host = builder.Build();
+        invoices = application.Enqueues ? host.Services.GetRequiredService<Producer>() : null;
         Task running = service.RunHostAsync(host, stopping.Token);
         // The HealthCheckService would leave the simulation.
         HealthCheckRegistration check = host

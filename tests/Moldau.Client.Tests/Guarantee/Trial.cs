@@ -65,6 +65,12 @@ internal sealed class Trial(SimulatedKafka kafka, Application application)
 
     private int[] All => [.. Enumerable.Range(0, instances.Length)];
 
+    // The topics whose records count as handled.
+    private string[] Results =>
+        version.Enqueues ? ["failed", "invoices"]
+        : version.GivesUp ? ["failed"]
+        : [];
+
     private DateTimeOffset Now => kafka.Time.GetUtcNow();
 
     /// <summary>Returns a history for an application.</summary>
@@ -130,6 +136,8 @@ internal sealed class Trial(SimulatedKafka kafka, Application application)
         await UntilInSyncAsync();
         await kafka.CreateTopicAsync("later");
         await kafka.CreateTopicAsync("failed");
+        if (version.Enqueues)
+            await kafka.CreateTopicAsync("invoices");
         await Admin.Configs.AlterAsync(
             new ConfigResource(ConfigResourceType.Group, Group),
             [new("share.auto.offset.reset", ConfigOperation.Set, "earliest")]
@@ -173,8 +181,8 @@ internal sealed class Trial(SimulatedKafka kafka, Application application)
                     is { Value: { } value }
             )
             {
-                // It may be a dead letter.
-                await ReadDeadLettersAsync();
+                // It may be a dead letter or an invoice.
+                await ReadResultsAsync();
                 if (!ledger.Handled.Contains(value) && ledger.DispatchedAt < since)
                     ledger.Violate($"all instances are healthy, but {value} has waited for {ProgressTime} without any progress");
             }
@@ -349,10 +357,10 @@ internal sealed class Trial(SimulatedKafka kafka, Application application)
         }
     }
 
-    private async Task ReadDeadLettersAsync()
+    private async Task ReadResultsAsync()
     {
-        if (version.GivesUp)
-            ledger.Handled.UnionWith((await kafka.ReadAllAsync("failed")).Select(static record => record.Value!));
+        foreach (string topic in Results)
+            ledger.Handled.UnionWith((await kafka.ReadAllAsync(topic)).Select(static record => record.Value!));
     }
 
     private async Task CheckCommitsAsync()
@@ -372,7 +380,7 @@ internal sealed class Trial(SimulatedKafka kafka, Application application)
         ];
         if (skipped.Count > 0 && version.GivesUp)
         {
-            foreach (string topic in new[] { "later", "failed" })
+            foreach (string topic in Results.Prepend("later"))
                 skipped.ExceptWith((await kafka.ReadAllAsync(topic)).Select(static record => record.Value!));
         }
 
@@ -386,7 +394,7 @@ internal sealed class Trial(SimulatedKafka kafka, Application application)
     private Task DrainAsync() =>
         UntilAsync(async () =>
         {
-            await ReadDeadLettersAsync();
+            await ReadResultsAsync();
             await CheckCommitsAsync();
             return !ledger.Open.Any() && instances.All(static instance => instance!.Problem is null);
         });
