@@ -32,6 +32,20 @@ public sealed class ResponseBudgetTests
         );
 
     [Fact]
+    public void A_response_that_outgrows_its_estimate_and_the_share_is_sent() =>
+        SmallNode.Run(
+            static async (world, lines) =>
+            {
+                await world.CreateTopicAsync("t", 300);
+                RawClient client = await StateRequests.CoordinatorAsync(world);
+                for (int first = 0; first < 300; first += 100)
+                    await StateRequests.CommitAsync(client, "g", partitions: 100, offset: 7, new string('x', 4000), first);
+                Assert.Equal(Enumerable.Repeat(7L, 300), await StateRequests.OffsetsAsync(client, "g"));
+                Assert.Empty(lines.Of(SmallNode.Closed));
+            }
+        );
+
+    [Fact]
     public void Clients_that_do_not_read_their_metadata_delay_no_small_request_and_are_closed_when_others_wait() =>
         SmallNode.Run(
             static async (world, lines) =>

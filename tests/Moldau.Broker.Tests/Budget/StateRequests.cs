@@ -85,7 +85,8 @@ internal static class StateRequests
         string group,
         int partitions,
         long offset = 1,
-        string metadata = ""
+        string metadata = "",
+        int first = 0
     )
     {
         var request = new OffsetCommitRequest { GroupId = group };
@@ -95,7 +96,7 @@ internal static class StateRequests
             topic.Partitions.Add(
                 new()
                 {
-                    PartitionIndex = i,
+                    PartitionIndex = first + i,
                     CommittedOffset = offset,
                     CommittedMetadata = metadata,
                 }

@@ -103,15 +103,19 @@ internal sealed class ConnectionLeases(ClientConnection connection, ServerParts 
         if (IsNode && !holdsColdCache)
             return null;
         long bytes = Math.Max(ResponseWeight * encoded, connection.Listener.Tls is null ? PlainSendBytes : EncryptedSendBytes);
-        if (own?.Bytes >= bytes && !holdsColdCache)
+        MemoryShare share = parts.Budget.Responses;
+        // A lease of the whole share stands for any size: there is only one at a time.
+        if (own?.Bytes >= Math.Min(bytes, share.Limit) && !holdsColdCache)
         {
             own.BeginSend(writer.Length);
             return response = own;
         }
 
-        // The estimate was too small. Its memory is returned afterwards, so that no other response is built with it.
+        // The estimate was too small, and must not stand in the way of the lease that replaces it. If others wait, its memory is returned
+        // afterwards, so that no other response is built with it.
         using Transfer? outgrown = own;
-        MemoryShare share = parts.Budget.Responses;
+        if (share.Waiting == 0)
+            own?.Dispose();
         MemoryLease lease;
         if (encoded <= SmallResponseBytes)
         {
@@ -122,7 +126,7 @@ internal sealed class ConnectionLeases(ClientConnection connection, ServerParts 
         else if (!share.TryTake(bytes, Client.Responses, out lease))
         {
             // Others may have filled the share, and are about to be closed for it.
-            if (share.Used + bytes > 2 * share.Limit)
+            if (share.Used - (own?.Bytes ?? 0) + bytes > 2 * share.Limit)
             {
                 parts.Evictions.Close(connection, $"the memory for responses has no room for one of {encoded} bytes");
                 return null;
