@@ -16,8 +16,9 @@ namespace Moldau.Protocol.Transport;
 /// </param>
 public abstract class BackgroundLoop(IScheduler scheduler, string name, MemoryBudget? survives = null)
 {
+    // Retries stay short: changes of ISRs wait behind them while a controller is elected.
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50),
-        LongestRetry = TimeSpan.FromSeconds(1),
+        LongestRetry = TimeSpan.FromMilliseconds(200),
         OutOfMemoryPause = TimeSpan.FromSeconds(2);
 
     private readonly Lock gate = new();

@@ -11,7 +11,7 @@ public readonly record struct NextTurn
     /// <summary>Gets the turn that begins at once.</summary>
     public static NextTurn Now => default;
 
-    /// <summary>Gets the turn after a failed one. The pause doubles from 50 ms to a second, and waking does not shorten it.</summary>
+    /// <summary>Gets the turn after a failed one. The pause doubles from 50 to 200 ms, and waking does not shorten it.</summary>
     public static NextTurn Retry => new(TimeSpan.Zero, isWakeable: false, isRetry: true);
 
     internal TimeSpan Pause { get; }

@@ -40,7 +40,7 @@ public sealed class BackgroundLoopTests
         });
 
     [Fact]
-    public void Retries_back_off_up_to_a_second_and_start_over_after_a_success() =>
+    public void Retries_back_off_up_to_a_limit_and_start_over_after_a_success() =>
         Play(async scheduler =>
         {
             var loop = new Scripted(scheduler, (turn, _) => Task.FromResult(
@@ -53,7 +53,7 @@ public sealed class BackgroundLoopTests
                 ));
             loop.Wake();
             await loop.Idle;
-            Assert.Equal([0, 0, 1, 3, 7, 15, 25, 35, 35, 36], loop.Tenths);
+            Assert.Equal([0, 0, 1, 3, 5, 7, 9, 11, 11, 12], loop.Tenths);
         });
 
     [Fact]
