@@ -234,8 +234,31 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
         {
             using var batches = new SegmentValidator(log, new SegmentBounds(log.StartOffset, log.EndOffset, log.SizeBytes));
             while (batches.MoveNext())
-                Append(new FileRegion(log, batches.Position, batches.EndPosition - batches.Position).ReadAll());
+                Append(WithKnownEpochs(new FileRegion(log, batches.Position, batches.EndPosition - batches.Position).ReadAll()));
         });
+
+    // A lost abort marker is written again without epochs or time. Replayed like that, it would lift the fencing of its producer.
+    private ReadOnlyMemory<byte> WithKnownEpochs(ReadOnlyMemory<byte> batch)
+    {
+        var header = new RecordBatchHeader(batch.Span);
+        if (header is not { IsControl: true, MaxTimestamp: -1 })
+            return batch;
+        foreach (ProducerInfo open in OpenTransactions())
+        {
+            if (open.ProducerId == header.ProducerId)
+                return ControlBatch.EndTxnMarker(
+                    open.ProducerId,
+                    open.ProducerEpoch,
+                    committed: false,
+                    Math.Max(0, open.CoordinatorEpoch),
+                    open.LastTimestampMs,
+                    header.BaseOffset,
+                    header.LeaderEpoch
+                );
+        }
+
+        return batch;
+    }
 
     // The gap may have had the markers of open transactions. Without one, an aborted transaction would be committed with its successor.
     private void FillGap(long to)
