@@ -158,6 +158,8 @@
     href: apis.md
   - name: Differences from Apache Kafka
     href: differences-from-kafka.md
+  - name: Upgrading
+    href: upgrading.md
   - name: Benchmark results
     href: ../bench/RESULTS.md
 - name: Internals
