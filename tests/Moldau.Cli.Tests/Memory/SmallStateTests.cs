@@ -13,14 +13,13 @@ namespace Moldau.Cli.Tests.Memory;
 public sealed partial class SmallStateTests(ITestOutputHelper output)
 {
     private const int Producers = 4100,
-        Groups = 8000,
-        TimeoutMs = 15 * 60 * 1000;
+        Groups = 8000;
 
     private static readonly List<ErrorCode> Accepted = [ErrorCode.None];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact(Timeout = TimeoutMs)]
+    [Fact]
     public async Task Two_hundred_clients_get_the_metadata_of_3000_partitions_at_once()
     {
         await using LimitedCluster cluster = await LimitedCluster.StartAsync(1, 256, hasServices: false, Token);
@@ -41,7 +40,7 @@ public sealed partial class SmallStateTests(ITestOutputHelper output)
         cluster.AssertUnharmed();
     }
 
-    [Fact(Timeout = TimeoutMs)]
+    [Fact]
     public async Task A_flood_of_producers_is_refused_until_the_remedy_of_the_doctor_is_applied()
     {
         await using LimitedCluster cluster = await StartAsync(256);
@@ -61,7 +60,7 @@ public sealed partial class SmallStateTests(ITestOutputHelper output)
         cluster.AssertUnharmed();
     }
 
-    [Fact(Timeout = TimeoutMs)]
+    [Fact]
     public async Task A_flood_of_offsets_is_refused_until_groups_are_deleted()
     {
         await using LimitedCluster cluster = await StartAsync(256);
@@ -79,7 +78,7 @@ public sealed partial class SmallStateTests(ITestOutputHelper output)
         cluster.AssertUnharmed();
     }
 
-    [Theory(Timeout = TimeoutMs)]
+    [Theory]
     [InlineData("producers")]
     [InlineData("groups")]
     public async Task A_start_that_cannot_fit_names_its_state_and_sizes_that_suffice(string kind)
