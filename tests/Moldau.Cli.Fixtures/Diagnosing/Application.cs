@@ -1,5 +1,6 @@
 using System.Text;
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 
@@ -47,6 +48,11 @@ internal sealed class Application : IAsyncDisposable
                 try
                 {
                     await handle(consumer, await consumer.PollAsync(TimeSpan.FromMilliseconds(100), stop), stop);
+                }
+                catch (OffsetOutOfRangeException lost)
+                {
+                    // With OffsetReset.None it acts like a Java consumer with latest. Our client would go on at the start of the log.
+                    consumer.Seek(lost.Partition, OffsetSpec.Latest);
                 }
                 catch (KafkaException)
                 {

@@ -106,7 +106,7 @@ public sealed class LossDiagnosisTests(MoldauCli cli) : IAsyncLifetime
     {
         await FillAsync(committed: 5);
         await TrimAsync(25);
-        ConsumerOptions options = InGroup(Group) with { OffsetReset = OffsetReset.Latest };
+        ConsumerOptions options = InGroup(Group) with { OffsetReset = OffsetReset.None };
         await using Application reader = Reading(Bootstrap, "shop", Topic, options, static (_, _, _) => Task.CompletedTask);
         (Finding finding, _) = await ExpectAsync(
             Bootstrap,

@@ -261,7 +261,7 @@ public sealed class RuleTests
 
     [Theory]
     [InlineData(ErrorCode.None, 0, 1, "a disk of broker 1 is full.", "Enlarge the volume")]
-    [InlineData(ErrorCode.KafkaStorageError, 500, 1, "a disk of broker 1 has failed", "Replace the disk")]
+    [InlineData(ErrorCode.KafkaStorageError, 500, 1, "a disk of broker 1 has failed", "Repair or replace the disk")]
     [InlineData(ErrorCode.None, 500, 3000, "a disk of broker 1 is slow", "Check the disk")]
     [InlineData(ErrorCode.None, 500, 1, "a disk of broker 1 was full or did not answer for 2 s", "The log of that broker")]
     public void A_storage_error_is_explained_by_the_disk(ErrorCode state, long free, double flushMs, string reason, string remedy)
