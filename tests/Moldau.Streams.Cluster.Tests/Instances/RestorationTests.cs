@@ -221,6 +221,7 @@ public sealed class RestorationTests
         PlayAsync(async kafka =>
         {
             Machine one = await kafka.Counter("one", EachUpdate with { MemoryBytes = 64 * 1024 }).RunAsync();
+            one.MayFail = true;
             one.Storage.Disk.Faults.FailWrite(failure: Storage.Files.DiskFailure.Full, pathContains: ".table");
             await kafka.SendAsync(Keys(300));
             Mentions(await one.FailsAsync<IOException>(), "cannot keep the state in /state");
