@@ -180,6 +180,9 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
         OffsetAndEpoch localEnd = quorum.Log.EndOfEpoch(leaderEnd.Epoch);
         long endOffset = localEnd.Epoch == leaderEnd.Epoch ? Math.Min(localEnd.Offset, leaderEnd.Offset) : localEnd.Offset;
         endOffset = Math.Min(endOffset, quorum.Log.EndOffset);
+        // A leader has its own epoch. Once this log has it too, such an answer is a late one to an earlier fetch, and shows no loss.
+        if (endOffset < quorum.HighWatermark && leaderEnd.Epoch < quorum.Epoch && quorum.Log.End.Epoch == quorum.Epoch)
+            return false;
         if (!MayEndAt(endOffset) || endOffset < quorum.Log.StartOffset)
             return false;
         quorum.Log.TruncateTo(endOffset);
