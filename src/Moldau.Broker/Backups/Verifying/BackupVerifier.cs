@@ -47,9 +47,9 @@ internal sealed class BackupVerifier(BackupServices services, RoundWriter writer
     {
         (long beganMs, bool hadFaults) = (Scheduler.Time.MonotonicMs, services.Lost.Faults.Count > 0);
         bool isDone = await services.TryAsync("Verifying the backup", () => VerifyAsync(stopped), stopped);
-        // New damage is looked at again when rounds have had the time to repair it.
+        // New damage is looked at again when rounds have had the time to repair it. So is a backup whose first round was not over.
         return NextTurn.WithinMs(
-            isDone && (hadFaults || services.Lost.Faults.Count == 0)
+            isDone && VerifiedAgoMs is not null && (hadFaults || services.Lost.Faults.Count == 0)
                 ? Math.Max(SoonMs, services.Options.VerifyIntervalMs - (Scheduler.Time.MonotonicMs - beganMs))
                 : SoonMs
         );
