@@ -32,10 +32,11 @@ public sealed class IdleTests
         PlayAsync(async kafka =>
         {
             Machine one = await StartAsync(kafka, static input => input);
-            kafka.DelayAnswers(TimeSpan.FromSeconds(20), Protocol.ApiKey.Fetch);
+            // The result is from 1970, and must be read before the first check of retention, after 30 s.
+            kafka.DelayAnswers(TimeSpan.FromSeconds(14), Protocol.ApiKey.Fetch);
             await kafka.WaitAsync(1);
             await kafka.ProduceAsync(Click);
-            await kafka.WaitAsync(15);
+            await kafka.WaitAsync(12);
             kafka.DelayAnswers(TimeSpan.Zero, Protocol.ApiKey.Fetch);
             Assert.Equal(["a=2"], await one.OutputAsync("out", 1));
         });
