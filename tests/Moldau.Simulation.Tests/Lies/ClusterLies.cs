@@ -17,7 +17,7 @@ internal static class ClusterLies
         OnDisks("lost-records", "was committed in epoch", DiskLieCatalog.LostFlushes(Log, Numbers)),
         OnDisks("lost-commits", "was committed in epoch", DiskLieCatalog.LostFlushes(Log, Offsets)),
         OnDisks("lost-metadata", "was committed in epoch", MetadataLies.LostFlushes),
-        OnDisks("lost-votes", "was committed in epoch", DiskLieCatalog.LostFlushes("/__cluster_metadata-0")),
+        OnDisks("lost-votes", "was committed in epoch", MetadataLies.LostNames),
         OnDisks("forgotten-sequences", "is there twice", DiskLieCatalog.EmptyProducerSnapshots(Numbers)),
         OnDisks("lost-configs", "was set to", MetadataLies.SnapshotsWithoutConfigs),
         OnDisks("hidden-flush-failures", "was committed in epoch", new DiskLie { HidesFailedFlush = true }),

@@ -22,6 +22,13 @@ internal static class MetadataLies
                 || (path.Contains(MetadataLog, StringComparison.Ordinal) && Path.GetExtension(path) == ".log"),
         };
 
+    /// <summary>Gets a disk that loses the names in the folder of the metadata log, and the promises beside it.</summary>
+    public static DiskLie LostNames { get; } =
+        new()
+        {
+            LosesFlush = static path => Path.GetExtension(path) == ".promises" || path.EndsWith(MetadataLog, StringComparison.Ordinal),
+        };
+
     /// <summary>Gets a disk on which metadata snapshots have no configuration records after a restart.</summary>
     public static DiskLie SnapshotsWithoutConfigs { get; } =
         new()
