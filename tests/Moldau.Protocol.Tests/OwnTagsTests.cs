@@ -9,7 +9,9 @@ public sealed class OwnTagsTests
     {
         Type[] messages = typeof(OwnTags).GetNestedTypes();
         Assert.NotEmpty(messages);
-        Assert.All(messages, static message => Assert.Distinct(message.GetFields().Select(static field => (OwnField)field.GetValue(null)!)));
+        Assert.All(messages, static message =>
+            Assert.Distinct(message.GetFields().Select(static field => (OwnField)field.GetValue(null)!))
+        );
     }
 
     [Fact]
