@@ -8,9 +8,9 @@ public sealed class ClusterLieTests
 {
     [Theory]
     [InlineData("lost-records", 106)]
-    [InlineData("lost-commits", 24)]
+    [InlineData("lost-commits", 52)]
     [InlineData("lost-metadata", 11)]
-    [InlineData("lost-votes", 15)]
+    [InlineData("lost-votes", 210)]
     [InlineData("forgotten-sequences", 4)]
     [InlineData("lost-configs", 7)]
     [InlineData("hidden-flush-failures", 71)]

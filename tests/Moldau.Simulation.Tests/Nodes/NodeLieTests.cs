@@ -7,7 +7,7 @@ namespace Moldau.Simulation.Tests.Nodes;
 public sealed class NodeLieTests
 {
     [Fact]
-    public void Lost_records_are_found() => Find(NodeLies.LostRecords, 5);
+    public void Lost_records_are_found() => Find(NodeLies.LostRecords, 1);
 
     [Fact]
     public void A_log_that_ends_too_early_is_found() => Find(NodeLies.ShorterLog, 117);
@@ -16,12 +16,12 @@ public sealed class NodeLieTests
     public void A_damaged_log_is_found() => Find(NodeLies.DamagedLog, 1);
 
     [Fact]
-    public void Forgotten_sequences_are_found() => Find(NodeLies.ForgottenSequences, 233);
+    public void Forgotten_sequences_are_found() => Find(NodeLies.ForgottenSequences, 9);
 
     [Fact]
     public void Lost_commits_are_found() => FindLostCommits();
 
-    internal static ulong FindLostCommits() => Find(NodeLies.LostCommits, 19);
+    internal static ulong FindLostCommits() => Find(NodeLies.LostCommits, 202);
 
     private static ulong Find(Lie lie, ulong kept) => LieSearch.Find(lie, kept, static (seed, lie) => NodeScenario.Play(seed, lie)).Seed;
 }
