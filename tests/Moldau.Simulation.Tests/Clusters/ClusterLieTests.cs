@@ -13,7 +13,7 @@ public sealed class ClusterLieTests
     [InlineData("lost-votes", 210)]
     [InlineData("forgotten-sequences", 4)]
     [InlineData("lost-configs", 201)]
-    [InlineData("hidden-flush-failures", 71)]
+    [InlineData("hidden-flush-failures", 302)]
     [InlineData("damaged-logs", 1)]
     [InlineData("granted-votes", 201)]
     [InlineData("early-metadata", 7)]
