@@ -23,8 +23,8 @@ public sealed class ClusterLieTests
     [InlineData("other-epochs", 3)]
     [InlineData("shared-producer-ids", 27)]
     [InlineData("early-acknowledgements", 8)]
-    [InlineData("refused-commits", 7)]
-    [InlineData("lost-isr-changes", 42)]
+    [InlineData("refused-commits", 202)]
+    [InlineData("lost-isr-changes", 230)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(ClusterLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => ClusterScenario.Play(seed, lie));
 }
