@@ -144,6 +144,10 @@ public sealed class MemoryShareTests
     }
 
     [Fact]
-    public void The_shares_leave_a_quarter_of_the_heap() =>
-        Assert.Equal(750_000_000, new MemoryBudget(1_000_000_000).Shares.Sum(static each => each.Limit));
+    public void The_shares_for_work_leave_a_quarter_of_the_heap_for_state()
+    {
+        ILookup<bool, MemoryShare> byState = new MemoryBudget(1_000_000_000).Shares.ToLookup(static each => each.Name == "state");
+        Assert.Equal(750_000_000, byState[false].Sum(static each => each.Limit));
+        Assert.Equal(250_000_000, byState[true].Single().Limit);
+    }
 }
