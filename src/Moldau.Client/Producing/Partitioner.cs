@@ -23,6 +23,8 @@ internal sealed class Partitioner(IScheduler scheduler, int stickyBytes)
                 : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"topic '{topic.Name}' has no partition {given}");
         }
 
+        if (topic.Partitions.Count == 0)
+            throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"a broker has named no partition of topic '{topic.Name}'");
         if (record.Key.HasValue)
             return Murmur2.Partition(record.Key.Span, topic.Partitions.Count);
         Sticky sticky = topics.GetValueOrDefault(topic.Name, new Sticky(-1, 0));
