@@ -146,7 +146,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
         (LocalLog local, long end) = log is null ? FindTraces(change, config) : (KindOf(log, change.TopicId), log.LogEndOffset.Value);
         bool isMarked = store.Refills.Find(change.TopicId, change.Partition) is not null,
             hasReturned = store.Returned.Find(change.TopicId, change.Partition) is not null;
-        // A log that has just been refilled, or opened as damaged, may lack saved records too, but is not put aside for that.
+        // A log that has just been refilled, or opened as damaged, may lack saved records too, but is not replaced for that.
         PartitionLog? returned = hasReturned && local == LocalLog.Records && refill != RefillStage.Done ? log : null;
         return new ReplicaFacts
         {

@@ -43,7 +43,7 @@ internal sealed class WorkerInstanceIds
     /// <summary>Returns the settings of a worker with its name.</summary>
     public WorkerSettings SettingsOf(WorkerRegistration worker) => worker.Settings with { ChangeConsumer = _ => options[worker] };
 
-    // The group would divide the partitions of the topic among the workers, whoever has written their records.
+    // The group would divide the partitions of the topic among the workers, regardless of who wrote the records.
     private void RefuseSharedRetryTopics(WorkerRegistration[] workers)
     {
         var shared =

@@ -40,7 +40,7 @@ public enum Notice
     /// <summary>It explains a delay or a copy.</summary>
     Information,
 
-    /// <summary>Records are unavailable until an operator acts, or are put aside.</summary>
+    /// <summary>Records are unavailable until an operator acts, or are moved to a stray folder.</summary>
     Warning,
 
     /// <summary>Records may be lost, and their offsets used again.</summary>
