@@ -65,8 +65,8 @@
       href: operations/tiered-storage-settings.md
     - name: Backups and disaster recovery
       href: operations/backups.md
-    - name: Point-in-time restore
-      href: operations/restore-points.md
+    - name: Backup reference
+      href: operations/backup-reference.md
   - name: Monitoring
     items:
     - name: Metrics, consumer lag and alerts
