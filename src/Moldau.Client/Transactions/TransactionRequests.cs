@@ -252,7 +252,7 @@ internal sealed class TransactionRequests(Cluster cluster, ProducerOptions optio
             ErrorCode code = error(response);
             if (code == ErrorCode.None)
                 return response;
-            // The markers of the previous transaction are still being written, which takes milliseconds.
+            // The markers of the previous transaction are still being written. Apache Kafka does not wait for them.
             if (code == ErrorCode.ConcurrentTransactions && attempt < Limits.ConcurrentTransactionAttempts)
             {
                 await cluster.Scheduler.Delay(Limits.ConcurrentTransactionPause, cancellation);

@@ -7,7 +7,7 @@ namespace Moldau.Coordinators.Transactions;
 /// Has the markers of decided transactions written to their partitions, and completes the transactions then. Everything is repeated until it
 /// succeeds: a partition without a marker holds back its readers.
 /// </summary>
-internal sealed class MarkerDelivery(TransactionTable table, IShardContext context)
+internal sealed class MarkerDelivery(TransactionTable table, TransactionWaits waits, IShardContext context)
 {
     /// <summary>Pause before markers are sent again to partitions that did not take them.</summary>
     private const long RetryMs = 100;
@@ -190,6 +190,7 @@ internal sealed class MarkerDelivery(TransactionTable table, IShardContext conte
                 .AfterMarkers(transaction, result.NowMs)
                 .ToRecord(context.Cluster.FeatureLevel(TransactionVersions.FeatureName))
         );
+        waits.OnCompleted(transaction.Id, result);
         result.WhenCompleted(
             (_, next) =>
             {

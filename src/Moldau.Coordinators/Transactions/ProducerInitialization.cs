@@ -6,7 +6,7 @@ namespace Moldau.Coordinators.Transactions;
 
 /// <summary>
 /// Handles InitProducerId: gives a transactional id to a producer, which fences the previous one. An open transaction of that is aborted
-/// first, and the new producer repeats its request (KIP-98, KIP-360).
+/// first, and the request is repeated (KIP-98, KIP-360).
 /// </summary>
 internal sealed class ProducerInitialization(
     TransactionConfig config,

@@ -17,6 +17,7 @@ public sealed class TransactionShard : ICoordinatorShard
     private readonly TransactionEnding ending;
     private readonly ProducerInitialization initialization;
     private readonly TransactionPartitions partitions;
+    private readonly TransactionWaits waits;
     private readonly MarkerDelivery markers;
     private readonly TransactionTimeouts timeouts;
     private readonly TransactionListing listing;
@@ -29,7 +30,8 @@ public sealed class TransactionShard : ICoordinatorShard
         ending = new TransactionEnding(table, producerIds, context);
         initialization = new ProducerInitialization(config, table, ending, producerIds, context);
         partitions = new TransactionPartitions(table, context);
-        markers = new MarkerDelivery(table, context);
+        waits = new TransactionWaits(table);
+        markers = new MarkerDelivery(table, waits, context);
         timeouts = new TransactionTimeouts(config, table, ending, context);
         listing = new TransactionListing(table, markers);
     }
@@ -55,7 +57,7 @@ public sealed class TransactionShard : ICoordinatorShard
     public CoordinatorResult? OnCommitted(long nowMs, long offset)
     {
         table.Committed = Math.Max(table.Committed, offset);
-        return markers.Begin(nowMs, offset);
+        return waits.OnCommitted(nowMs, markers.Begin(nowMs, offset));
     }
 
     /// <inheritdoc/>
@@ -69,7 +71,12 @@ public sealed class TransactionShard : ICoordinatorShard
     }
 
     /// <inheritdoc/>
-    public CoordinatorResult OnUnloaded(long nowMs) => new(nowMs);
+    public CoordinatorResult OnUnloaded(long nowMs)
+    {
+        var result = new CoordinatorResult(nowMs);
+        waits.GiveUp(null, result);
+        return result;
+    }
 
     /// <inheritdoc/>
     public CoordinatorResult OnTimer(long nowMs, TimerKey timer)
@@ -79,6 +86,9 @@ public sealed class TransactionShard : ICoordinatorShard
         {
             case MarkerTimer due:
                 markers.Retry(due.TransactionalId, result);
+                break;
+            case WaitTimer due:
+                waits.GiveUp(due.Token, result);
                 break;
             case MarkerHoldTimer:
                 return markers.Release(nowMs, null, out _);
@@ -147,6 +157,17 @@ public sealed class TransactionShard : ICoordinatorShard
     {
         var result = new CoordinatorResult(nowMs);
         ending.End(request, clientVersion, token, result);
+        return result;
+    }
+
+    /// <summary>
+    /// Waits briefly for the cause of CONCURRENT_TRANSACTIONS to end: markers that are being written, or a record that is not committed.
+    /// Answered with whether it has.
+    /// </summary>
+    public CoordinatorResult AwaitProgress(long nowMs, string transactionalId, ReplyToken token)
+    {
+        var result = new CoordinatorResult(nowMs);
+        waits.Add(transactionalId, token, result);
         return result;
     }
 

@@ -44,8 +44,8 @@ internal sealed class TransactionTable
     public long LoadedEnd { get; private set; }
 
     /// <summary>
-    /// Gets the error for a request that depends on a record which is not committed. It is answered at once, and the producer repeats it:
-    /// a wait would delay the requests behind it, and a fatal error could follow from a record that is lost.
+    /// Gets the error for a request that depends on a record which is not committed. The request is repeated
+    /// (<see cref="TransactionWaits"/>): a fatal error could follow from a record that is lost.
     /// </summary>
     public ErrorCode PendingError => context.HasEnoughReplicas ? ErrorCode.ConcurrentTransactions : ErrorCode.CoordinatorNotAvailable;
 

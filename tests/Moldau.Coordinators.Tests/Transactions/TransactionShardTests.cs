@@ -129,6 +129,43 @@ public sealed class TransactionShardTests
     }
 
     [Fact]
+    public void A_wait_ends_when_the_markers_are_written_and_the_next_one_when_that_is_committed()
+    {
+        TransactionDriver driver = Deciding();
+        ReplyToken first = Await(driver);
+        driver.Commit();
+        Assert.False(driver.IsAnswered(first));
+
+        driver.CommitsAtOnce = false;
+        driver.AnswerMarkers();
+        ReplyToken second = Await(driver);
+        Assert.Equal((true, null), (driver.Find(first), driver.Find(second)));
+        driver.Commit();
+        Assert.Equal((true, true), (driver.Find(second), driver.Find(Await(driver))));
+    }
+
+    [Fact]
+    public void Requests_wait_for_a_stuck_transaction_only_shortly_after_its_decision()
+    {
+        TransactionDriver driver = Deciding();
+        driver.Advance(60);
+        ReplyToken waiting = Await(driver);
+        driver.Advance(39);
+        Assert.False(driver.IsAnswered(waiting));
+        driver.Advance(1);
+        Assert.Equal((false, false), (driver.Find(waiting), driver.Find(Await(driver))));
+    }
+
+    [Fact]
+    public void An_unloaded_shard_ends_its_waits()
+    {
+        TransactionDriver driver = Deciding();
+        ReplyToken waiting = Await(driver);
+        driver.Begin(static (shard, now, _) => shard.OnUnloaded(now));
+        Assert.Equal(false, driver.Find(waiting));
+    }
+
+    [Fact]
     public void A_transaction_with_two_phase_commit_has_no_timeout()
     {
         var driver = new TransactionDriver(OwnEpochs, new TransactionConfig { AllowsTwoPhaseCommit = true });
@@ -444,4 +481,15 @@ public sealed class TransactionShardTests
         for (int epoch = 1; epoch <= LastEpoch; epoch++)
             Assert.Equal(epoch, driver.Init("a").ProducerEpoch);
     }
+
+    private static TransactionDriver Deciding()
+    {
+        var driver = new TransactionDriver(OwnEpochs) { WritesMarkers = false };
+        driver.Add("a", driver.Init("a"), First);
+        driver.End("a", 100, 0, committed: true);
+        return driver;
+    }
+
+    private static ReplyToken Await(TransactionDriver driver) =>
+        driver.Begin(static (shard, now, token) => shard.AwaitProgress(now, "a", token));
 }

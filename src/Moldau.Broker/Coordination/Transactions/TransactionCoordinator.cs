@@ -22,6 +22,9 @@ internal sealed class TransactionCoordinator(
     EventLog events
 ) : IMarkerHolds
 {
+    /// <summary>InitProducerId may wait for the record of an open transaction, the markers of its abort, and the record of that.</summary>
+    private const int WaitsPerRequest = 3;
+
     /// <summary>Gets the runtime, which routes the operations of a transactional id to its shard.</summary>
     public CoordinatorRuntime<TransactionShard> Shards { get; } =
         new(
@@ -43,7 +46,7 @@ internal sealed class TransactionCoordinator(
     {
         // Shards cannot wait for an id.
         await producerIds.PrepareAsync();
-        return await Shards.ExecuteAsync(
+        return await ExecuteInTurnAsync(
             request.TransactionalId!,
             (shard, now, token) => shard.InitProducerId(now, request, token),
             static error => new InitProducerIdResponse
@@ -51,15 +54,26 @@ internal sealed class TransactionCoordinator(
                 ErrorCode = (short)error,
                 ProducerId = ProducerId.None,
                 ProducerEpoch = -1,
-            }
+            },
+            static answer => (ErrorCode)answer.ErrorCode
         );
     }
 
+    /// <summary>Commits or aborts a transaction. Completes when the decision is committed; the markers follow.</summary>
+    public Task<EndTxnResponse> EndAsync(EndTxnRequest request, short clientVersion, Func<ErrorCode, EndTxnResponse> onError) =>
+        ExecuteInTurnAsync(
+            request.TransactionalId,
+            (shard, now, token) => shard.EndTransaction(now, request, clientVersion, token),
+            onError,
+            static answer => (ErrorCode)answer.ErrorCode
+        );
+
     /// <summary>Adds partitions to a transaction. Returns one error for all of them.</summary>
     public Task<ErrorCode> AddAsync(ProducerClaim claim, IReadOnlyCollection<TopicPartition> partitions, short clientVersion) =>
-        Shards.ExecuteAsync(
+        ExecuteInTurnAsync(
             claim.TransactionalId,
             (shard, now, token) => shard.AddPartitions(now, claim, partitions, clientVersion, token),
+            static error => error,
             static error => error
         );
 
@@ -81,4 +95,24 @@ internal sealed class TransactionCoordinator(
     /// <inheritdoc/>
     public Task<IReadOnlyList<(int Partition, int Epoch)>> ReleaseAsync(long id) =>
         Shards.ExecuteOnAllAsync<(int, int)>((shard, now, token) => shard.ReleaseMarkers(now, id, token), static _ => (-1, -1));
+
+    // A producer is answered before the markers of its transaction are written, so its next request usually finds them on their way. It is
+    // repeated here as soon as it can succeed; clients and brokers would repeat it after a pause.
+    private async Task<T> ExecuteInTurnAsync<T>(
+        string transactionalId,
+        ShardOperation<TransactionShard> operation,
+        Func<ErrorCode, T> onError,
+        Func<T, ErrorCode> errorOf
+    )
+    {
+        for (int waits = 0; ; waits++)
+        {
+            T answer = await Shards.ExecuteAsync(transactionalId, operation, onError);
+            if (errorOf(answer) != ErrorCode.ConcurrentTransactions || waits == WaitsPerRequest || !await ProgressAsync(transactionalId))
+                return answer;
+        }
+    }
+
+    private Task<bool> ProgressAsync(string transactionalId) =>
+        Shards.ExecuteAsync(transactionalId, (shard, now, token) => shard.AwaitProgress(now, transactionalId, token), static _ => false);
 }

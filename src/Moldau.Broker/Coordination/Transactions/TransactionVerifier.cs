@@ -20,7 +20,10 @@ namespace Moldau.Broker.Coordination.Transactions;
 /// <param name="brokers">The connections to the other coordinators.</param>
 /// <param name="refused">Logs what the others refuse.</param>
 /// <param name="scheduler">Measures the pauses between attempts.</param>
-/// <param name="retry">The pause before partitions are added again while the last transaction still ends.</param>
+/// <param name="retry">
+/// The pause before partitions are added again while the last transaction still ends. Apache Kafka's coordinators report that at once,
+/// Moldau's only when it takes long.
+/// </param>
 /// <param name="retryMax">How long that is repeated. Clients would wait longer before they repeat their records.</param>
 internal sealed class TransactionVerifier(
     TransactionCoordinator coordinator,

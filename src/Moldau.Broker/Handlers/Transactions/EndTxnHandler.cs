@@ -25,14 +25,7 @@ internal sealed class EndTxnHandler(TransactionCoordinator transactions) : ApiHa
         if (refusal == ErrorCode.None && request.TransactionalId.Length == 0)
             refusal = ErrorCode.InvalidRequest;
         short clientVersion = context.Version >= OwnEpochsSince ? TransactionVersions.WithOwnEpochs : (short)0;
-        EndTxnResponse answer =
-            refusal != ErrorCode.None
-                ? Refused(refusal)
-                : await transactions.Shards.ExecuteAsync(
-                    request.TransactionalId,
-                    (shard, now, token) => shard.EndTransaction(now, request, clientVersion, token),
-                    Refused
-                );
+        EndTxnResponse answer = refusal != ErrorCode.None ? Refused(refusal) : await transactions.EndAsync(request, clientVersion, Refused);
         context.Response.ErrorCode = (short)TransactionErrors.For((ErrorCode)answer.ErrorCode, context.Version >= FencedSince);
         context.Response.ProducerId = answer.ProducerId;
         context.Response.ProducerEpoch = answer.ProducerEpoch;
