@@ -38,8 +38,12 @@ internal sealed class ShareStateClient(
     /// <summary>How long a request is repeated. Members wait 30 seconds for the answer to an acknowledgement.</summary>
     private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>The pause before a request is repeated: a new coordinator may still load its state.</summary>
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
+    /// <summary>
+    /// The pauses before a request is repeated. A coordinator learns of a new topic within milliseconds of this node, but a new one may take
+    /// long to load its state.
+    /// </summary>
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2),
+        LongestPause = TimeSpan.FromMilliseconds(100);
 
     private readonly InitializeExchange initialize = new();
     private readonly ReadExchange read = new();
@@ -53,12 +57,12 @@ internal sealed class ShareStateClient(
     public async Task<ShareStateAnswer> AskAsync(ShareStateRequest request)
     {
         long deadline = purgatory.DeadlineAfter(RetryTime);
-        while (true)
+        for (int failures = 0; ; failures++)
         {
             ShareStateAnswer answer = await TryAsync(request, deadline);
-            if (!IsRepeated(request, answer.Error) || purgatory.DeadlineAfter(RetryPause) >= deadline)
+            if (!IsRepeated(request, answer.Error) || purgatory.DeadlineAfter(LongestPause) >= deadline)
                 return answer;
-            await scheduler.Delay(RetryPause);
+            await scheduler.Delay(Backoff.WithoutJitter(FirstPause, LongestPause, failures));
         }
     }
 
