@@ -21,6 +21,10 @@ internal sealed class CopyJob(ConfluentClient client, string source, int partiti
     private Task _running = Task.CompletedTask;
     private int _transactions;
 
+    // For the report of a stall.
+    private volatile Note _step = new("its start"),
+        _failure = new("none");
+
     public async Task StartAsync()
     {
         using IAdminClient admin = client.Admin();
@@ -36,15 +40,22 @@ internal sealed class CopyJob(ConfluentClient client, string source, int partiti
     }
 
     /// <summary>Waits until everything is copied, stops, and returns the partitions whose copy differs from the source.</summary>
+    /// <exception cref="TimeoutException">The job has stalled.</exception>
     public async Task<IReadOnlyList<string>> StopAsync(CancellationToken token)
     {
         string[][] expected = Read(source);
-        await Compat.Client.EventuallyAsync(
-            () => Task.FromResult(_next.Sum()),
-            copied => _running.IsCompleted || copied >= expected.Sum(static records => records.Length),
+        bool hasEnded = await Compat.Client.EventuallyAsync(
+            () => Task.FromResult(_running.IsCompleted || _next.Sum() >= expected.Sum(static records => records.Length)),
+            static hasEnded => hasEnded,
             token,
             ConfluentClient.Patience * 2
         );
+        if (!hasEnded)
+            throw new TimeoutException(
+                $"the copy job has stalled at the offsets [{string.Join(", ", _next)}] "
+                    + $"of [{string.Join(", ", expected.Select(static records => records.Length))}], "
+                    + $"after {_transactions} transactions. It waits for {_step}. Its last error: {_failure}"
+            );
         await _stopped.CancelAsync();
         await _running;
 
@@ -91,7 +102,7 @@ internal sealed class CopyJob(ConfluentClient client, string source, int partiti
                 .Build();
             try
             {
-                Repeat(() => producer.InitTransactions(ConfluentClient.Patience));
+                Repeat("InitTransactions", () => producer.InitTransactions(ConfluentClient.Patience));
                 Rewind(consumer);
                 while (!_stopped.IsCancellationRequested)
                     Copy(consumer, producer);
@@ -99,12 +110,14 @@ internal sealed class CopyJob(ConfluentClient client, string source, int partiti
             catch (KafkaException fatal) when (fatal.Error.IsFatal)
             {
                 // Such a producer cannot go on. The next one has the same transactional id.
+                Report(fatal);
             }
         }
     }
 
     private void Copy(IConsumer<byte[], byte[]> consumer, IProducer<byte[]?, byte[]?> producer)
     {
+        Begin("records");
         var batch = new List<ConsumeResult<byte[], byte[]>>();
         while (batch.Count < BatchRecords && consumer.Consume(Pause) is { } record)
         {
@@ -128,10 +141,12 @@ internal sealed class CopyJob(ConfluentClient client, string source, int partiti
                     .GroupBy(static record => record.TopicPartition)
                     .Select(static records => new TopicPartitionOffset(records.Key, records.Last().Offset + 1)),
             ];
-            Repeat(() => producer.SendOffsetsToTransaction(next, consumer.ConsumerGroupMetadata, ConfluentClient.Patience));
+            Repeat("SendOffsetsToTransaction", () =>
+                producer.SendOffsetsToTransaction(next, consumer.ConsumerGroupMetadata, ConfluentClient.Patience)
+            );
             if (++_transactions % CommitsPerAbort != 0)
             {
-                Repeat(() => producer.CommitTransaction(ConfluentClient.Patience));
+                Repeat("CommitTransaction", () => producer.CommitTransaction(ConfluentClient.Patience));
                 Array.ForEach(next, committed => _next[committed.Partition.Value] = committed.Offset.Value);
                 return;
             }
@@ -139,15 +154,15 @@ internal sealed class CopyJob(ConfluentClient client, string source, int partiti
         catch (KafkaException failed) when (!failed.Error.IsFatal)
         {
             // Aborted below, and copied again.
+            Report(failed);
         }
 
-        Repeat(() => producer.AbortTransaction(ConfluentClient.Patience));
+        Repeat("AbortTransaction", () => producer.AbortTransaction(ConfluentClient.Patience));
         Rewind(consumer);
     }
 
     /// <summary>Continues at the offsets of the last committed transaction.</summary>
-    private void Rewind(IConsumer<byte[], byte[]> consumer) =>
-        Repeat(() =>
+    private void Rewind(IConsumer<byte[], byte[]> consumer) => Repeat("the committed offsets", () =>
         {
             IEnumerable<TopicPartition> all = Enumerable.Range(0, partitions).Select(partition => new TopicPartition(source, partition));
             foreach (TopicPartitionOffset stored in consumer.Committed(all, ConfluentClient.Patience))
@@ -155,8 +170,18 @@ internal sealed class CopyJob(ConfluentClient client, string source, int partiti
             consumer.Assign(_next.Select((offset, partition) => new TopicPartitionOffset(source, partition, offset)));
         });
 
-    private void Repeat(Action operation)
+    private void Begin(string step)
     {
+        if (_step.Text != step)
+            _step = new Note(step);
+    }
+
+    private void Report(KafkaException failure) =>
+        _failure = new Note($"{failure.GetType().Name} {failure.Error.Code} \"{failure.Message}\" after {_step.Text}");
+
+    private void Repeat(string step, Action operation)
+    {
+        Begin(step);
         while (true)
         {
             try
@@ -167,18 +192,30 @@ internal sealed class CopyJob(ConfluentClient client, string source, int partiti
             catch (KafkaException passing) when (IsPassing(passing) && !_stopped.IsCancellationRequested)
             {
                 // The coordinator is moving to another node.
+                Report(passing);
                 _stopped.Token.WaitHandle.WaitOne(Pause);
             }
         }
     }
 
+    // The code alone does not tell: after a record has timed out, each commit fails with Local_TimedOut until the transaction is aborted.
     private static bool IsPassing(KafkaException exception) =>
         exception is KafkaRetriableException
-        || exception.Error.Code
+        || (exception is not KafkaTxnRequiresAbortException && !exception.Error.IsFatal && IsPassing(exception.Error.Code));
+
+    private static bool IsPassing(ErrorCode code) =>
+        code
             is ErrorCode.Local_TimedOut
                 or ErrorCode.Local_WaitCoord
                 or ErrorCode.Local_Transport
                 or ErrorCode.GroupLoadInProgress
                 or ErrorCode.GroupCoordinatorNotAvailable
                 or ErrorCode.NotCoordinatorForGroup;
+
+    private sealed record Note(string Text)
+    {
+        private readonly DateTime _time = DateTime.UtcNow;
+
+        public override string ToString() => $"{Text} ({(DateTime.UtcNow - _time).TotalSeconds:0} s ago)";
+    }
 }
