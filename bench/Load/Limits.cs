@@ -56,6 +56,12 @@ internal static class Limits
 
     public const double IdleShare = 0.05;
 
+    /// <summary>The share of a broker's CPU time below which its JIT compiler counts as resting.</summary>
+    public const double CompilerShareAtRest = 0.05;
+
+    /// <summary>How long nodes that were suspended are given to notice that. Apache Kafka's heartbeats are two seconds apart.</summary>
+    public static readonly TimeSpan Resumption = TimeSpan.FromSeconds(3);
+
     /// <summary>A sync of a few bytes that takes longer waits for something else.</summary>
     public static readonly TimeSpan QuickSync = TimeSpan.FromMilliseconds(5);
 

@@ -11,7 +11,7 @@ internal static class ResultsFile
         string page = File.Exists(path) ? File.ReadAllText(path) : "# Results\n";
         int from = page.IndexOf(begin, StringComparison.Ordinal),
             to = page.IndexOf(end, StringComparison.Ordinal);
-        string block = $"{begin}\n{text.Trim()}\n{end}";
+        string block = $"{begin}\n{text.Trim()}\n\n{end}";
         File.WriteAllText(
             path,
             from >= 0 && to > from ? page[..from] + block + page[(to + end.Length)..] : $"{page.TrimEnd()}\n\n{block}\n"

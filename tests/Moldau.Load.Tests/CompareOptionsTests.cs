@@ -29,9 +29,10 @@ public sealed class CompareOptionsTests
     [InlineData(false, "--cells", "headline")]
     [InlineData(false, "--cells", "headline", "--peer", "there", "--quick")]
     [InlineData(false, "--cells", "headline", "--peer", "there", "--driver", "wire")]
+    [InlineData(false, "--cells", "headline", "--peer", "there", "--baseline", "old")]
     [InlineData(false, "--cells", "soak", "--peer", "there")]
     public void Only_a_whole_comparison_of_the_headline_cells_replaces_the_results(bool replaces, params string[] args) =>
-        Assert.Equal(replaces, CompareOptions.Parse(args).Results != null);
+        Assert.Equal(replaces, CompareOptions.Parse(args).ReplacesResults);
 
     [Theory]
     [InlineData("--quick", "--runs", "3")]
@@ -42,7 +43,7 @@ public sealed class CompareOptionsTests
 
         Assert.Equal(3, options.Runs);
         Assert.True(options.IsQuick);
-        Assert.Null(options.Results);
+        Assert.False(options.ReplacesResults);
     }
 
     [Fact]

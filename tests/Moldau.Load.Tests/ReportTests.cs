@@ -70,9 +70,9 @@ public sealed class ReportTests
 
         Assert.Equal(
             [
-                "## Stock clients, each broker with its defaults",
-                "## Benchmark drivers, each broker with its defaults",
-                "## Benchmark drivers, both brokers on the page cache",
+                "### Stock clients, each broker with its defaults",
+                "### Benchmark drivers, each broker with its defaults",
+                "### Benchmark drivers, both brokers on the page cache",
             ],
             table.ReplaceLineEndings("\n").Split('\n').Where(static line => line.StartsWith('#'))
         );
@@ -109,6 +109,52 @@ public sealed class ReportTests
         string table = Render(("t1-produce-big", synced), ("produce-big-1-all", Result("MB/s", 500, 200)));
 
         Assert.Contains("| MB/s, against Kafka on the page cache | 300 | 200 | 1.50 |", table, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void One_and_three_nodes_at_everyday_load_are_compared_with_one_Kafka_broker()
+    {
+        string cores = EverydayCell.CoresAt(2000);
+
+        string table = Render((EverydayCell.OneNode, Result(cores, 0.2, 0.8)), (EverydayCell.ThreeNodes, Result(cores, 0.6, null)));
+
+        Assert.Contains("| 2,000 records/s: cores | 0.800 | 0.200 | 0.250 | 0.600 | 0.750 |", table, StringComparison.Ordinal);
+        Assert.DoesNotContain("†", table, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_figure_of_a_broker_whose_compiler_never_rested_is_marked_in_both_reports()
+    {
+        var results = Results(("producer-perf", Result("MB/s", 2, 1) with { PeerWasCompiling = true }));
+
+        foreach (
+            string table in (string[])[ComparisonTable.Render(results, Cells, "", "4.4.0"), SummaryTable.Render(results, "abc", "4.4.0")]
+        )
+        {
+            Assert.Contains("| 2.00 | 1.00 † |", table, StringComparison.Ordinal);
+            Assert.Contains("\n† ", table, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void A_comparison_that_was_broken_off_names_the_cells_with_fewer_runs()
+    {
+        CellResult whole = Result("MB/s", 2, null);
+
+        string table = Render(("producer-perf", whole with { Ours = [.. whole.Ours, .. whole.Ours] }), ("consume-big", whole));
+
+        Assert.Contains("`consume-big` has only 1 of 2 runs.", table, StringComparison.Ordinal);
+        Assert.DoesNotContain("`producer-perf` has only", table, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_summary_shows_figures_of_the_headline_cells()
+    {
+        IReadOnlyList<Cell> headline = CellCatalog.Chosen([CellCatalog.Headline], Compare.Driver.Both);
+
+        Assert.All(SummaryTable.Rows, row =>
+            Assert.Empty(row.Figures.Except(headline.Single(cell => cell.Name == row.Cell).Figures.Select(static figure => figure.Name)))
+        );
     }
 
     private static string Render(params (string Cell, CellResult Result)[] results) =>

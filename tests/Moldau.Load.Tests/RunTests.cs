@@ -1,3 +1,4 @@
+using Moldau.Load.Compare.Brokers;
 using Moldau.Load.Compare.Runs;
 using Moldau.Load.Compare.Wire;
 
@@ -36,6 +37,23 @@ public sealed class RunTests
         Assert.Equal(10, after.PercentSince(before));
         Assert.Equal(0, before.PercentSince(before));
     }
+
+    [Theory]
+    [InlineData("C2 CompilerThre", true)]
+    [InlineData(".NET Tiered Com", true)]
+    [InlineData(".NET TP Worker", false)]
+    public void The_status_of_a_thread_has_its_context_switches_and_whether_it_compiles(string name, bool isCompiler) =>
+        Assert.Equal(
+            (isCompiler, 12L),
+            ThreadUsage.ReadStatus([$"Name:\t{name}", "Pid:\t3", "voluntary_ctxt_switches:\t5", "nonvoluntary_ctxt_switches:\t7"])
+        );
+
+    [Theory]
+    [InlineData("300;;raw_syscalls:sys_enter;51;100.00;;\n", 300)]
+    [InlineData("<not counted>;;raw_syscalls:sys_enter;0;100.00;;\n", double.NaN)]
+    [InlineData("No permissions to read /sys/kernel/tracing", double.NaN)]
+    public void System_calls_that_perf_has_not_counted_are_not_zero(string output, double count) =>
+        Assert.Equal(count, SystemCalls.Count(output));
 
     [Fact]
     public void Contenders_alternate_in_running_first()

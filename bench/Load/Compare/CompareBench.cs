@@ -23,27 +23,27 @@ internal static class CompareBench
             throw new LoadUsageException($"no Apache Kafka with Java at {options.Peer}");
         List<Contender> contenders = [Contender.Moldau(options.Executable ?? await PublishedNode.MakeAsync())];
         string state = Pressure.Require(options.IsBusyAccepted ? Pressure.Now() : await Pressure.CalmAsync(), options.IsBusyAccepted);
-        if (peer != null)
+        if (options.Baseline is { } baseline)
+            contenders.Add(Contender.Moldau(baseline, isBaseline: true));
+        else if (peer != null)
             contenders.Add(Contender.Kafka(peer));
 
-        var soak = TimeSpan.FromMinutes(options.SoakMinutes);
-        CellScale scale = (
-            options.IsQuick ? CellScale.Quick(soak) : CellScale.Of(options.Gibibytes, TimeSpan.FromSeconds(options.Seconds), soak)
-        ) with
+        string commit = Machine.Commit(RepositoryFolder.Root),
+            measured = $"{Machine.Describe()}; commit {commit}; {state}{(options.IsQuick ? "; quick: no figure means anything" : "")}",
+            table = "";
+        var log = new RunLog(options.Runs, results =>
         {
-            Tools = peer,
-            Attempts = options.Attempts,
-        };
-        var log = new RunLog(options.Runs);
-        string measured =
-            $"{Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}; {state}{(options.IsQuick ? "; quick: no figure means anything" : "")}";
-        string table = "";
-        await new Comparison(contenders, cells, scale, log).RunAsync(options.Runs, done =>
-        {
-            table = ComparisonTable.Render(log.Results(cells, done), CellCatalog.All, measured, peer?.Version);
-            if (options.Results is { } page)
-                ResultsFile.Write(Path.Combine(RepositoryFolder.Root, page), "compare", table);
+            table = ComparisonTable.Render(results, CellCatalog.All, measured, peer?.Version, options.Baseline);
+            if (!options.ReplacesResults)
+                return;
+            ResultsFile.Write(Path.Combine(RepositoryFolder.Root, "bench", "RESULTS.md"), "compare", table);
+            ResultsFile.Write(
+                Path.Combine(RepositoryFolder.Root, "README.md"),
+                "compare",
+                SummaryTable.Render(results, commit, peer?.Version)
+            );
         });
+        await new Comparison(contenders, cells, options.Scale with { Tools = peer }, log).RunAsync(options.Runs);
         Console.WriteLine();
         Console.WriteLine(table);
         return log.HasVoids ? 1 : 0;

@@ -39,15 +39,39 @@ internal sealed record CompareOptions
 
     public int SoakMinutes { get; init; } = 30;
 
-    /// <summary>Gets the page that gets the table; null if it is only printed. Half a comparison does not replace a whole one.</summary>
-    public string? Results =>
-        this is { Cells: [CellCatalog.Headline], Peer: not null, Driver: Driver.Both, IsQuick: false } ? "bench/RESULTS.md" : null;
+    /// <summary>Gets the time after which no further round of a warm-up begins.</summary>
+    public double WarmupSeconds { get; init; } = 300;
+
+    /// <summary>Gets another executable of Moldau, which is measured instead of Apache Kafka; null for none.</summary>
+    public string? Baseline { get; init; }
+
+    /// <summary>Gets whether the tables are written to bench/RESULTS.md and the README, and not only printed.</summary>
+    public bool ReplacesResults =>
+        this is { Cells: [CellCatalog.Headline], Peer: not null, Baseline: null, Driver: Driver.Both, IsQuick: false };
+
+    /// <summary>Gets how much the cells move, and how long they take.</summary>
+    public CellScale Scale
+    {
+        get
+        {
+            var soak = TimeSpan.FromMinutes(SoakMinutes);
+            CellScale full = CellScale.Of(Gibibytes, TimeSpan.FromSeconds(Seconds), soak);
+            CellScale scale =
+                IsQuick ? CellScale.Quick(soak)
+                : Cells is [CellCatalog.Headline or CellCatalog.DataPath] ? full.Shortened()
+                : full;
+            return scale with { Attempts = Attempts, WarmupMax = TimeSpan.FromSeconds(WarmupSeconds) };
+        }
+    }
 
     public const string Usage = """
           compare              Moldau and Apache Kafka one after the other, the same load, the same machine
             --peer DIR         Apache Kafka (none: only Moldau is measured)
             --cells A,B        cells by name, or by how names begin (all but the long ones; an unknown name lists them)
-            --cells headline   the cells of bench/RESULTS.md, whose comparison is replaced
+            --baseline FILE    another moldau executable, measured instead of Apache Kafka
+            --cells headline   three short runs of the cells of bench/RESULTS.md and the README, whose tables are replaced
+            --cells data-path  two short runs of a cell for each part of the data path
+            --warmup-seconds N a warm-up that has not put the JIT compiler to rest begins no round after this time (300)
             --runs N           how often each is measured (5)
             --attempts N       measurements of a cell in one run, while the host of a virtual machine disturbs it (2)
             --quick            little data and one run: does it work
@@ -62,10 +86,7 @@ internal sealed record CompareOptions
     /// <exception cref="LoadUsageException">An option is unknown, without value, or out of range.</exception>
     public static CompareOptions Parse(string[] args)
     {
-        var options = new CompareOptions();
-        // Given before or after --quick, what is said wins over what quick means.
-        if (args.Contains("--quick"))
-            options = options with { IsQuick = true, Runs = 1, Attempts = 1 };
+        CompareOptions options = PresetOf(args);
         for (int i = 0; i < args.Length; i++)
         {
             if (args[i] == "--quick")
@@ -87,6 +108,8 @@ internal sealed record CompareOptions
                     Cells = value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
                 },
                 "--peer" => options with { Peer = value },
+                "--baseline" => options with { Baseline = value },
+                "--warmup-seconds" => options with { WarmupSeconds = Number(option, value, 0, Limits.IdleSecondsMax) },
                 "--node" => options with { Executable = value },
                 "--driver" => options with { Driver = DriverOf(value) },
                 "--gib" => options with { Gibibytes = Number(option, value, 0.01, Limits.CellGibibytesMax) },
@@ -97,6 +120,16 @@ internal sealed record CompareOptions
         }
 
         return options;
+    }
+
+    // Options that are given win over these, wherever they stand.
+    private static CompareOptions PresetOf(string[] args)
+    {
+        var brief = new CompareOptions { Attempts = 1, Gibibytes = 0.5 };
+        return args.Contains("--quick") ? brief with { IsQuick = true, Runs = 1, WarmupSeconds = 0 }
+            : args.Contains(CellCatalog.Headline) ? brief with { Runs = 3, WarmupSeconds = 75 }
+            : args.Contains(CellCatalog.DataPath) ? brief with { Runs = 2, Seconds = 1, WarmupSeconds = 8 }
+            : new CompareOptions();
     }
 
     private static Driver DriverOf(string value) =>

@@ -7,7 +7,7 @@ using Moldau.Processes;
 
 namespace Moldau.Load.Compare.Brokers;
 
-/// <summary>One broker, or a cluster of several, on fresh data directories that are deleted with it. Never two at once.</summary>
+/// <summary>One broker, or a cluster of several, on fresh data directories that are deleted with it.</summary>
 internal sealed class BrokerUnderTest : IAsyncDisposable
 {
     // What a cell has written goes before the next one begins, not a minute later in the middle of another.
@@ -15,29 +15,33 @@ internal sealed class BrokerUnderTest : IAsyncDisposable
 
     private readonly NodeProcess[] nodes;
     private readonly string folder;
+    private readonly int[] encryptedPorts;
     private KafkaClient? client;
 
-    private BrokerUnderTest(
-        Contender contender,
-        FlushTier tier,
-        int count,
-        IReadOnlyDictionary<string, string> beside,
-        TlsEndPoint? encrypted
-    )
+    private BrokerUnderTest(Contender contender, FlushTier tier, int count, IReadOnlyDictionary<string, string> beside, bool isEncrypted)
     {
-        (Contender, Tier, Encrypted) = (contender, tier, encrypted);
+        (Contender, Tier) = (contender, tier);
         folder = Directory.CreateTempSubdirectory("moldau-load-").FullName;
-        IReadOnlyList<NodeSetup> setups =
-            count == 1
-                ? [new NodeSetup(folder, FreePorts.NextPair()) { ByPropertiesFile = encrypted != null }]
-                : NodeSetup.OfCluster(folder, count);
-        var settings = contender
-            .Settings(tier)
-            .Concat(Always)
-            .Concat(beside)
-            .Concat(encrypted == null ? [] : EncryptedListener.Settings(setups[0].Port, encrypted.Port))
-            .ToDictionary();
-        nodes = [.. setups.Select(setup => new NodeProcess(contender.Program, setup with { Settings = settings }))];
+        IReadOnlyList<NodeSetup> setups = count == 1 ? [new NodeSetup(folder, FreePorts.NextPair())] : NodeSetup.OfCluster(folder, count);
+        encryptedPorts = isEncrypted ? [.. setups.Select(static _ => FreePorts.NextPair())] : [];
+        nodes = [.. setups.Select((setup, i) => new NodeProcess(contender.Program, Configure(setup, i)))];
+
+        NodeSetup Configure(NodeSetup setup, int index)
+        {
+            IEnumerable<KeyValuePair<string, string>> all =
+            [
+                .. contender.Settings(tier),
+                .. Always,
+                .. beside,
+                .. isEncrypted ? EncryptedListener.Settings(setup.Port, encryptedPorts[index]) : [],
+                .. isEncrypted && count > 1 ? EncryptedListener.BetweenNodes : [],
+            ];
+            return setup with
+            {
+                ByPropertiesFile = isEncrypted,
+                Settings = all.Reverse().DistinctBy(static each => each.Key).ToDictionary(),
+            };
+        }
     }
 
     public Contender Contender { get; }
@@ -51,7 +55,16 @@ internal sealed class BrokerUnderTest : IAsyncDisposable
     public IPEndPoint EndPoint => nodes[0].EndPoint;
 
     /// <summary>Where the only node also listens, with TLS; null: nowhere.</summary>
-    public TlsEndPoint? Encrypted { get; }
+    public TlsEndPoint? Encrypted => encryptedPorts is [var port] ? new TlsEndPoint(port) : null;
+
+    /// <summary>Gets where the nodes listen with TLS.</summary>
+    public string EncryptedBootstrap => string.Join(',', encryptedPorts.Select(static port => $"127.0.0.1:{port}"));
+
+    /// <summary>Gets the processes of the running nodes.</summary>
+    public IReadOnlyList<int> ProcessIds => [.. Running.SelectMany(static node => ProcessTree.Members(node.ProcessId))];
+
+    /// <summary>Gets or sets whether the warm-up ended before the JIT compiler rested.</summary>
+    public bool WasCompiling { get; set; }
 
     /// <summary>A node by its id, which is 1 for the only one.</summary>
     public IPEndPoint EndPointOf(int id) => nodes[id - 1].EndPoint;
@@ -97,16 +110,16 @@ internal sealed class BrokerUnderTest : IAsyncDisposable
     /// <param name="tier">When a write counts.</param>
     /// <param name="nodes">How many nodes there are.</param>
     /// <param name="beside">Configuration beside that of the tier; null: none.</param>
-    /// <param name="encrypted">Where the only node also listens, with TLS; null: nowhere.</param>
+    /// <param name="isEncrypted">Whether the nodes also listen with TLS. Those of a cluster then use it between them.</param>
     public static async Task<BrokerUnderTest> StartAsync(
         Contender contender,
         FlushTier tier,
         int nodes = 1,
         IReadOnlyDictionary<string, string>? beside = null,
-        TlsEndPoint? encrypted = null
+        bool isEncrypted = false
     )
     {
-        var broker = new BrokerUnderTest(contender, tier, nodes, beside ?? new Dictionary<string, string>(), encrypted);
+        var broker = new BrokerUnderTest(contender, tier, nodes, beside ?? new Dictionary<string, string>(), isEncrypted);
         try
         {
             await Task.WhenAll(broker.nodes.Select(node => contender.Program.PrepareAsync(node.Setup, CancellationToken.None)));
@@ -123,6 +136,29 @@ internal sealed class BrokerUnderTest : IAsyncDisposable
             await broker.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Suspends all nodes when they have finished their deletions, so that they use no CPU time while another broker runs.</summary>
+    public async Task SuspendAsync()
+    {
+        try
+        {
+            await SettleAsync(TimeSpan.Zero);
+        }
+        finally
+        {
+            foreach (NodeProcess node in Running)
+                node.Suspend();
+        }
+    }
+
+    /// <summary>Lets all nodes go on, and waits until the elections and fencings that their pause has caused are over.</summary>
+    public async Task ResumeAsync()
+    {
+        foreach (NodeProcess node in Running)
+            node.Resume();
+        await Task.Delay(Limits.Resumption);
+        await ClusterJoin.WaitAsync(nodes, Bootstrap);
     }
 
     /// <summary>Kills one node of a cluster.</summary>

@@ -4,7 +4,7 @@ using Moldau.Processes;
 
 namespace Moldau.Load.Compare.Brokers;
 
-/// <summary>Waits until several nodes have found each other.</summary>
+/// <summary>Waits until several nodes have found each other, and all their replicas are in sync.</summary>
 internal static class ClusterJoin
 {
     /// <exception cref="ProgramFailedException">A node exited, or they took too long.</exception>
@@ -12,7 +12,7 @@ internal static class ClusterJoin
     {
         long began = Stopwatch.GetTimestamp();
         await using var client = KafkaClient.Create(ClientOptions.For(bootstrap) with { OperationTimeout = Limits.JoinAnswer });
-        while (await CountAsync(client) < nodes.Count)
+        while (!await IsWholeAsync(client, nodes.Count))
         {
             if (nodes.FirstOrDefault(node => !node.IsRunning) is { } ended)
                 throw new ProgramFailedException($"{ended.Program.Name} exited before the cluster was complete:\n{ended.Log}");
@@ -22,15 +22,18 @@ internal static class ClusterJoin
         }
     }
 
-    private static async Task<int> CountAsync(KafkaClient client)
+    private static async Task<bool> IsWholeAsync(KafkaClient client, int nodes)
     {
         try
         {
-            return (await client.Admin.Cluster.DescribeAsync()).Brokers.Count;
+            return (await client.Admin.Cluster.DescribeAsync()).Brokers.Count == nodes
+                && (await client.Admin.Topics.ListAsync())
+                    .SelectMany(static topic => topic.Partitions)
+                    .All(static partition => partition.LeaderId >= 0 && partition.Isr.Count == partition.Replicas.Count);
         }
         catch (KafkaException)
         {
-            return 0;
+            return false;
         }
     }
 }

@@ -24,12 +24,18 @@ internal sealed class Contender
 
     public NodeProgram Program { get; }
 
+    /// <summary>Gets whether it is the program under test, and not the one that it is compared with.</summary>
     public bool IsOurs { get; private init; }
 
-    public static Contender Moldau(string executable) =>
-        new("moldau", new MoldauProgram(executable), new Dictionary<string, string> { ["moldau.durability"] = "pagecache" }, Nothing)
+    public static Contender Moldau(string executable, bool isBaseline = false) =>
+        new(
+            isBaseline ? "baseline" : "moldau",
+            new MoldauProgram(executable),
+            new Dictionary<string, string> { ["moldau.durability"] = "pagecache" },
+            Nothing
+        )
         {
-            IsOurs = true,
+            IsOurs = !isBaseline,
         };
 
     /// <summary>What <c>flush.messages=1</c> is for a topic, for all topics.</summary>

@@ -42,7 +42,8 @@ internal static class ProcessTree
     /// <summary>The most that was ever resident, in bytes; of several processes the sum of what each had at most.</summary>
     public static long PeakBytes(int processId) => Members(processId).Sum(id => KibibytesOf(id, "VmHWM")) * 1024;
 
-    private static List<int> Members(int root)
+    /// <summary>Returns a process and its descendants.</summary>
+    public static List<int> Members(int root)
     {
         var parents = new Dictionary<int, int>();
         foreach (string folder in Directory.EnumerateDirectories("/proc"))

@@ -9,6 +9,8 @@ internal sealed class TestTopic : IAsyncDisposable
 {
     private const int ReplicasMax = 3;
 
+    private static int names;
+
     private readonly BrokerUnderTest broker;
     private readonly int[] leaders;
 
@@ -29,6 +31,9 @@ internal sealed class TestTopic : IAsyncDisposable
 
     /// <summary>Where the leader of a partition was when the topic was made.</summary>
     public System.Net.IPEndPoint LeaderOf(int partition) => broker.EndPointOf(leaders[partition]);
+
+    /// <summary>Returns a name that no earlier topic had, which a broker could still be deleting.</summary>
+    public static string Unique(string prefix) => $"{prefix}-{Interlocked.Increment(ref names)}";
 
     /// <summary>
     /// Makes it and waits until every partition is led. In a cluster it has three replicas, two of which must be in sync.

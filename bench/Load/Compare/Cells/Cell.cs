@@ -1,4 +1,5 @@
 using Moldau.Load.Compare.Brokers;
+using Moldau.Load.Compare.Runs;
 
 namespace Moldau.Load.Compare.Cells;
 
@@ -26,6 +27,9 @@ internal abstract class Cell(string name, string what, IReadOnlyList<Figure> fig
     public virtual bool NeedsPeer => true;
 }
 
+/// <summary>Puts a load on a broker for one round of its warm-up.</summary>
+internal delegate Task WarmupLoad(BrokerUnderTest broker, CellScale scale);
+
 /// <summary>A cell that shares one running and warm broker with others of its tier.</summary>
 internal abstract class ServedCell(string name, string what, FlushTier tier, IReadOnlyList<Figure> figures) : Cell(name, what, figures)
 {
@@ -33,6 +37,12 @@ internal abstract class ServedCell(string name, string what, FlushTier tier, IRe
 
     /// <summary>How many nodes the broker has.</summary>
     public int Nodes { get; init; } = 1;
+
+    /// <summary>Gets whether the nodes use TLS.</summary>
+    public virtual bool IsEncrypted => false;
+
+    /// <summary>Gets the load that makes a broker compile what the cell needs. Equal loads of several cells run once.</summary>
+    public virtual WarmupLoad WarmUp => Warmup.ReplayAsync;
 
     // Clusters take long to start.
     public override bool IsDefault => Nodes == 1;

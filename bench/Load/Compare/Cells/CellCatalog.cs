@@ -12,6 +12,9 @@ internal static class CellCatalog
     /// <summary>The name that chooses the cells of the published results.</summary>
     public const string Headline = "headline";
 
+    /// <summary>The name that chooses a cell for each part of the data path, to compare two builds.</summary>
+    public const string DataPath = "data-path";
+
     private const int BigBatch = 256 * 1024,
         BigRecord = 1024,
         SmallBatch = 8 * 1024,
@@ -29,6 +32,9 @@ internal static class CellCatalog
 
     public static IReadOnlyList<Cell> All { get; } =
     [
+        new EverydayCell(EverydayCell.OneNode),
+        new ProductionCell { Nodes = 3 },
+        new EverydayCell(EverydayCell.ThreeNodes) { Nodes = 3 },
         Big("produce-big-1-acks1", 1, 1, FlushTier.PageCache),
         Big("produce-big-1-all", 1, -1, FlushTier.PageCache),
         Big("produce-big-50-acks1", 50, 1, FlushTier.PageCache),
@@ -116,6 +122,7 @@ internal static class CellCatalog
         ),
         new DefaultsCell(),
         .. WidthCatalog.All,
+        new MemoryCell("memory-defaults", "resident memory after the cells above", FlushTier.Defaults, [new("MB under load")]),
         .. Clients(),
         new LatencyCell(
             "t1-latency",
@@ -144,30 +151,28 @@ internal static class CellCatalog
     /// <summary>The cells of the README and of bench/RESULTS.md, which <see cref="Headline"/> chooses.</summary>
     private static readonly string[] HeadlineCells =
     [
+        EverydayCell.OneNode,
+        EverydayCell.ThreeNodes,
+        "production",
         "librdkafka-produce-big",
-        "librdkafka-produce-small",
         "librdkafka-consume-big",
-        "java-produce-big",
-        "java-produce-small",
-        "java-consume-big",
         "producer-perf",
-        "wide",
-        "slow-disk",
-        "rebalance",
-        "cluster-java",
-        "cluster-librdkafka",
-        "cluster-produce-big",
-        "cluster-one-record",
-        "cluster-wide",
-        "cluster-wide-pagecache",
+        "wide-full",
+        "wide-full-pagecache",
+        "memory-defaults",
+        "start",
+    ];
+
+    private static readonly string[] DataPathCells =
+    [
         "produce-big-1-all",
         "produce-small",
         "one-record-100",
         "consume-big",
-        "end-to-end-10k",
-        "memory",
-        "start",
-        "partitions-100k",
+        "wide-full",
+        "wide-full-pagecache",
+        "cluster-produce-big",
+        "failover-kill-broker",
     ];
 
     private static IReadOnlyList<Figure> BigFigures => [new(Throughput), new(Cost)];
@@ -178,8 +183,12 @@ internal static class CellCatalog
     {
         if (names.Count == 0)
             return [.. All.Where(cell => cell.IsDefault && Drives(driver, cell))];
-        if (names is [Headline])
-            names = HeadlineCells;
+        names = names switch
+        {
+            [Headline] => HeadlineCells,
+            [DataPath] => DataPathCells,
+            _ => names,
+        };
         foreach (string name in names)
             if (!All.Any(cell => Matches(cell, name)))
                 throw new Startup.LoadUsageException($"no cell \"{name}\"; there are {string.Join(", ", All.Select(cell => cell.Name))}");

@@ -19,8 +19,11 @@ internal sealed record CellScale
     /// <summary>How long a load runs that has to include a checkpoint and the system's writeback.</summary>
     public required TimeSpan CheckpointTime { get; init; }
 
-    /// <summary>How long a broker is warmed before its first cell.</summary>
+    /// <summary>How long a load runs in one round of a warm-up.</summary>
     public required TimeSpan Warmup { get; init; }
+
+    /// <summary>The time after which no further round of a warm-up begins.</summary>
+    public TimeSpan WarmupMax { get; init; }
 
     /// <summary>How long a broker is left alone before its idle memory is read.</summary>
     public required TimeSpan Idle { get; init; }
@@ -75,6 +78,16 @@ internal sealed record CellScale
             IdleConnections = 5000,
             GroupMembers = 10,
             Soak = soak,
+        };
+
+    /// <summary>Returns the same with times so short that three runs of the headline cells take 20 minutes on two cores.</summary>
+    public CellScale Shortened() =>
+        this with
+        {
+            LatencyTime = TimeSpan.FromSeconds(5),
+            Warmup = TimeSpan.FromSeconds(5),
+            Idle = TimeSpan.FromSeconds(3),
+            DiskCalmWait = TimeSpan.FromSeconds(3),
         };
 
     /// <summary>Enough to see that a cell works.</summary>

@@ -30,7 +30,7 @@ internal sealed class ConnectionsCell()
     public override async Task<double[]> MeasureAsync(Contender contender, CellScale scale)
     {
         await using BrokerUnderTest broker = await BrokerUnderTest.StartAsync(contender, Tier);
-        await Warmup.RunAsync(broker, scale.Warmup);
+        await Warmup.RunAsync(broker, scale, [Warmup.ReplayAsync]);
         await broker.SettleAsync(scale.DiskCalmWait);
         TestTopic topic = await TestTopic.CreateAsync(broker, Name, Partitions);
         var load = new BusyLoad(topic, BatchTemplate.OfCount(1, RecordBytes), new PartitionLedger(Partitions), scale.LatencyTime);

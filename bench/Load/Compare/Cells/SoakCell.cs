@@ -37,7 +37,7 @@ internal sealed class SoakCell()
     public override async Task<double[]> MeasureAsync(Contender contender, CellScale scale)
     {
         await using BrokerUnderTest broker = await BrokerUnderTest.StartAsync(contender, Tier, beside: Often);
-        await Warmup.RunAsync(broker, scale.Warmup);
+        await Warmup.RunAsync(broker, scale, [Warmup.ReplayAsync]);
         await broker.SettleAsync(scale.DiskCalmWait);
         BatchTemplate template = BatchTemplate.OfKeys(RecordsPerRequest, RecordBytes);
         string segment = (16 << 20).ToString(CultureInfo.InvariantCulture),

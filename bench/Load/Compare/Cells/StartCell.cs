@@ -8,7 +8,7 @@ namespace Moldau.Load.Compare.Cells;
 internal sealed class StartCell()
     : LifeCell(
         "start",
-        "start of the process on an empty folder to the first acknowledged record; memory after a minute of idle time",
+        "start of the process on an empty folder to the first acknowledged record; memory when it is then idle",
         [new("ms to the first record"), new("MB idle")]
     )
 {

@@ -23,12 +23,8 @@ internal sealed class TlsCell()
 
     public override async Task<double[]> MeasureAsync(Contender contender, CellScale scale)
     {
-        await using BrokerUnderTest broker = await BrokerUnderTest.StartAsync(
-            contender,
-            Tier,
-            encrypted: new TlsEndPoint(FreePorts.NextPair())
-        );
-        await Warmup.RunAsync(broker, scale.Warmup);
+        await using BrokerUnderTest broker = await BrokerUnderTest.StartAsync(contender, Tier, isEncrypted: true);
+        await Warmup.RunAsync(broker, scale, [Warmup.ReplayAsync]);
         BatchTemplate batch = BatchTemplate.OfBytes(BatchBytes, RecordBytes);
         await using TestTopic topic = await TestTopic.CreateAsync(broker, Name, Partitions);
         var ledger = new PartitionLedger(Partitions);

@@ -12,6 +12,12 @@ internal sealed record CellResult
     /// <summary>Each run's values of Apache Kafka; a run that is void is null. Empty when it was not measured.</summary>
     public required IReadOnlyList<double[]?> Peers { get; init; }
 
+    /// <summary>Gets whether the warm-up of Moldau ended before its JIT compiler rested.</summary>
+    public bool OursWasCompiling { get; init; }
+
+    /// <summary>Gets the same for Apache Kafka.</summary>
+    public bool PeerWasCompiling { get; init; }
+
     /// <summary>Why runs are void.</summary>
     public IReadOnlyList<string> Voids { get; init; } = [];
 

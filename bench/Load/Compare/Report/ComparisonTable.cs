@@ -11,43 +11,101 @@ internal static class ComparisonTable
     /// <summary>The memory of Kafka's server, as its own start script gives it.</summary>
     public const string KafkaHeap = "-Xmx1G -Xms1G";
 
-    /// <summary>Returns a table for each driver and tier: stock clients first, and first the defaults.</summary>
+    /// <summary>Follows the figures of a broker whose JIT compiler did not rest.</summary>
+    public const string CompilingMark = " †";
+
+    /// <summary>Returns the table of everyday load, and one for each driver and tier: stock clients first, and first the defaults.</summary>
     /// <param name="results">What the cells gave.</param>
     /// <param name="cells">All cells, in the order of their rows.</param>
     /// <param name="measured">The machine, its state and the commit.</param>
     /// <param name="peerVersion">The version of Apache Kafka; null if it was not measured.</param>
+    /// <param name="baseline">The other build of Moldau that was measured instead; null if there was none.</param>
     public static string Render(
         IReadOnlyDictionary<string, CellResult> results,
         IReadOnlyList<Cell> cells,
         string measured,
-        string? peerVersion
+        string? peerVersion,
+        string? baseline = null
     )
     {
         var text = new StringBuilder();
-        int runs = results.Values.Max(static result => result.Ours.Count);
-        string peer = peerVersion == null ? "without Apache Kafka" : $"Apache Kafka {peerVersion} with {KafkaHeap}";
+        int runs = results.Values.Max(static result => Math.Max(result.Ours.Count, result.Peers.Count));
+        string peer =
+            baseline != null ? $"the baseline is {baseline}"
+            : peerVersion == null ? "without Apache Kafka"
+            : $"Apache Kafka {peerVersion} with {KafkaHeap}";
         text.AppendLine(CultureInfo.InvariantCulture, $"Measured {(runs == 1 ? "once" : $"{runs} times")} on {measured}; {peer}.");
         Cell[] shown = [.. cells.Where(cell => results.ContainsKey(cell.Name))];
+        Cell[] everyday = baseline == null ? [.. shown.OfType<EverydayCell>()] : [];
+        if (everyday.Length > 0)
+            AddEveryday(text, everyday[0], results);
         foreach (
-            var table in shown.GroupBy(static cell => (IsReplayed: !cell.HasStockClients, cell.Tier)).OrderBy(static table => table.Key)
+            var table in shown
+                .Except(everyday)
+                .GroupBy(static cell => (IsReplayed: !cell.HasStockClients, cell.Tier))
+                .OrderBy(static table => table.Key)
         )
         {
-            text.AppendLine()
+            text.Append(CultureInfo.InvariantCulture, $"\n### {(table.Key.IsReplayed ? "Benchmark drivers" : "Stock clients")}, ")
+                .Append(CultureInfo.InvariantCulture, $"{table.Key.Tier.Describe()}\n\n")
                 .AppendLine(
                     CultureInfo.InvariantCulture,
-                    $"## {(table.Key.IsReplayed ? "Benchmark drivers" : "Stock clients")}, {table.Key.Tier.Describe()}"
+                    $"| cell | figure | Moldau | {(baseline == null ? "Apache Kafka" : "baseline")} | ratio |"
                 )
-                .AppendLine()
-                .AppendLine("| cell | figure | Moldau | Apache Kafka | ratio |")
                 .AppendLine("|---|---|---:|---:|---:|");
             foreach (Cell cell in table)
                 AddRows(text, cell, results);
         }
 
         foreach (Cell cell in shown)
-        foreach (string reason in results[cell.Name].Voids)
-            text.AppendLine().AppendLine(CultureInfo.InvariantCulture, $"**Void**: {cell.Name}, {reason}");
-        return text.ToString();
+            AddRemarks(text, cell.Name, results[cell.Name], runs);
+        return WithFootnote(text.ToString());
+    }
+
+    /// <summary>Adds the explanation of <see cref="CompilingMark"/> to a text that has one.</summary>
+    public static string WithFootnote(string text) =>
+        text.Contains(CompilingMark, StringComparison.Ordinal)
+            ? text
+                + FormattableString.Invariant(
+                    $"\n† The broker's JIT compiler still had more than {100 * Limits.CompilerShareAtRest:0} % of its CPU time when the warm-up ended. With more time or cores, it does better.\n"
+                )
+            : text;
+
+    // Three Moldau nodes are compared with the one Kafka broker too.
+    private static void AddEveryday(StringBuilder text, Cell cell, IReadOnlyDictionary<string, CellResult> results)
+    {
+        CellResult? one = results.GetValueOrDefault(EverydayCell.OneNode),
+            three = results.GetValueOrDefault(EverydayCell.ThreeNodes);
+        text.Append(
+                CultureInfo.InvariantCulture,
+                $"\n### Everyday load\n\n`{EverydayCell.OneNode}`, `{EverydayCell.ThreeNodes}`: {cell.What}.\n\n"
+            )
+            .AppendLine("| figure | one Kafka broker | one Moldau node | ratio | three Moldau nodes | ratio |")
+            .AppendLine("|---|---:|---:|---:|---:|---:|");
+        foreach (Figure figure in cell.Figures)
+        {
+            double?[] peers = one?.PeersOf(figure.Name) ?? [];
+            text.Append(CultureInfo.InvariantCulture, $"| {figure.Name} | {Show(peers, one?.PeerWasCompiling)} |");
+            foreach (CellResult? result in (CellResult?[])[one, three])
+            {
+                double?[] ours = result?.OursOf(figure.Name) ?? [];
+                text.Append(
+                    CultureInfo.InvariantCulture,
+                    $" {Show(ours, result?.OursWasCompiling)} | {Show(Spread.OfRatios(ours, peers))} |"
+                );
+            }
+
+            text.AppendLine();
+        }
+    }
+
+    private static void AddRemarks(StringBuilder text, string cell, CellResult result, int runs)
+    {
+        int done = ((int[])[result.Ours.Count, result.Peers.Count]).Where(static count => count > 0).Min();
+        if (done < runs)
+            text.AppendLine().AppendLine(CultureInfo.InvariantCulture, $"`{cell}` has only {done} of {runs} runs.");
+        foreach (string reason in result.Voids)
+            text.AppendLine().AppendLine(CultureInfo.InvariantCulture, $"**Void**: {cell}, {reason}");
     }
 
     private static void AddRows(StringBuilder text, Cell cell, IReadOnlyDictionary<string, CellResult> results)
@@ -59,10 +117,12 @@ internal static class ComparisonTable
         {
             double?[] ours = result.OursOf(figure.Name),
                 others = Others(figure, result, results);
-            Spread? our = Spread.Of(ours),
-                ratio = Spread.OfRatios(ours, others);
-            string peer = figure.AgainstOurs == null ? Show(Spread.Of(others)) : "–";
-            text.AppendLine(CultureInfo.InvariantCulture, $"| {title} | {figure.Name} | {Show(our)} | {peer} | {Show(ratio)} |");
+            string our = Show(ours, result.OursWasCompiling),
+                peer = figure.AgainstOurs == null ? Show(others, result.PeerWasCompiling) : "–";
+            text.AppendLine(
+                CultureInfo.InvariantCulture,
+                $"| {title} | {figure.Name} | {our} | {peer} | {Show(Spread.OfRatios(ours, others))} |"
+            );
             title = "";
         }
     }
@@ -74,6 +134,9 @@ internal static class ComparisonTable
             { Against: var (cell, name) } => results.GetValueOrDefault(cell)?.PeersOf(name) ?? [],
             _ => result.PeersOf(figure.Name),
         };
+
+    private static string Show(double?[] runs, bool? wasCompiling) =>
+        Spread.Of(runs) is { } spread ? Show(spread) + (wasCompiling == true ? CompilingMark : "") : "–";
 
     private static string Show(Spread? spread) =>
         spread == null || double.IsNaN(spread.Median) ? "–"

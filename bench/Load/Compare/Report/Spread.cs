@@ -6,7 +6,7 @@ internal sealed record Spread(double Median, double Min, double Max)
     /// <summary>Of the values that are there; null when none is.</summary>
     public static Spread? Of(IEnumerable<double?> values)
     {
-        double[] sorted = [.. values.OfType<double>().Order()];
+        double[] sorted = [.. values.OfType<double>().Where(double.IsFinite).Order()];
         if (sorted.Length == 0)
             return null;
         double median =

@@ -7,52 +7,89 @@ using Moldau.Processes;
 
 namespace Moldau.Load.Compare.Runs;
 
-/// <summary>Runs cells with each contender: those that share a broker together, the others one by one.</summary>
+/// <summary>
+/// Runs cells with each contender. Those that can share a broker do: it is started and warmed up once for all their runs, and suspended while
+/// the other contender is measured.
+/// </summary>
 internal sealed class Comparison(IReadOnlyList<Contender> contenders, IReadOnlyList<Cell> cells, CellScale scale, RunLog log)
 {
+    // The broker that is not suspended.
+    private BrokerUnderTest? active;
+
     /// <param name="runs">How often each cell is measured with each contender.</param>
-    /// <param name="onRun">Told after each run how many there were: a long comparison that is broken off keeps what it has.</param>
-    public async Task RunAsync(int runs, Action<int> onRun)
+    public async Task RunAsync(int runs)
     {
-        for (int run = 0; run < runs; run++)
+        foreach (var together in cells.OfType<ServedCell>().GroupBy(static cell => (cell.Tier, cell.Nodes, cell.IsEncrypted)))
+            await ServeAsync([.. together], runs);
+        foreach (LifeCell cell in cells.OfType<LifeCell>())
         {
-            foreach (
-                IGrouping<(FlushTier Tier, int Nodes), ServedCell> together in cells
-                    .OfType<ServedCell>()
-                    .GroupBy(cell => (cell.Tier, cell.Nodes))
-            )
-            foreach (Contender contender in RunOrder.Of(contenders, run))
-                await ServeAsync(contender, together.Key, [.. together.Where(cell => contender.IsOurs || cell.NeedsPeer)], run);
-            foreach (LifeCell cell in cells.OfType<LifeCell>())
-            foreach (Contender contender in RunOrder.Of(contenders, run).Where(each => each.IsOurs || cell.NeedsPeer))
-                await AttemptAsync(cell, contender, run, () => cell.MeasureAsync(contender, scale));
-            onRun(run + 1);
+            for (int run = 0; run < runs; run++)
+            {
+                foreach (Contender contender in RunOrder.Of(contenders, run).Where(each => Runs(each, cell)))
+                    await AttemptAsync([cell], contender, run, async () =>
+                        log.Add(cell, contender, run, await cell.MeasureAsync(contender, scale), wasCompiling: false)
+                    );
+            }
         }
     }
 
-    private async Task ServeAsync(Contender contender, (FlushTier Tier, int Nodes) how, ServedCell[] served, int run)
+    // Cells that have a broker to themselves and need no peer may run the node inside this process, which is not the baseline.
+    private static bool Runs(Contender contender, Cell cell) =>
+        contender.IsOurs || cell.NeedsPeer || (cell is ServedCell && contender.Program is MoldauProgram);
+
+    private async Task ServeAsync(ServedCell[] together, int runs)
     {
-        if (served.Length == 0)
-            return;
-        Console.WriteLine($"{contender.Name}, {how.Tier.Describe()}, {how.Nodes} node{(how.Nodes == 1 ? "" : "s")}");
+        List<BrokerUnderTest> started = [],
+            warm = [];
         try
         {
-            await using BrokerUnderTest broker = await BrokerUnderTest.StartAsync(contender, how.Tier, how.Nodes);
-            await Warmup.RunAsync(broker, scale.Warmup);
-            foreach (ServedCell cell in served)
-                await AttemptAsync(cell, contender, run, () => MeasureUndisturbedAsync(cell, broker));
+            foreach (Contender contender in contenders.Where(each => CellsOf(each).Length > 0))
+                await AttemptAsync(CellsOf(contender), contender, 0, () => StartAsync(contender, CellsOf(contender)));
+            for (int run = 0; run < runs; run++)
+            {
+                // The last one that was warmed up begins.
+                foreach (BrokerUnderTest broker in RunOrder.Of(warm, run + 1))
+                foreach (ServedCell cell in CellsOf(broker.Contender))
+                    await AttemptAsync([cell], broker.Contender, run, async () =>
+                        log.Add(cell, broker.Contender, run, await MeasureUndisturbedAsync(cell, broker), broker.WasCompiling)
+                    );
+            }
         }
-        catch (Exception failure) when (IsVoid(failure))
+        finally
         {
-            foreach (ServedCell cell in served)
-                log.AddVoid(cell, contender, run, failure.Message);
+            active = null;
+            foreach (BrokerUnderTest broker in started)
+                await broker.DisposeAsync();
         }
+
+        ServedCell[] CellsOf(Contender contender) => [.. together.Where(cell => Runs(contender, cell))];
+
+        async Task StartAsync(Contender contender, ServedCell[] served)
+        {
+            (FlushTier tier, int nodes) = (served[0].Tier, served[0].Nodes);
+            Console.WriteLine($"{contender.Name}, {tier.Describe()}, {nodes} node{(nodes == 1 ? "" : "s")}");
+            await TurnToAsync(null);
+            started.Add(active = await BrokerUnderTest.StartAsync(contender, tier, nodes, isEncrypted: served[0].IsEncrypted));
+            await Warmup.RunAsync(active, scale, [.. served.Select(static cell => cell.WarmUp).Distinct()]);
+            warm.Add(active);
+        }
+    }
+
+    private async Task TurnToAsync(BrokerUnderTest? next)
+    {
+        if (active == next)
+            return;
+        (BrokerUnderTest? former, active) = (active, null);
+        await (former?.SuspendAsync() ?? Task.CompletedTask);
+        active = next;
+        await (next?.ResumeAsync() ?? Task.CompletedTask);
     }
 
     // While the host gives the processors to others, all figures are theirs: the cell is measured again, and what was disturbed least
     // counts.
     private async Task<double[]> MeasureUndisturbedAsync(ServedCell cell, BrokerUnderTest broker)
     {
+        await TurnToAsync(broker);
         (double Disturbed, double[] Values) best = (double.MaxValue, []);
         for (int attempt = 0; attempt < scale.Attempts && best.Disturbed > Limits.StolenPercentMax; attempt++)
         {
@@ -72,15 +109,16 @@ internal sealed class Comparison(IReadOnlyList<Contender> contenders, IReadOnlyL
     }
 
     // The one place where a load that cannot be carried out, or a broker that fails, becomes a void run.
-    private async Task AttemptAsync(Cell cell, Contender contender, int run, Func<Task<double[]>> measure)
+    private async Task AttemptAsync(Cell[] affected, Contender contender, int run, Func<Task> measure)
     {
         try
         {
-            log.Add(cell, contender, run, await measure());
+            await measure();
         }
         catch (Exception failure) when (IsVoid(failure))
         {
-            log.AddVoid(cell, contender, run, failure.Message);
+            foreach (Cell cell in affected)
+                log.AddVoid(cell, contender, run, failure.Message);
         }
     }
 
