@@ -36,14 +36,15 @@ internal sealed class MonitoringServer : IAsyncDisposable
         {
             "/metrics" => SendMetricsAsync(reply),
             "/health/live" => reply.SendAsync(200, "live\n"),
-            "/health/ready" => SendReadinessAsync(reply),
+            "/health/ready" => SendReadinessAsync(reply, excludesDisks: request.Query == "exclude=disks"),
             "/" => reply.SendAsync(200, Paths),
             _ => reply.SendAsync(404, Paths),
         };
 
-    private async Task SendReadinessAsync(HttpReply reply)
+    // A query and not a path, so that a probe also works with the image of an earlier release.
+    private async Task SendReadinessAsync(HttpReply reply, bool excludesDisks)
     {
-        IReadOnlyList<string> problems = await monitor.FindProblemsAsync();
+        IReadOnlyList<string> problems = await monitor.FindProblemsAsync(excludesDisks);
         if (problems.Count == 0)
             await reply.SendAsync(200, "ready\n");
         else

@@ -1,3 +1,4 @@
+using Moldau.Broker.Tests.Metrics;
 using Moldau.Broker.Tests.Node;
 using Moldau.Broker.Tests.Partitions;
 using Moldau.Broker.Tests.Scheduling;
@@ -78,6 +79,36 @@ public sealed class SuspensionTests
                 await ProduceAsync(cluster, i);
             await UntilAsync(cluster, partition => partition.Isr.Length == 3);
         });
+
+    [Fact]
+    public void A_node_whose_disk_is_full_is_not_ready_but_gets_traffic_also_after_a_restart() =>
+        ClusterWorld.Run(
+            1,
+            3,
+            0,
+            async cluster =>
+            {
+                cluster.Machines[2].Disk.CapacityBytes = 8 * 1024 * 1024;
+                await cluster.StartAllAsync(1, 2, 3);
+                await CreateAsync(cluster);
+                for (int i = 0; i < 100; i++)
+                    await ProduceAsync(cluster, i % Partitions);
+                await AssertOnlyGetsTrafficAsync();
+
+                await cluster.StopAsync(3);
+                await cluster.StartAsync(3);
+                await AssertOnlyGetsTrafficAsync();
+
+                async Task AssertOnlyGetsTrafficAsync()
+                {
+                    await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromSeconds(10));
+                    var http = new HttpClientOfWorld(cluster.World.Driver.Transport, "node3", 9404);
+                    Assert.Contains("is full", (await http.GetAsync("/health/ready")).Body, StringComparison.Ordinal);
+                    Assert.Equal((200, "ready\n"), await http.GetAsync("/health/ready?exclude=disks"));
+                }
+            },
+            ("moldau.metrics.listener", "node{id}:9404")
+        );
 
     [Fact]
     public void A_node_whose_disk_hangs_gives_up_the_replicas_on_it() => ClusterWorld.Run(5, 3, 0, async cluster =>

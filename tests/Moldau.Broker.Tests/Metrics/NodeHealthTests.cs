@@ -76,6 +76,7 @@ public sealed class NodeHealthTests
             }
         );
         Assert.Equal("1 partitions have not caught up with their leaders since the start: t-0", Assert.Single(health.Problems()));
+        Assert.Equal(health.Problems(), health.Problems(excludesDisks: true));
         PublishIsr(1, 2);
         PublishIsr(2);
         Assert.Empty(health.Problems());

@@ -22,6 +22,7 @@ internal sealed class NodeHealth(NodeContext node, bool isBroker, Func<NodeState
 
     private readonly int nodeId = node.Options.NodeId;
     private volatile bool hasCaughtUp;
+    private volatile bool hadDiskProblem;
 
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
@@ -32,29 +33,36 @@ internal sealed class NodeHealth(NodeContext node, bool isBroker, Func<NodeState
     }
 
     /// <summary>Returns why the node is not ready, one sentence for each reason; empty if it is ready.</summary>
-    public IReadOnlyList<string> Problems()
+    /// <param name="excludesDisks">
+    /// Whether the question is only if clients should be sent here. A node with a full volume still serves consumers, and those who make
+    /// room, although its replicas cannot catch up. Disks then count only if none can be read.
+    /// </param>
+    public IReadOnlyList<string> Problems(bool excludesDisks = false)
     {
         if (state() == NodeState.Starting)
             return ["the node is starting: it opens its logs and joins the cluster"];
         if (state() == NodeState.Stopping)
             return ["the node is stopping"];
+        IReadOnlyList<LogDirectory> all = directories();
+        string[] disks = [.. all.Select(ProblemOf).OfType<string>()];
+        // Remembered, so that the nodes do not all drop out while they catch up after their volumes have grown.
+        if (disks.Length > 0)
+            hadDiskProblem = true;
         List<string> problems = [];
         if (isBroker)
-            AddBrokerProblems(problems);
-        foreach (LogDirectory directory in directories())
-        {
-            if (directory.IsOffline)
-                problems.Add($"log directory {directory.Path} is offline: {directory.Failure?.Message}");
-            else if (directory.IsHanging)
-                problems.Add($"the disk of log directory {directory.Path} does not answer, and records are refused");
-            else if (directory.IsFull)
-                problems.Add($"the volume of log directory {directory.Path} is full, and records are refused");
-        }
-
+            AddBrokerProblems(problems, awaitsReplicas: !hasCaughtUp && !(excludesDisks && hadDiskProblem));
+        if (!excludesDisks || all.All(static directory => directory.IsOffline || directory.IsHanging))
+            problems.AddRange(disks);
         return problems;
     }
 
-    private void AddBrokerProblems(List<string> problems)
+    private static string? ProblemOf(LogDirectory directory) =>
+        directory.IsOffline ? $"log directory {directory.Path} is offline: {directory.Failure?.Message}"
+        : directory.IsHanging ? $"the disk of log directory {directory.Path} does not answer, and records are refused"
+        : directory.IsFull ? $"the volume of log directory {directory.Path} is full, and records are refused"
+        : null;
+
+    private void AddBrokerProblems(List<string> problems, bool awaitsReplicas)
     {
         MetadataImage image = node.Metadata.Image;
         if (image.Cluster.Broker(nodeId) is not { } broker)
@@ -65,7 +73,7 @@ internal sealed class NodeHealth(NodeContext node, bool isBroker, Func<NodeState
             problems.Add("the broker is fenced: the controller does not get its heartbeats");
         else if (broker.InControlledShutdown)
             problems.Add("the broker is shutting down");
-        if (hasCaughtUp)
+        if (!awaitsReplicas)
             return;
         string[] behind = [.. Behind(image)];
         if (behind.Length > 0)

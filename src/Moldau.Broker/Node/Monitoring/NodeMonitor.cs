@@ -18,7 +18,12 @@ internal delegate IAsyncDisposable ServeMonitor(NodeMonitor monitor, IListener l
 /// <param name="refresh">Reads what metrics cannot read while they are written, because it comes from disks, other threads or nodes.
 /// Awaited for <see cref="Limits.RefreshTime"/>.</param>
 /// <param name="scheduler">Runs what may block.</param>
-internal sealed class NodeMonitor(NodeMetrics metrics, Func<IReadOnlyList<string>> findProblems, Func<Task> refresh, IScheduler scheduler)
+internal sealed class NodeMonitor(
+    NodeMetrics metrics,
+    Func<bool, IReadOnlyList<string>> findProblems,
+    Func<Task> refresh,
+    IScheduler scheduler
+)
 {
     /// <summary>Size of a part of the metrics, after which it is sent. Bounds the memory of a scrape with many partitions.</summary>
     private const int MetricsPartBytes = 256 * 1024;
@@ -30,10 +35,10 @@ internal sealed class NodeMonitor(NodeMetrics metrics, Func<IReadOnlyList<string
     private WeakReference<TextBuffer>? spare;
 
     /// <inheritdoc cref="NodeHealth.Problems"/>
-    public async Task<IReadOnlyList<string>> FindProblemsAsync()
+    public async Task<IReadOnlyList<string>> FindProblemsAsync(bool excludesDisks)
     {
         IReadOnlyList<string> problems = [];
-        await scheduler.RunBlockingOn(OwnThreads, () => problems = findProblems());
+        await scheduler.RunBlockingOn(OwnThreads, () => problems = findProblems(excludesDisks));
         return problems;
     }
 

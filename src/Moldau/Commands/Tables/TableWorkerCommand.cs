@@ -130,7 +130,7 @@ internal static class TableWorkerCommand
         if (!HttpAddress.TryParse(text, out HttpAddress? address))
             throw new UsageException($"{Metrics.Name} {text}: expected a port, for this machine only, or HOST:PORT");
         IScheduler scheduler = session.Client.Scheduler;
-        var monitor = new NodeMonitor(metrics, static () => [], static () => Task.CompletedTask, scheduler);
+        var monitor = new NodeMonitor(metrics, static _ => [], static () => Task.CompletedTask, scheduler);
         return MonitoringServer.Start(monitor, WebAddress.Listen(address!.Host, address.Port), scheduler, logger);
     }
 }
