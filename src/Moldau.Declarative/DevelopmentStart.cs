@@ -8,7 +8,7 @@ namespace Moldau.Declarative;
 /// <summary>Gives a cluster for tests or development the resources of files that may be those of production.</summary>
 internal sealed class DevelopmentStart
 {
-    private readonly ResourceKind[] kinds;
+    private readonly ResourceFiles files;
 
     /// <summary>Reads the files, so that a mistake starts no node.</summary>
     /// <param name="paths">The files and folders.</param>
@@ -17,8 +17,8 @@ internal sealed class DevelopmentStart
     /// <exception cref="ResourceException">A file is missing or invalid.</exception>
     public DevelopmentStart(IEnumerable<string> paths, ResourceKind? tables, Action<string> warn)
     {
-        kinds = ResourceKind.All(tables ?? new NoTables(warn));
-        new ResourceFiles(kinds, warn).Read(paths);
+        files = new ResourceFiles(ResourceKind.All(tables ?? new NoTables(warn)), warn);
+        files.Read(paths);
     }
 
     /// <summary>Applies the files. Nobody can consent here, so that a cluster with earlier data is never changed in a way that needs it.</summary>
@@ -26,11 +26,13 @@ internal sealed class DevelopmentStart
     public async Task ApplyAsync(ResourceTarget target)
     {
         bool isEmpty = (await target.Admin.Topics.ListAsync(target.Cancellation)).All(static topic => topic.Name.StartsWith('_'));
-        ResourcePlan plan = await new Planner(target) { IsDevelopment = true }.PlanAsync(kinds);
+        ResourcePlan plan = await new Planner(target, files) { IsDevelopment = true }.PlanAsync();
         if (!isEmpty && plan.Risks is [_, ..] risks)
             throw new ResourceException(
                 $"{string.Join('\n', risks)}\nStart without the files and run 'moldau apply', or remove the data directory"
             );
+        foreach (string drift in plan.Drift)
+            target.Warn(drift);
         await plan.ApplyAsync();
     }
 

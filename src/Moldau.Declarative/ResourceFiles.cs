@@ -12,13 +12,24 @@ internal sealed class ResourceFiles(IReadOnlyList<ResourceKind> kinds, Action<st
     /// <summary>The name of standard input among the paths.</summary>
     public const string StandardInput = "-";
 
+    /// <summary>The key that ties the files to a cluster.</summary>
+    public const string PinKey = "cluster";
+
     private readonly YamlReader reader = new();
     private readonly ProblemList problems = new();
-    private readonly StrimziDocuments strimzi = new(secretFolder, warn);
+    private readonly List<(Place Place, string[] Ids)> pins = [];
     private bool hasDocument;
+    private bool hasOwnAcls;
 
-    /// <summary>Gets the patterns of a <see cref="Scope"/> that exclude what the files name as unmanaged.</summary>
-    public IEnumerable<string> Exceptions => strimzi.Unmanaged.Select(static topic => $"!topic:{topic}");
+    public IReadOnlyList<ResourceKind> Kinds => kinds;
+
+    public StrimziDocuments Strimzi { get; } = new(secretFolder, warn);
+
+    /// <summary>Gets the ids of the clusters for which a document is meant, for each that names any.</summary>
+    public IReadOnlyList<(Place Place, string[] Ids)> Pins => pins;
+
+    /// <summary>Gets whether only a <c>KafkaUser</c> can declare an ACL here, so that ACLs belong to their users and not to their resources.</summary>
+    public bool AclsFollowUsers => Strimzi.IsUsed && !hasOwnAcls;
 
     /// <summary>Gets the function that opens standard input; null if the path <c>-</c> is a file.</summary>
     public Func<Stream>? OpenInput { get; init; }
@@ -39,7 +50,7 @@ internal sealed class ResourceFiles(IReadOnlyList<ResourceKind> kinds, Action<st
 
         problems.ThrowIfAny();
         // The output of a command that has failed must not prune everything.
-        if (!hasDocument)
+        if (!hasDocument && !Strimzi.IsUsed)
             throw new ResourceException("the files are empty. To declare nothing, write {}");
     }
 
@@ -80,19 +91,32 @@ internal sealed class ResourceFiles(IReadOnlyList<ResourceKind> kinds, Action<st
 
     private void ReadDocument(YamlValue document)
     {
-        if (StrimziDocuments.IsKubernetes(document))
+        if (StrimziDocuments.ItemsOf(document) is { } items)
+            problems.ForEach(items, ReadDocument);
+        else if (StrimziDocuments.IsKubernetes(document))
+            problems.ForEach(Strimzi.Translate(document), ReadSections);
+        else
         {
-            problems.ForEach(strimzi.Translate(document), ReadDocument);
-            return;
+            hasDocument |= !document.IsEmpty && (document.Entries is not [_] || document.Find(PinKey) is null);
+            hasOwnAcls |= document.Find("acls") is not null;
+            ReadSections(document);
         }
+    }
 
-        hasDocument |= !document.IsEmpty;
+    private void ReadSections(YamlValue document)
+    {
         // As in Compose files, keys that begin with x- only hold anchors.
         YamlValue sections = document with
         {
             Entries = [.. document.AsMap().Where(static entry => !entry.Key.StartsWith("x-", StringComparison.Ordinal))],
         };
-        YamlFields fields = sections.AsFields([.. kinds.SelectMany(static kind => kind.Sections)]);
+        YamlFields fields = sections.AsFields([PinKey, .. kinds.SelectMany(static kind => kind.Sections)]);
+        if (fields.IfGiven(PinKey) is { } pin)
+            pins.Add(
+                pin is { Entries: null, Items: not [] }
+                    ? (pin.Place, [.. pin.AsList().Select(static id => id.AsName())])
+                    : throw pin.Place.Error("expected the id of a cluster, or a list of ids. Its settings belong below 'configs'")
+            );
         problems.ForEach(kinds, kind => kind.Read(fields, problems));
     }
 }

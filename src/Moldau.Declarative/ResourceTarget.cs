@@ -18,6 +18,9 @@ internal sealed record ResourceTarget(KafkaClient Client, CancellationToken Canc
 
     public AdminClient Admin => Client.Admin;
 
+    /// <summary>Gets how messages name the connection.</summary>
+    public string Address { get; init; } = "the broker";
+
     /// <summary>Gets the schema registry; null if there is none.</summary>
     public RegistryCall? Registry { get; init; }
 

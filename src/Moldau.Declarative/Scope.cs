@@ -9,46 +9,56 @@ internal sealed class Scope
 {
     private static readonly string[] Nouns = ["topic", "config", "user", "acl", "role", "quota", "schema", "table"];
 
-    private readonly (bool Excludes, string? Noun, string Names)[] patterns;
+    private readonly Pattern[] patterns;
 
-    /// <exception cref="FormatException">A pattern names an unknown kind, or all patterns exclude.</exception>
+    /// <exception cref="FormatException">A pattern is invalid, or all patterns exclude.</exception>
     public Scope(IEnumerable<string> texts)
+        : this([.. texts.Select(Parse)])
     {
-        patterns = [.. texts.Select(Parse)];
         if (patterns.Length > 0 && patterns.All(static pattern => pattern.Excludes))
             throw new FormatException("a pattern with ! only takes from the others: add one such as '*'");
     }
 
-    public static Scope Nothing { get; } = new([]);
+    private Scope(Pattern[] patterns) => this.patterns = patterns;
+
+    public static Scope Nothing { get; } = new(Array.Empty<string>());
 
     public static Scope Everything { get; } = new(["*"]);
 
+    /// <summary>Returns this scope without some resources.</summary>
+    public Scope Without(IEnumerable<(string Noun, string Name)> resources) =>
+        new([.. patterns, .. resources.Select(static each => new Pattern(Excludes: true, each.Noun, each.Name))]);
+
+    /// <summary>Returns this scope with the exceptions, and only those other patterns that begin with a text.</summary>
+    public Scope Naming(string prefix) =>
+        new(Array.FindAll(patterns, pattern => pattern.Excludes || pattern.Names.StartsWith(prefix, StringComparison.Ordinal)));
+
     /// <summary>Returns whether any resource of a kind may be included.</summary>
-    public bool Reaches(string noun) =>
-        Of(noun).Any(static pattern => !pattern.Excludes) && !Of(noun).Any(static pattern => pattern is { Excludes: true, Names: "*" });
+    public bool Reaches(string noun) => Of(noun).Any(static pattern => !pattern.Excludes) && !Excludes(noun, null);
 
     /// <summary>Returns whether a resource is included. One without a name concerns everybody, and only the pattern <c>*</c> includes it.</summary>
-    public bool Includes(string noun, string? name)
-    {
-        bool[] matching =
-        [
-            .. from pattern in Of(noun)
-            where
-                pattern.Names == "*" || (name is not null && FileSystemName.MatchesSimpleExpression(pattern.Names, name, ignoreCase: false))
-            select pattern.Excludes,
-        ];
-        return matching.Length > 0 && !matching.Contains(true);
-    }
+    public bool Includes(string noun, string? name) => Of(noun).Any(pattern => pattern.Matches(name)) && !Excludes(noun, name);
 
-    private static (bool, string?, string) Parse(string text)
+    /// <summary>Returns whether a resource is one of the exceptions.</summary>
+    public bool Excludes(string noun, string? name) => Of(noun).Any(pattern => pattern.Excludes && pattern.Matches(name));
+
+    private static Pattern Parse(string text)
     {
-        string rest = text.Trim().TrimStart('!');
+        bool excludes = text.Trim().StartsWith('!');
+        string rest = text.Trim()[(excludes ? 1 : 0)..];
         (string? noun, string names) = rest.Split(':', 2) is [var first, var second] ? (first.ToLowerInvariant(), second) : (null, rest);
-        return names.Length > 0 && (noun is null || Nouns.Contains(noun))
-            ? (text.Trim().StartsWith('!'), noun, names)
-            : throw new FormatException($"'{text}': expected NAMES or KIND:NAMES, where KIND is {string.Join(", ", Nouns)}");
+        string? problem =
+            names.Length > 0 && (noun is null || Nouns.Contains(noun))
+                ? PatternSyntax.Reject(noun, names)
+                : $"expected one NAMES or KIND:NAMES, where KIND is {string.Join(", ", Nouns)}";
+        return problem is null ? new Pattern(excludes, noun, names) : throw new FormatException($"'{text}': {problem}");
     }
 
-    private IEnumerable<(bool Excludes, string? Noun, string Names)> Of(string noun) =>
-        patterns.Where(pattern => pattern.Noun is null || pattern.Noun == noun);
+    private IEnumerable<Pattern> Of(string noun) => patterns.Where(pattern => pattern.Noun is null || pattern.Noun == noun);
+
+    private sealed record Pattern(bool Excludes, string? Noun, string Names)
+    {
+        public bool Matches(string? name) =>
+            Names == "*" || (name is not null && FileSystemName.MatchesSimpleExpression(Names, name, ignoreCase: false));
+    }
 }

@@ -8,6 +8,9 @@ namespace Moldau.Declarative;
 /// <summary>Represents a reference to a secret in an environment variable or a file. It is read only when a change needs it.</summary>
 internal sealed record Secret(Place Place, string? Variable, string? File)
 {
+    // The file may be a pipe, and a plan may be made twice.
+    private string? revealed;
+
     /// <summary>Reads <c>{env: NAME}</c> or <c>{file: PATH}</c>.</summary>
     /// <exception cref="ResourceException">The value is not a reference.</exception>
     public static Secret Read(YamlValue value)
@@ -34,7 +37,7 @@ internal sealed record Secret(Place Place, string? Variable, string? File)
     /// <summary>Returns the secret, without the line end that editors add to a file.</summary>
     /// <exception cref="ResourceException">It is missing or empty.</exception>
     public string Reveal() =>
-        (File is null ? Environment.GetEnvironmentVariable(Variable!) : TextFile.Read(File, Place).TrimEnd('\r', '\n'))
+        revealed ??= (File is null ? Environment.GetEnvironmentVariable(Variable!) : TextFile.Read(File, Place).TrimEnd('\r', '\n'))
             is { Length: > 0 } secret
             ? secret
             : throw Place.Error(File is null ? $"the environment variable {Variable} is not set" : $"{File} is empty");

@@ -1,3 +1,4 @@
+using Moldau.Declarative.Kinds;
 using Moldau.Declarative.Yaml;
 
 namespace Moldau.Declarative;
@@ -17,19 +18,29 @@ internal sealed class StrimziDocuments(string secretFolder, Action<string> warn)
 
     private string? cluster;
 
-    /// <summary>Gets the topics that the resources name, and that must be neither changed nor pruned.</summary>
-    public List<string> Unmanaged { get; } = [];
+    /// <summary>Gets whether there is a <c>KafkaTopic</c> or a <c>KafkaUser</c>.</summary>
+    public bool IsUsed { get; private set; }
+
+    /// <summary>Gets the names of the users that have exactly the declared ACLs and quotas, as Strimzi's operator keeps them.</summary>
+    public HashSet<string> Users { get; } = [];
+
+    /// <summary>Gets the resources that are named, and must be neither changed nor pruned.</summary>
+    public HashSet<(string Noun, string Name)> Unmanaged { get; } = [];
 
     /// <summary>Returns whether a document is a resource of Kubernetes.</summary>
     public static bool IsKubernetes(YamlValue document) => document.Find("apiVersion") is not null && document.Find("kind") is not null;
 
-    /// <summary>Returns the documents that a resource stands for: none for other kinds, and the items of a list.</summary>
+    /// <summary>Returns the items of a list of Kubernetes; null for other documents.</summary>
+    public static IReadOnlyList<YamlValue>? ItemsOf(YamlValue document) =>
+        IsKubernetes(document) && document.Find("kind")!.AsName() is "List" or "KafkaTopicList" or "KafkaUserList"
+            ? document.Find("items")?.AsList() ?? []
+            : null;
+
+    /// <summary>Returns the document that a resource stands for; none if it is skipped.</summary>
     /// <exception cref="ResourceException">The resource is invalid.</exception>
     public IReadOnlyList<YamlValue> Translate(YamlValue document)
     {
         string kind = document.Find("kind")!.AsName();
-        if (kind is "List" or "KafkaTopicList" or "KafkaUserList")
-            return document.Find("items")?.AsList() ?? [];
         if (!YamlValue.IsWord(kind, "KafkaTopic") && !YamlValue.IsWord(kind, "KafkaUser"))
         {
             warn($"{document.Place}: skipped a {kind}, which is not a KafkaTopic or a KafkaUser");
@@ -42,18 +53,30 @@ internal sealed class StrimziDocuments(string secretFolder, Action<string> warn)
             spec = resource["spec"] ?? new YamlValue(document.Place);
         if (metadata.Find("labels")?.Find("strimzi.io/cluster") is { } label && (cluster ??= label.AsName()) != label.AsName())
             throw label.Place.Error($"this resource is for the cluster '{label.AsName()}', and others are for '{cluster}'");
-        if (YamlValue.IsWord(kind, "KafkaUser"))
-            return [User(name, spec)];
-        string topic = (spec.Find("topicName") ?? name).AsName();
-        if (
-            metadata.Find("annotations")?.Find("strimzi.io/managed")?.AsFlag() != false
-            && !topic.StartsWith("__", StringComparison.Ordinal)
-        )
-            return [Topic(name, spec)];
-        warn($"{document.Place}: skipped the topic '{topic}', which is internal or has strimzi.io/managed: false");
-        Unmanaged.Add(topic);
+        IsUsed = true;
+        bool isUser = YamlValue.IsWord(kind, "KafkaUser");
+        string own = isUser ? UserName(name, spec) : (spec.Find("topicName") ?? name).AsName();
+        YamlValue? annotations = metadata.Find("annotations");
+        string? reason =
+            annotations?.Find("strimzi.io/pause-reconciliation")?.AsFlag() == true ? "has strimzi.io/pause-reconciliation: true"
+            : isUser ? null
+            : annotations?.Find("strimzi.io/managed")?.AsFlag() == false ? "has strimzi.io/managed: false"
+            : ExistingTopics.IsOfKafka(own) ? "is internal"
+            : null;
+        if (reason is null)
+            return [isUser ? User(name, name with { Text = own }, spec) : Topic(name, spec)];
+        warn($"{document.Place}: skipped the {kind} '{own}', which {reason}");
+        Unmanaged.UnionWith(isUser ? [("user", own), ("quota", own)] : [("topic", own)]);
         return [];
     }
+
+    private static string? LoginOf(YamlValue spec) =>
+        spec.Find("authentication") is { } login
+            ? (login.Find("type") ?? throw login.Place.Error("'type' is missing")).AsWord("scram-sha-512", "tls", "tls-external")
+            : null;
+
+    private static string UserName(YamlValue name, YamlValue spec) =>
+        LoginOf(spec) is "tls" or "tls-external" ? $"CN={name.AsName()}" : name.AsName();
 
     private static YamlValue Topic(YamlValue name, YamlValue spec)
     {
@@ -69,19 +92,15 @@ internal sealed class StrimziDocuments(string secretFolder, Action<string> warn)
     }
 
     // The template describes the Kubernetes secret, and nothing in the cluster.
-    private YamlValue User(YamlValue name, YamlValue spec)
+    private YamlValue User(YamlValue name, YamlValue user, YamlValue spec)
     {
+        Users.Add(user.AsName());
         YamlFields fields = spec.AsFields("authentication", "authorization", "quotas", "template");
-        YamlValue? login = fields["authentication"];
-        string? type = login is null
-            ? null
-            : (login.Find("type") ?? throw login.Place.Error("'type' is missing")).AsWord("scram-sha-512", "tls", "tls-external");
-        YamlValue user = type is "tls" or "tls-external" ? name with { Text = $"CN={name.AsName()}" } : name;
         YamlFields? authorization = fields["authorization"]?.AsFields("type", "acls");
         authorization?.Require("type").AsWord("simple");
         return YamlValue.MapOf(
             name.Place,
-            ("users", type == "scram-sha-512" ? Credentials(name, login!) : null),
+            ("users", LoginOf(spec) == "scram-sha-512" ? Credentials(name, fields.Require("authentication")) : null),
             (
                 "acls",
                 authorization?["acls"] is { } acls

@@ -14,6 +14,8 @@ public sealed class AclTests(MoldauCli cli)
         Assert.Contains("authorizer.class.name", refused.Errors, StringComparison.Ordinal);
         Assert.Equal(2, (await cli.RunAsync("acl", "add", "alice", "fly", "topic:orders")).ExitCode);
         Assert.Equal(2, (await cli.RunAsync("acl", "add", "alice", "read", "orders")).ExitCode);
+        Assert.Equal(2, (await cli.RunAsync("acl", "add", "alice", "read", "topic:*-pii", "--deny")).ExitCode);
+        Assert.Equal(2, (await cli.RunAsync("role", "assign", "billing", "alice,bob")).ExitCode);
         Assert.Equal(2, (await cli.RunAsync("acl", "delete")).ExitCode);
     }
 

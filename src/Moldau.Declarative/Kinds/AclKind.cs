@@ -15,6 +15,7 @@ internal sealed class AclKind : ResourceKind
     private const int EntriesPerRequest = 1000;
 
     private readonly OrderedDictionary<AclEntry, Place> declared = [];
+    private readonly HashSet<string> declaredUsers = [];
 
     /// <inheritdoc/>
     public override IReadOnlyList<string> Sections => ["acls", "roles"];
@@ -26,14 +27,15 @@ internal sealed class AclKind : ResourceKind
         problems.ForEach(document["roles"]?.AsMap() ?? [], role =>
         {
             foreach (YamlValue member in role.Value.AsList())
-                declared.TryAdd(RoleEntries.Membership(role.Key, member.AsName()), member.Place);
+                Declare(RoleEntries.Membership(role.Key, member.AsName()), member.Place, isPattern: true);
         });
+        declaredUsers.UnionWith(document["users"]?.Entries?.Select(static user => user.Key) ?? []);
     }
 
     /// <inheritdoc/>
     public override async Task PlanAsync(Planner planner)
     {
-        if (declared.Count == 0 && !Reaches(planner.Pruned))
+        if (declared.Count + planner.Files.Strimzi.Users.Count == 0 && !Reaches(planner.Pruned))
             return;
         if (await ListAsync(planner.Target) is not { } existing)
         {
@@ -42,16 +44,52 @@ internal sealed class AclKind : ResourceKind
             return;
         }
 
+        foreach ((AclEntry entry, Place place) in declared)
+        {
+            if (PatternSyntax.WhyIneffective(entry) is { } reason)
+                planner.Target.Warn($"{place}: {reason}");
+        }
+
+        ILookup<Fate, AclEntry> others = existing.Where(entry => !declared.ContainsKey(entry)).ToLookup(entry => FateOf(entry, planner));
+        foreach (string principal in others[Fate.LeftToItsUser].Select(static entry => entry.Principal).Distinct())
+            planner.Target.Warn($"the ACLs of {principal} stay: they belong to that user, who is not within the scope");
         AclEntry[] added = [.. declared.Keys.Except(existing)],
-            removed = [.. existing.Where(entry => Includes(planner.Pruned, entry) && !declared.ContainsKey(entry))];
-        if (added.Length + removed.Length == 0)
-            return;
+            removed = [.. others[Fate.Removed], .. others[Fate.RemovedWithConsent]];
+        if (added.Length + removed.Length > 0)
+            await PlanAsync(existing, added, removed, [.. others[Fate.RemovedWithConsent]], planner);
+    }
+
+    /// <inheritdoc/>
+    protected override async Task ExportAsync(ResourceTarget target, Scope scope, JsonObject document)
+    {
+        AclEntry[] all = [.. (Reaches(scope) ? await ListAsync(target) ?? [] : []).Where(entry => Includes(scope, entry))];
+        foreach (string reason in all.Select(PatternSyntax.WhyIneffective).OfType<string>())
+            target.Warn(reason);
+        AddList(
+            document,
+            "acls",
+            all.Where(static entry => !IsMember(entry)).GroupBy(static entry => entry with { Operation = AclOperation.All }, Export)
+        );
+        AddMap(document, "roles", all.Where(IsMember).GroupBy(RoleOf, static (role, members) => (role, TextsOf(members.Select(MemberOf)))));
+    }
+
+    private static async Task PlanAsync(
+        AclEntry[] existing,
+        AclEntry[] added,
+        AclEntry[] removed,
+        HashSet<AclEntry> shared,
+        Planner planner
+    )
+    {
         await planner.RequireAlterAsync("ACLs and roles");
         Dictionary<AclEntry, string> risks = await LockOut.FindAsync(planner.Target, existing, added, removed);
         ResourceChange ChangeOf(ChangeAction action, AclEntry entry) =>
             new(action, IsMember(entry) ? "role" : "acl", IsMember(entry) ? $"{RoleOf(entry)}: {MemberOf(entry)}" : AclText.Of(entry))
             {
-                Risks = risks.TryGetValue(entry, out string? risk) ? [risk] : [],
+                Risks =
+                    risks.TryGetValue(entry, out string? risk) ? [risk]
+                    : shared.Contains(entry) ? ["its user or its resource is outside the scope, and another team's files may declare it"]
+                    : [],
             };
         // The first entry on the cluster closes it to all others, so the caller's must be in the same request.
         AddSteps(ChangeAction.Create, added.OrderByDescending(LockOut.Matters), some =>
@@ -73,32 +111,19 @@ internal sealed class AclKind : ResourceKind
         }
     }
 
-    /// <inheritdoc/>
-    protected override async Task ExportAsync(ResourceTarget target, Scope scope, JsonObject document)
-    {
-        AclEntry[] all = [.. (Reaches(scope) ? await ListAsync(target) ?? [] : []).Where(entry => Includes(scope, entry))];
-        AddList(
-            document,
-            "acls",
-            all.Where(static entry => !IsMember(entry)).GroupBy(static entry => entry with { Operation = AclOperation.All }, Export)
-        );
-        AddMap(document, "roles", all.Where(IsMember).GroupBy(RoleOf, static (role, members) => (role, TextsOf(members.Select(MemberOf)))));
-    }
-
     private static bool Reaches(Scope scope) => scope.Reaches("acl") || scope.Reaches("role");
 
-    // An ACL belongs to its resource: the owner of a topic decides who reads it.
     private static bool Includes(Scope scope, AclEntry entry) =>
-        IsMember(entry)
-            ? scope.Includes("role", RoleOf(entry))
-            : scope.Includes(
-                "acl",
-                entry.ResourceType == ResourceType.Cluster || entry.ResourceName == Acl.Wildcard ? null : entry.ResourceName
-            );
+        IsMember(entry) ? scope.Includes("role", RoleOf(entry)) : scope.Includes("acl", NameOf(entry));
+
+    private static string? NameOf(AclEntry entry) =>
+        entry.ResourceType == ResourceType.Cluster || entry.ResourceName == Acl.Wildcard ? null : entry.ResourceName;
 
     // Only what the short form of a role can express.
     private static bool IsMember(AclEntry entry) =>
-        RoleEntries.IsMembership(entry) && RoleEntries.Membership(RoleOf(entry), MemberOf(entry)) == entry;
+        RoleEntries.IsMembership(entry)
+        && RoleEntries.Membership(RoleOf(entry), MemberOf(entry)) == entry
+        && PatternSyntax.RejectResource(entry) is null;
 
     private static string RoleOf(AclEntry entry) => entry.Principal[RoleEntries.Prefix.Length..];
 
@@ -136,11 +161,49 @@ internal sealed class AclKind : ResourceKind
             ),
             ["resource"] = AclText.ResourceOf(shared),
         };
-        if (shared is { Pattern: PatternType.Literal, ResourceName: [_, .., '*'] })
-            item["pattern"] = "literal";
+        if (shared is { Pattern: PatternType.Literal, ResourceName: [_, .., '*'] } || PatternSyntax.RejectResource(shared) is not null)
+        {
+            item["resource"] = AclText.ResourceOf(shared with { Pattern = PatternType.Literal });
+            item["pattern"] = shared.Pattern == PatternType.Literal ? "literal" : "prefixed";
+        }
+
         if (shared.Host != Acl.Wildcard)
             item["host"] = shared.Host;
         return item;
+    }
+
+    // In Moldau's files the owner of a topic decides who reads it, and in Strimzi's a KafkaUser owns its ACLs. The cluster does not record
+    // which of them has made an entry, so that one which both may claim is not deleted without consent.
+    private Fate FateOf(AclEntry entry, Planner planner)
+    {
+        (Scope scope, ResourceFiles files) = (planner.Pruned, planner.Files);
+        bool hasResource = Includes(scope, entry);
+        if (entry.Principal.Split(':', 2) is not ["User", not Acl.Wildcard and var user])
+            return hasResource ? Fate.Removed : Fate.Stays;
+        if (files.Strimzi.Users.Contains(user))
+            return Fate.Removed;
+        if (files.Strimzi.Unmanaged.Contains(("user", user)) || scope.Excludes("acl", NameOf(entry)))
+            return Fate.Stays;
+        bool hasUser =
+            declaredUsers.Contains(user) || scope.Includes("acl", user.StartsWith("CN=", StringComparison.Ordinal) ? user[3..] : user);
+        return (hasResource, hasUser, files.AclsFollowUsers) switch
+        {
+            (true, true, _) => Fate.Removed,
+            (true, false, false) => Fate.RemovedWithConsent,
+            (true, false, true) => Fate.LeftToItsUser,
+            (false, true, true) when !declaredUsers.Contains(user) => Fate.RemovedWithConsent,
+            _ => Fate.Stays,
+        };
+    }
+
+    // An allow ACL without an effect shows at the first request, and is common in existing files. A deny ACL would never show.
+    private void Declare(AclEntry entry, Place place, bool isPattern)
+    {
+        string? problem = (isPattern ? PatternSyntax.RejectResource(entry) : null)
+            ?? (entry.Permission == AclPermission.Deny ? PatternSyntax.WhyIneffective(entry) : null);
+        if (problem is not null)
+            throw place.Error(problem);
+        declared.TryAdd(entry, place);
     }
 
     private void ReadAcl(YamlValue item)
@@ -169,7 +232,7 @@ internal sealed class AclKind : ResourceKind
                 };
                 if (entry.Host.Contains('/') && !AclText.ToAcl(entry).HasRange)
                     throw item.Place.Error($"'{entry.Host}' is not a range of addresses such as 10.0.0.0/8");
-                declared.TryAdd(entry, item.Place);
+                Declare(entry, item.Place, isPattern: pattern is null);
             }
         }
     }
@@ -184,5 +247,14 @@ internal sealed class AclKind : ResourceKind
         {
             throw resource.Place.Error(malformed.Message);
         }
+    }
+
+    /// <summary>Specifies what happens to an entry that is not declared.</summary>
+    private enum Fate
+    {
+        Stays,
+        LeftToItsUser,
+        Removed,
+        RemovedWithConsent,
     }
 }

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Protocol;
+using TopicNames = Moldau.Metadata.TopicNames;
 
 namespace Moldau.Declarative.Kinds;
 
@@ -14,6 +15,10 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
     private Dictionary<TopicPartition, int> targetSizes = [];
 
     public IReadOnlyDictionary<string, TopicMetadata> All => all;
+
+    /// <summary>Returns whether a topic is one of Kafka itself.</summary>
+    public static bool IsOfKafka(string name) =>
+        TopicNames.IsInternal(name) || name is TopicNames.RemoteLogMetadata or TopicNames.ClusterMetadata;
 
     /// <param name="target">The cluster.</param>
     /// <param name="needsConfigs">Selects the topics whose configs are read.</param>
@@ -66,7 +71,7 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
         return
         [
             .. from topic in all.Values
-            where !topic.IsInternal && !topic.Name.StartsWith("__", StringComparison.Ordinal) && !ServiceTopics.Contains(topic.Name, audit)
+            where !topic.IsInternal && !IsOfKafka(topic.Name) && !ServiceTopics.Contains(topic.Name, audit)
             where scope.Includes("topic", topic.Name)
             select topic.Name,
         ];

@@ -49,12 +49,20 @@ internal sealed class QuotaKind : ResourceKind
     /// <inheritdoc/>
     public override async Task PlanAsync(Planner planner)
     {
-        if (declared.Count == 0 && !planner.Pruned.Reaches(Noun))
+        HashSet<string> owners = planner.Files.Strimzi.Users;
+        if (declared.Count + owners.Count == 0 && !planner.Pruned.Reaches(Noun))
             return;
         Dictionary<string, ClientQuota> existing = (await planner.Admin.Quotas.ListAsync(planner.Cancellation)).ToDictionary(TitleOf);
         foreach ((string name, Place place, ClientQuota quota) in declared.All)
             Plan(existing.GetValueOrDefault(name), quota, place, planner);
-        foreach (ClientQuota quota in Within(planner.Pruned, existing.Values).Where(quota => !declared.Contains(TitleOf(quota))))
+        IEnumerable<ClientQuota> owned = existing.Values.Where(quota =>
+            quota.Entity is [{ Type: QuotaEntityType.User, Name: { } user }] && owners.Contains(user)
+        );
+        foreach (
+            ClientQuota quota in Within(planner.Pruned, existing.Values)
+                .UnionBy(owned, TitleOf)
+                .Where(quota => !declared.Contains(TitleOf(quota)))
+        )
             Plan(quota, null, new Place($"{Noun} {TitleOf(quota)}", 0), planner);
     }
 

@@ -7,12 +7,14 @@ using Moldau.Declarative.Yaml;
 namespace Moldau.Declarative.Kinds;
 
 /// <summary>
-/// Manages the subjects of a schema registry with Confluent's REST API. The declared versions after the last one that a
-/// subject has are registered in order. Versions that producers have registered stay.
+/// Manages the subjects and the global compatibility level of a schema registry with Confluent's REST API. The declared versions after the
+/// last one that a subject has are registered in order. Later versions are drift, and stay unless they are pruned.
 /// </summary>
 internal sealed class SchemaKind : ResourceKind
 {
-    private const string Noun = "schema";
+    private const string Noun = "schema",
+        Global = "registry",
+        DefaultLevel = "backward";
 
     private static readonly string[] Levels =
     [
@@ -26,12 +28,15 @@ internal sealed class SchemaKind : ResourceKind
     ];
 
     private readonly Declared<Subject> declared = new("subject");
+    private readonly Declared<string> globalLevel = new("compatibility level");
 
     /// <inheritdoc/>
-    public override IReadOnlyList<string> Sections => ["schemas"];
+    public override IReadOnlyList<string> Sections => [Global, "schemas"];
 
     /// <inheritdoc/>
-    public override void Read(YamlFields document, ProblemList problems) => declared.Read(document["schemas"], problems, static entry =>
+    public override void Read(YamlFields document, ProblemList problems)
+    {
+        declared.Read(document["schemas"], problems, static entry =>
         {
             YamlFields fields = entry.Value.AsFields("compatibility", "versions");
             return new Subject(
@@ -40,20 +45,27 @@ internal sealed class SchemaKind : ResourceKind
                 [.. (fields["versions"]?.AsList() ?? []).Select(SchemaVersion.Read)]
             );
         });
+        if (document[Global]?.AsFields("compatibility")["compatibility"] is { } level)
+            globalLevel.Add(Global, level.Place, level.AsWord(Levels));
+    }
 
     /// <inheritdoc/>
     public override async Task PlanAsync(Planner planner)
     {
         if (planner.Target.Registry is not { } registry)
         {
-            if (declared.Count > 0)
-                planner.Lacks(declared.All.First().Place, "schemas need a schema registry. For 'moldau apply', name it with --registry");
+            if (
+                declared.All.Select(static each => each.Place).Concat(globalLevel.All.Select(static each => each.Place)).ToArray()
+                is [var place, ..]
+            )
+                planner.Lacks(place, "schemas need a schema registry. For 'moldau apply', name it with --registry");
             return;
         }
 
+        bool setsGlobalLevel = await PlanGlobalLevelAsync(registry, planner);
         HashSet<string> changed = [];
         foreach (Subject subject in InOrderOfReferences())
-            await PlanAsync(subject, changed, registry, planner);
+            await PlanAsync(subject, setsGlobalLevel, changed, registry, planner);
         string[] pruned = [.. (await ListAsync(registry, planner.Pruned)).Where(name => !declared.Contains(name))];
         ResourceChange Deletion(string name) =>
             new(ChangeAction.Delete, Noun, name) { Risks = ["producers can no longer look up its versions"] };
@@ -66,6 +78,17 @@ internal sealed class SchemaKind : ResourceKind
     {
         if (target.Registry is not { } registry)
             return;
+        try
+        {
+            // Without the default, so that the export of a cluster without schemas needs no registry.
+            if (scope.Includes(Noun, null) && await LevelAsync(null, registry) is not (null or DefaultLevel) and var global)
+                document[Global] = new JsonObject { ["compatibility"] = global };
+        }
+        catch (KafkaException refusal) when (!refusal.IsRetriable)
+        {
+            target.Warn($"the compatibility level of the registry is left out: {refusal.Message}");
+        }
+
         List<(string, JsonNode)> subjects = [];
         foreach (string name in await ListAsync(registry, scope))
         {
@@ -97,8 +120,13 @@ internal sealed class SchemaKind : ResourceKind
             .Where(name => scope.Includes(Noun, name))
             .Order(StringComparer.Ordinal);
 
-    private static async Task<string?> LevelAsync(string subject, RegistryCall registry) =>
-        await registry(HttpMethod.Get, $"config/{Escape(subject)}") is { } config
+    private static string ConfigOf(string? subject) => subject is null ? "config" : $"config/{Escape(subject)}";
+
+    private static Task<JsonElement?> SetLevelAsync(string? subject, string level, RegistryCall registry) =>
+        registry(HttpMethod.Put, ConfigOf(subject), new JsonObject { ["compatibility"] = level.ToUpperInvariant() });
+
+    private static async Task<string?> LevelAsync(string? subject, RegistryCall registry) =>
+        await registry(HttpMethod.Get, ConfigOf(subject)) is { } config
         && config.TryGetProperty("compatibilityLevel", out JsonElement level)
             ? level.GetString()?.ToLowerInvariant()
             : null;
@@ -122,21 +150,30 @@ internal sealed class SchemaKind : ResourceKind
     }
 
     // A version that refers to a subject that changes is not checked: the registry would refuse the reference until then.
-    private static async Task PlanAsync(Subject subject, HashSet<string> changed, RegistryCall registry, Planner planner)
+    private static async Task PlanAsync(
+        Subject subject,
+        bool setsGlobalLevel,
+        HashSet<string> changed,
+        RegistryCall registry,
+        Planner planner
+    )
     {
         string path = $"subjects/{Escape(subject.Name)}";
-        int count = Items(await registry(HttpMethod.Get, $"{path}/versions")).Length;
+        int[] numbers = Array.ConvertAll(Items(await registry(HttpMethod.Get, $"{path}/versions")), static number => number.GetInt32());
         string? level = await LevelAsync(subject.Name, registry);
         List<FieldChange> fields = subject.Level is not null && subject.Level != level ? [new("compatibility", level, subject.Level)] : [];
         bool setsLevel = fields.Count > 0;
         // Versions before a registered one may have been deleted, and must not become the latest.
-        int registered = count == 0 ? 0 : subject.Versions.Length;
-        while (registered > 0 && !await subject.Versions[registered - 1].IsRegisteredAsync(path, registry))
+        int registered = numbers.Length == 0 ? 0 : subject.Versions.Length;
+        int? last = null;
+        while (registered > 0 && (last = await subject.Versions[registered - 1].FindAsync(path, registry)) is null)
             registered--;
         SchemaVersion[] missing = subject.Versions[registered..];
+        if (missing.Length == 0 && Array.FindAll(numbers, number => number > last) is [_, ..] later)
+            PlanLaterVersions(subject.Name, later, registry, planner);
         foreach (SchemaVersion version in missing)
         {
-            bool isNext = version == missing[0] && !setsLevel;
+            bool isNext = version == missing[0] && !setsLevel && !(setsGlobalLevel && level is null);
             if (!version.References.Any(reference => changed.Contains(reference.Subject)))
                 planner.Check(version.Place, () => version.CheckAsync(path, isNext, registry));
             fields.Add(new FieldChange("version", null, version.Title));
@@ -146,19 +183,47 @@ internal sealed class SchemaKind : ResourceKind
         if (fields.Count == 0)
             return;
         planner.Add(
-            new ResourceChange(count == 0 ? ChangeAction.Create : ChangeAction.Update, Noun, subject.Name) { Fields = fields },
+            new ResourceChange(numbers.Length == 0 ? ChangeAction.Create : ChangeAction.Update, Noun, subject.Name) { Fields = fields },
             async () =>
             {
                 if (setsLevel)
-                    await registry(
-                        HttpMethod.Put,
-                        $"config/{Escape(subject.Name)}",
-                        new JsonObject { ["compatibility"] = subject.Level!.ToUpperInvariant() }
-                    );
+                    await SetLevelAsync(subject.Name, subject.Level!, registry);
                 foreach (SchemaVersion version in missing)
                     await version.RegisterAsync(path, registry);
             }
         );
+    }
+
+    // Registering an earlier schema again does not make it the latest. Producers may have registered the later ones.
+    private static void PlanLaterVersions(string subject, int[] later, RegistryCall registry, Planner planner)
+    {
+        if (!planner.Pruned.Includes(Noun, subject))
+        {
+            planner.Drift.Add(
+                $"{Noun} {subject}: its latest version is {later.Max()}, and not the last one of the files. Declare it, or prune the subject's later versions"
+            );
+            return;
+        }
+
+        foreach (int number in later.OrderDescending())
+            planner.Add(
+                new ResourceChange(ChangeAction.Delete, Noun, $"{subject} (version {number})")
+                {
+                    Risks = ["producers can no longer look it up"],
+                },
+                () => registry(HttpMethod.Delete, $"subjects/{Escape(subject)}/versions/{number}")
+            );
+    }
+
+    private async Task<bool> PlanGlobalLevelAsync(RegistryCall registry, Planner planner)
+    {
+        if (globalLevel.All.ToArray() is not [var (_, _, wanted)] || await LevelAsync(null, registry) is var level && level == wanted)
+            return false;
+        planner.Add(
+            new ResourceChange(ChangeAction.Update, "config", Global) { Fields = [new FieldChange("compatibility", level, wanted)] },
+            () => SetLevelAsync(null, wanted, registry)
+        );
+        return true;
     }
 
     private List<Subject> InOrderOfReferences()

@@ -68,16 +68,17 @@ internal sealed record SchemaVersion(
         return item;
     }
 
-    public async Task<bool> IsRegisteredAsync(string path, RegistryCall registry)
+    /// <summary>Returns the number that the subject has for this schema; null if it is not registered.</summary>
+    public async Task<int?> FindAsync(string path, RegistryCall registry)
     {
         try
         {
-            return await registry(HttpMethod.Post, path, Body()) is not null;
+            return (await registry(HttpMethod.Post, path, Body()))?.GetProperty("version").GetInt32();
         }
         catch (KafkaException invalid) when (!invalid.IsRetriable)
         {
             // The check or the registration tells why.
-            return false;
+            return null;
         }
     }
 

@@ -40,7 +40,7 @@ internal sealed record SettingList(Place Place, ConfigCatalog Catalog, IReadOnly
             settings.Add(
                 value.Entries is not null || DynamicKeys.Find(key) is { IsSensitive: true }
                     ? new Setting(key, at, null, Secret.Read(value))
-                    : new Setting(key, at, string.Join(',', value.AsList().Select(static item => item.AsText())), null)
+                    : new Setting(key, at, TextOf(value, known), null)
             );
         }
 
@@ -120,6 +120,16 @@ internal sealed record SettingList(Place Place, ConfigCatalog Catalog, IReadOnly
                 : message
         );
     }
+
+    // Helm and other tools written in Go read all numbers as doubles, and write 604800000 as 6.048e+08, and the largest long as 2^63.
+    private static string TextOf(YamlValue value, ConfigKey? key) =>
+        key?.Type is ConfigType.Int or ConfigType.Long
+        && value.Text?.AsSpan().ContainsAny(".eE") == true
+        && decimal.TryParse(value.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal number)
+        && decimal.IsInteger(number)
+        && Math.Abs((double)number) <= long.MaxValue
+            ? long.CreateSaturating(number).ToString(CultureInfo.InvariantCulture)
+            : string.Join(',', value.AsList().Select(static item => item.AsText()));
 
     private static bool IsManaged(string key) =>
         key == MoldauKeys.Demoted.Name

@@ -50,7 +50,7 @@ internal sealed class TopicKind : ResourceKind
             PlanUpdate(topic, existing, broker, planner)
         );
         if (planner.Pruned.Reaches(Noun))
-            await PlanDeletionsAsync([.. (await existing.OfUsersAsync(planner.Pruned)).Where(name => !declared.Contains(name))], planner);
+            await PlanDeletionsAsync(existing, planner);
     }
 
     /// <inheritdoc/>
@@ -206,19 +206,38 @@ internal sealed class TopicKind : ResourceKind
         }
 
         planner.Check(() => RunAsync(validateOnly: true), topic.Configs.Explain);
-        planner.Add(new ResourceChange(ChangeAction.Update, Noun, topic.Name) { Fields = fields, Risks = risks }, () =>
-            RunAsync(validateOnly: false)
+        planner.Add(
+            new ResourceChange(ChangeAction.Update, Noun, topic.Name)
+            {
+                Id = $"{existing.All[topic.Name].Id}",
+                Fields = fields,
+                Risks = risks,
+            },
+            () => RunAsync(validateOnly: false)
         );
     }
 
-    private static async Task PlanDeletionsAsync(string[] names, Planner planner)
+    private async Task PlanDeletionsAsync(ExistingTopics existing, Planner planner)
     {
+        // Tools such as Cruise Control, Debezium and managed services keep their state in topics that begin with __.
+        Scope named = planner.Pruned.Naming("__");
+        string[] names =
+        [
+            .. from name in await existing.OfUsersAsync(planner.Pruned)
+            where !declared.Contains(name) && (!name.StartsWith("__", StringComparison.Ordinal) || named.Includes(Noun, name))
+            select name,
+        ];
         var allowed = await planner.Admin.Acls.TopicOperationsAsync(names, planner.Cancellation);
         foreach (string name in names)
         {
             if (!allowed[name].Contains(AclOperation.Delete))
                 planner.Problems.Add(new ResourceException($"deleting the topic '{name}' needs delete on it"));
-            planner.Add(new ResourceChange(ChangeAction.Delete, Noun, name) { Risks = ["all its records are deleted"] }, async () =>
+            var change = new ResourceChange(ChangeAction.Delete, Noun, name)
+            {
+                Id = $"{existing.All[name].Id}",
+                Risks = ["all its records are deleted"],
+            };
+            planner.Add(change, async () =>
             {
                 ItemResult result = (await planner.Admin.Topics.DeleteAsync([name], planner.Cancellation))[0];
                 if (result.Error != ErrorCode.UnknownTopicOrPartition)

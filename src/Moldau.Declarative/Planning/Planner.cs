@@ -6,7 +6,7 @@ using Moldau.Security;
 namespace Moldau.Declarative.Planning;
 
 /// <summary>Compares what is declared with a cluster, and has the cluster validate the differences. Changes nothing. Used once.</summary>
-internal sealed class Planner(ResourceTarget target)
+internal sealed class Planner(ResourceTarget target, ResourceFiles files)
 {
     private const int ChecksAtOnce = 64;
 
@@ -15,14 +15,23 @@ internal sealed class Planner(ResourceTarget target)
 
     public ResourceTarget Target => target;
 
+    public ResourceFiles Files => files;
+
     public AdminClient Admin => target.Admin;
 
     public CancellationToken Cancellation => target.Cancellation;
 
     public ProblemList Problems { get; } = new();
 
-    /// <summary>Gets the resources that are deleted unless they are declared.</summary>
-    public Scope Pruned { get; init; } = Scope.Nothing;
+    /// <inheritdoc cref="ResourcePlan.Drift"/>
+    public List<string> Drift { get; } = [];
+
+    /// <summary>Gets the resources that are deleted unless they are declared. Those that the files name as unmanaged are not among them.</summary>
+    public Scope Pruned
+    {
+        get;
+        init => field = value.Without(files.Strimzi.Unmanaged);
+    } = Scope.Nothing;
 
     /// <summary>Gets whether existing secrets are written again. Brokers do not return them, so they cannot be compared.</summary>
     public bool UpdatesSecrets { get; init; }
@@ -35,9 +44,13 @@ internal sealed class Planner(ResourceTarget target)
 
     /// <exception cref="ResourceException">A resource does not fit the cluster, or the cluster would refuse a change.</exception>
     /// <exception cref="KafkaException">The cluster cannot be read.</exception>
-    public async Task<ResourcePlan> PlanAsync(IEnumerable<ResourceKind> kinds)
+    public async Task<ResourcePlan> PlanAsync()
     {
-        foreach (ResourceKind kind in kinds)
+        string cluster = (await target.DescribeAsync()).ClusterId;
+        foreach ((Place place, string[] ids) in files.Pins.Where(pin => !IsDevelopment && !pin.Ids.Contains(cluster)))
+            Problems.Add(place.Error($"the file is for the cluster {string.Join(" or ", ids)}, and {target.Address} is in {cluster}"));
+        Problems.ThrowIfAny();
+        foreach (ResourceKind kind in files.Kinds)
             await kind.PlanAsync(this);
         foreach (var some in checks.Chunk(ChecksAtOnce))
         {
@@ -49,7 +62,11 @@ internal sealed class Planner(ResourceTarget target)
         }
 
         Problems.ThrowIfAny();
-        return new ResourcePlan([.. steps.OrderBy(static step => (step.Phase, step.Changes[0].Action == ChangeAction.Delete))]);
+        return new ResourcePlan(
+            cluster,
+            [.. steps.OrderBy(static step => (step.Phase, step.Changes[0].Action == ChangeAction.Delete))],
+            Drift
+        );
     }
 
     public void Add(PlanStep step) => steps.Add(step);

@@ -19,6 +19,9 @@ internal sealed record ResourceChange(ChangeAction Action, string Kind, string N
 {
     public IReadOnlyList<FieldChange> Fields { get; init; } = [];
 
+    /// <summary>Gets what tells the resource from an earlier or later one of its name; null if it has no id.</summary>
+    public string? Id { get; init; }
+
     /// <summary>Gets the consequences that need consent.</summary>
     public IReadOnlyList<string> Risks { get; init; } = [];
 

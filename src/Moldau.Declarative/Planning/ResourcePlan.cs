@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Nodes;
 
 namespace Moldau.Declarative.Planning;
@@ -6,12 +8,44 @@ namespace Moldau.Declarative.Planning;
 /// Represents the changes that make a cluster match its files, in order. It keeps no state between runs: after an interruption, the next
 /// plan has what is left.
 /// </summary>
-internal sealed class ResourcePlan(IReadOnlyList<PlanStep> steps)
+internal sealed class ResourcePlan(string clusterId, IReadOnlyList<PlanStep> steps, IReadOnlyList<string> drift)
 {
+    private const int ConsentBytes = 8;
+
+    public string ClusterId => clusterId;
+
+    /// <summary>Gets the differences from the files that the changes leave.</summary>
+    public IReadOnlyList<string> Drift => drift;
+
     public IReadOnlyList<ResourceChange> Changes { get; } = [.. steps.SelectMany(static step => step.Changes)];
 
     /// <summary>Gets the consequences that need consent, each with its resource.</summary>
     public IReadOnlyList<string> Risks => [.. Changes.SelectMany(static change => change.Risks.Select(risk => $"{change}: {risk}"))];
+
+    /// <summary>
+    /// Gets the code with which a script consents to this plan on this cluster; null if it needs no consent. It covers the harmless changes
+    /// too, because they may be what limits the others. It begins with a word, so that YAML does not take it for a number.
+    /// </summary>
+    public string? Consent
+    {
+        get
+        {
+            if (Risks.Count == 0)
+                return null;
+            // Brokers list resources and configs in different orders.
+            IEnumerable<string> changes = Changes
+                .Select(static change =>
+                    change with
+                    {
+                        Fields = [.. change.Fields.OrderBy(static each => each.Key, StringComparer.Ordinal)],
+                    }
+                )
+                .Select(static change => $"{change.Id} {ToJson(change with { Risks = [] }).ToJsonString()} {change.Risks.Count}")
+                .Order(StringComparer.Ordinal);
+            byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', changes.Prepend(clusterId))));
+            return $"plan-{Convert.ToHexStringLower(hash, 0, ConsentBytes)}";
+        }
+    }
 
     /// <summary>Gets the number of changes that are known to have been made.</summary>
     public int Applied { get; private set; }
@@ -38,6 +72,10 @@ internal sealed class ResourcePlan(IReadOnlyList<PlanStep> steps)
                 yield return $"    ! {risk}";
         }
 
+        foreach (string difference in drift)
+            yield return $"? {difference}";
+        if (Consent is { } consent)
+            yield return $"Consent: {consent}";
         yield return Changes.Count == 0
             ? "No changes."
             : $"Plan: {Count(ChangeAction.Create)} to create, {Count(ChangeAction.Update)} to update, {Count(ChangeAction.Delete)} to delete.";
@@ -47,8 +85,11 @@ internal sealed class ResourcePlan(IReadOnlyList<PlanStep> steps)
     public JsonObject ToJson() =>
         new()
         {
+            ["clusterId"] = clusterId,
             ["changes"] = new JsonArray([.. Changes.Select(ToJson)]),
+            ["drift"] = new JsonArray([.. drift.Select(static each => JsonValue.Create(each))]),
             ["needsConsent"] = Risks.Count > 0,
+            ["consent"] = Consent,
             ["applied"] = Applied,
         };
 

@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Declarative;
 using Moldau.Security;
 
 namespace Moldau.Operations.Permissions;
@@ -19,6 +20,17 @@ internal static class AclArguments
             throw new UsageException(malformed.Message);
         }
     }
+
+    /// <summary>Returns entries that are about to be added. Existing ones are not validated, so that they can be listed and deleted.</summary>
+    /// <exception cref="UsageException">An entry has an invalid pattern, or would have no effect.</exception>
+    public static AclEntry[] Validated(IEnumerable<AclEntry> entries) =>
+        [
+            .. entries.Select(static entry =>
+                (PatternSyntax.RejectResource(entry) ?? PatternSyntax.WhyIneffective(entry)) is { } problem
+                    ? throw new UsageException(problem)
+                    : entry
+            ),
+        ];
 
     /// <summary>Parses operations that are separated by commas.</summary>
     /// <exception cref="UsageException">An operation is unknown.</exception>

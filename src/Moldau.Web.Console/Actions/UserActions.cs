@@ -38,7 +38,7 @@ internal static class UserActions
 
     public static async Task<string> AddPermissionAsync(PageRequest form)
     {
-        AclEntry[] entries = [.. EntriesOf(form)];
+        AclEntry[] entries = AclArguments.Validated(EntriesOf(form));
         await form.Cluster.Admin.Acls.CreateAsync(entries, form.Cluster.Cancellation);
         return Result;
     }

@@ -36,7 +36,8 @@ public sealed class ApplyTests(MoldauCli cli)
 
         Assert.Empty(await ResourceSchema.ProblemsAsync(YamlFile.Parse(export)[0]));
         JsonNode schema = JsonNode.Parse(await first.ExportAsync("--json-schema"))!;
-        Assert.Equal(KeysOf(schema["properties"]), KeysOf(JsonNode.Parse(await first.ExportAsync("--json"))));
+        await second.PlanAsync("registry: {compatibility: full}");
+        Assert.Equal(KeysOf(schema["properties"]), KeysOf(JsonNode.Parse(await second.ExportAsync("--json", "--pin"))));
 
         await first.PlanAsync("{}", "--prune", "--scope", "*", "--yes");
         Assert.Equal(empty, await first.ExportAsync());
@@ -190,6 +191,8 @@ public sealed class ApplyTests(MoldauCli cli)
               no: {Configs: {Min.Cleanable.Dirty.Ratio: 0.10, cleanup.policy: [compact, delete], preallocate: FALSE}}
               1.10:
             acls: [{principal: 'CN=a, O=b', allow: DescribeConfigs, resource: 'group:odd*', pattern: literal}]
+            ---
+            acls: [{principal: a, deny: read, resource: 'group:a,b', pattern: prefixed}]
             """;
         await node.PlanAsync(Odd);
         string export = await node.ExportAsync();
@@ -301,7 +304,7 @@ public sealed class ApplyTests(MoldauCli cli)
     public async Task A_development_cluster_starts_with_the_example()
     {
         string file = cli.PathOf(MoldauCli.NewName("file"));
-        File.WriteAllText(file, Example.Replace("replicas: 1", "replicas: 3", StringComparison.Ordinal));
+        File.WriteAllText(file, "cluster: production\n" + Example.Replace("replicas: 1", "replicas: 3", StringComparison.Ordinal));
         string address = $"127.0.0.1:{FreePorts.NextForDev(1)}";
         await DevCluster.RunAsync(["dev", "--data", $"{file}-data", "--listen", address, "-f", file], async _ =>
             Assert.Contains(

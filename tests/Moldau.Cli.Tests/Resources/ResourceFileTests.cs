@@ -28,6 +28,18 @@ public sealed class ResourceFileTests
     [InlineData("acls:\n- principal: a\n  resource: cluster", 2, "either 'allow' or 'deny'")]
     [InlineData("acls:\n- principal: a\n  allow: read\n  resource: cluster\n  host:", 5, "'host' has no value")]
     [InlineData("acls:\n- {principal: a, allow: read, resource: cluster, host: 10.0.0.0/33}", 2, "not a range")]
+    [InlineData("acls:\n- {principal: a, deny: read, resource: 'topic:*-pii'}", 2, "only at the end")]
+    [InlineData("acls:\n- {principal: a, allow: read, resource: 'group:a-*-b'}", 2, "only at the end")]
+    [InlineData("acls:\n- {principal: a, deny: read, resource: 'topic:d,topic:e'}", 2, "not a list")]
+    [InlineData("acls:\n- {principal: a, deny: read, resource: 'group:d group:e'}", 2, "not a list")]
+    [InlineData("acls:\n- {principal: a, deny: read, resource: 'topic:pii-.*'}", 2, "no regular expression")]
+    [InlineData("acls:\n- {principal: a, deny: read, resource: 'topic:pii-*', pattern: literal}", 2, "has no effect")]
+    [InlineData("acls:\n- {principal: 'a,b', deny: read, resource: cluster}", 2, "one name")]
+    [InlineData("acls:\n- {principal: 'team-*', deny: read, resource: cluster}", 2, "one name")]
+    [InlineData("acls:\n- {principal: a, deny: read, resource: cluster, host: '10.0.0.*'}", 2, "one IP address")]
+    [InlineData("roles:\n  a: '*-app'", 2, "only at the end")]
+    [InlineData("cluster:\ntopics: {a: }", 1, "'cluster' has no value")]
+    [InlineData("cluster: {log.retention.ms: 1}", 1, "the id of a cluster")]
     [InlineData("quotas:\n- {user: ~, client-id: a, producer_byte_rate: 1}", 2, "'user' has no value")]
     [InlineData("configs:\n  cluster: {log.retension.ms: -1}", 2, "did you mean 'log.retention.ms'?")]
     [InlineData("configs:\n  cluster: {moldau.demoted: '3:14::0'}", 2, "set by the cluster")]
@@ -52,6 +64,7 @@ public sealed class ResourceFileTests
     [Theory]
     [InlineData("")]
     [InlineData("# nothing\n---\n")]
+    [InlineData("cluster: production\n---\n")]
     public void An_empty_input_is_refused(string file) =>
         Assert.Contains("empty", Refusal(Encoding.UTF8.GetBytes(file)), StringComparison.Ordinal);
 
@@ -129,6 +142,35 @@ public sealed class ResourceFileTests
     [InlineData("quota", "other", true)]
     public void A_scope_selects_by_kind_and_name(string noun, string? name, bool isIncluded) =>
         Assert.Equal(isIncluded, new Scope(["billing-*", "!*-changelog", "quota:*"]).Includes(noun, name));
+
+    [Theory]
+    [InlineData("!*-changelog,!*-repartition")]
+    [InlineData("!*-changelog !*-repartition")]
+    [InlineData("!topic:a,topic:b")]
+    [InlineData("!a;b")]
+    [InlineData("!a b")]
+    [InlineData("!a|b")]
+    [InlineData("!*-{changelog,repartition}")]
+    [InlineData("!^app-[0-9]+")]
+    [InlineData("!.*-changelog")]
+    [InlineData("!*-changelog$")]
+    [InlineData("'!*-changelog'")]
+    [InlineData("\\!*-changelog")]
+    [InlineData("!!a")]
+    [InlineData("topic:!a")]
+    [InlineData("!topic: a")]
+    [InlineData("!topic:a/b")]
+    [InlineData("!acl:topic:a")]
+    public void A_scope_refuses_any_other_syntax(string pattern) => Assert.Throws<FormatException>(() => new Scope(["*", pattern]));
+
+    [Theory]
+    [InlineData("user", "CN=*.example.com, O=Example", "CN=a.example.com, O=Example")]
+    [InlineData("user", "auth0|*", "auth0|42")]
+    [InlineData("schema", ":.team:*", ":.team:orders-value")]
+    [InlineData("config", "my group?1", "my group,1")]
+    [InlineData("topic", "billing.*", "billing.orders")]
+    public void A_scope_takes_unusual_names(string noun, string pattern, string name) =>
+        Assert.True(new Scope([$"{noun}:{pattern}"]).Includes(noun, name));
 
     private static string Refusal(byte[] file) => Assert.Throws<ResourceException>(() => Read(file)).Message;
 

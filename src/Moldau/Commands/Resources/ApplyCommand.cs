@@ -23,7 +23,12 @@ internal static class ApplyCommand
 
     private static readonly Option<bool> Check = new("--check")
     {
-        Description = $"As --dry-run, but exit with {ExitCode.Drift} if there are changes.",
+        Description = $"As --dry-run, but exit with {ExitCode.Drift} if the cluster differs from the files.",
+    };
+    private static readonly Option<string?> Consent = new("--consent")
+    {
+        Description = "Make the changes marked with !, but only if the plan and the cluster are those that have shown this code.",
+        HelpName = "CODE",
     };
     private static readonly Option<bool> Prune = new("--prune")
     {
@@ -53,6 +58,7 @@ internal static class ApplyCommand
             Scopes,
             UpdateSecrets,
             Secrets,
+            Consent,
             Confirmation.Yes,
         };
         // Mistakes in the files are reported without a cluster.
@@ -67,15 +73,39 @@ internal static class ApplyCommand
 
     private static async Task<int> RunAsync(Session session)
     {
+        ParseResult parsed = session.Parsed;
+        string[] scopes = parsed.GetValue(Scopes)!;
+        if (parsed.GetValue(Prune) != scopes.Length > 0)
+            throw new UsageException("--prune and --scope go together: --scope names what may be deleted, such as 'billing-*' or '*'");
+        if (parsed.GetValue(Consent) is not null && parsed.GetValue(Confirmation.Yes))
+            throw new UsageException("--consent is for one plan, and --yes for any: give one of them");
+        Scope pruned = ResourceSession.ScopeOf(scopes);
+        var files = new ResourceFiles(ResourceKind.All(new TableKind()), Terminal.Warning, parsed.GetValue(Secrets)!)
+        {
+            OpenInput = Console.OpenStandardInput,
+        };
+        files.Read(parsed.GetValue(Files)!);
         using RegistryApi? registry = ResourceSession.FindRegistry(session);
-        ResourcePlan plan = await PlanAsync(session, registry);
+        await session.Client.ConnectAsync(session.Cancellation);
+        Task<ResourcePlan> PlanAsync(Action<string> warn) =>
+            new Planner(ResourceSession.TargetOf(session, registry) with { Warn = warn }, files)
+            {
+                Pruned = pruned,
+                UpdatesSecrets = parsed.GetValue(UpdateSecrets),
+            }.PlanAsync();
+
+        ResourcePlan plan = await PlanAsync(Terminal.Warning);
         if (!session.Json)
-            Console.Out.WriteLine(Terminal.Printable(string.Join('\n', plan.Lines())));
+            Show(session, plan);
         try
         {
-            if (session.Parsed.GetValue(Check) && plan.Changes.Count > 0)
-                return ExitCode.Drift;
-            return plan.Changes.Count == 0 || DryRun.IsRequested(session) ? ExitCode.Success : await ApplyAsync(session, plan);
+            if (parsed.GetValue(Check))
+                return plan.Changes.Count + plan.Drift.Count > 0 ? ExitCode.Drift : ExitCode.Success;
+            if (plan.Changes.Count == 0 || DryRun.IsRequested(session))
+                return ExitCode.Success;
+            return await HasConsentAsync(session, plan, () => PlanAsync(static _ => { }))
+                ? await ApplyAsync(session, plan)
+                : ExitCode.Failure;
         }
         finally
         {
@@ -84,35 +114,42 @@ internal static class ApplyCommand
         }
     }
 
-    private static async Task<ResourcePlan> PlanAsync(Session session, RegistryApi? registry)
+    private static void Show(Session session, ResourcePlan plan)
     {
-        ParseResult parsed = session.Parsed;
-        string[] scopes = parsed.GetValue(Scopes)!;
-        if (parsed.GetValue(Prune) != scopes.Length > 0)
-            throw new UsageException("--prune and --scope go together: --scope names what may be deleted, such as 'billing-*' or '*'");
-        ResourceKind[] kinds = ResourceKind.All(new TableKind());
-        var files = new ResourceFiles(kinds, Terminal.Warning, parsed.GetValue(Secrets)!) { OpenInput = Console.OpenStandardInput };
-        files.Read(parsed.GetValue(Files)!);
-        var planner = new Planner(ResourceSession.TargetOf(session, registry))
-        {
-            Pruned = scopes.Length == 0 ? Scope.Nothing : ResourceSession.ScopeOf([.. scopes, .. files.Exceptions]),
-            UpdatesSecrets = parsed.GetValue(UpdateSecrets),
-        };
-        await session.Client.ConnectAsync(session.Cancellation);
-        return await planner.PlanAsync(kinds);
+        string scope = session.Parsed.GetValue(Scopes) is [_, ..] patterns ? $", pruning '{string.Join("' '", patterns)}'" : "",
+            heading =
+                $"Cluster: {plan.ClusterId} at {string.Join(',', session.Options.BootstrapServers)}\nFiles: {string.Join(", ", session.Parsed.GetValue(Files)!)}{scope}";
+        // Scripts compare the output with "No changes."
+        (plan.Changes.Count == 0 ? Console.Error : Console.Out).WriteLine(Terminal.Printable(heading));
+        Console.Out.WriteLine(Terminal.Printable(string.Join('\n', plan.Lines())));
+    }
+
+    /// <exception cref="UsageException">Nobody can answer, and the options do not consent to this plan.</exception>
+    private static async Task<bool> HasConsentAsync(Session session, ResourcePlan plan, Func<Task<ResourcePlan>> planAgain)
+    {
+        string? given = session.Parsed.GetValue(Consent);
+        if (plan.Consent is not { } code || given == code || session.Parsed.GetValue(Confirmation.Yes))
+            return true;
+        if (given is not null)
+            throw new UsageException($"nothing was changed: the consent '{given}' is not for this plan on this cluster, which has {code}");
+        if (Console.IsInputRedirected)
+            throw new UsageException($"nothing was changed: the changes marked with ! need --consent {code}, or --yes");
+        bool agrees = await Confirmation.AskAsync(
+            session.Parsed,
+            $"Make the changes marked with !, and all others, on the cluster {plan.ClusterId}?",
+            session.Cancellation
+        );
+        // The question may have been open for hours.
+        if (agrees && (await planAgain()).Consent == code)
+            return true;
+        Terminal.Error(
+            agrees ? "nothing was changed: the cluster has changed since the plan. Run the command again" : "nothing was changed"
+        );
+        return false;
     }
 
     private static async Task<int> ApplyAsync(Session session, ResourcePlan plan)
     {
-        if (
-            plan.Risks.Count > 0
-            && !await Confirmation.AskAsync(session.Parsed, "Make the changes marked with !, and all others?", session.Cancellation)
-        )
-        {
-            Terminal.Error("nothing was changed");
-            return ExitCode.Failure;
-        }
-
         try
         {
             await plan.ApplyAsync();

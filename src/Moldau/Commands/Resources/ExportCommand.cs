@@ -22,11 +22,17 @@ internal static class ExportCommand
         Description = "Write the JSON Schema of the files instead, for editors.",
     };
 
+    private static readonly Option<bool> Pin = new("--pin")
+    {
+        Description = "Write the id of the cluster too, so that 'moldau apply' refuses the file for any other.",
+    };
+
     public static Command Create()
     {
         var command = new Command("export", "Write the resources of a cluster as a file for 'moldau apply'. Secrets become references.")
         {
             Scopes,
+            Pin,
             Schema,
         };
         return Session
@@ -53,11 +59,10 @@ internal static class ExportCommand
         using var topic = new SchemaTopicReader(session);
         using RegistryApi? registry = ResourceSession.FindRegistry(session)
             ?? (scope.Reaches("schema") && await HasSchemasAsync(session) ? new RegistryApi(topic.Options) : null);
-        JsonObject document = await ResourceKind.ExportAsync(
-            ResourceKind.All(new TableKind()),
-            ResourceSession.TargetOf(session, registry),
-            scope
-        );
+        ResourceTarget target = ResourceSession.TargetOf(session, registry);
+        JsonObject document = await ResourceKind.ExportAsync(ResourceKind.All(new TableKind()), target, scope);
+        if (session.Parsed.GetValue(Pin))
+            document.Insert(0, ResourceFiles.PinKey, (await target.DescribeAsync()).ClusterId);
         using var text = new StreamWriter(output, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false));
         if (session.Json)
             JsonText.Write(document);

@@ -57,6 +57,7 @@ internal static class ResourceSession
     public static ResourceTarget TargetOf(Session session, RegistryApi? registry) =>
         new(session.Client, session.Cancellation)
         {
+            Address = string.Join(',', session.Options.BootstrapServers),
             Registry = registry is null ? null : registry.CallAsync,
             Caller = session.Options.Security is { UsesSasl: false, UsesTls: false } ? "User:ANONYMOUS" : session.Login,
             Warn = Terminal.Warning,

@@ -58,7 +58,7 @@ internal static class AclAddCommand
             );
         }
 
-        await session.Admin.Acls.CreateAsync(entries, session.Cancellation);
+        await session.Admin.Acls.CreateAsync(AclArguments.Validated(entries), session.Cancellation);
         var report = new ResultReport(session.Json, "added");
         foreach (AclEntry entry in entries)
             report.Add(AclText.Of(entry), ErrorCode.None, null);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 using Moldau.Security;
 
@@ -33,7 +34,7 @@ internal static class RoleCommand
 
     private static async Task<int> AssignAsync(Session session)
     {
-        AclEntry[] members = MembersOf(session);
+        AclEntry[] members = AclArguments.Validated(MembersOf(session));
         await session.Admin.Acls.CreateAsync(members, session.Cancellation);
         var report = new ResultReport(session.Json, "assigned");
         foreach (AclEntry member in members)

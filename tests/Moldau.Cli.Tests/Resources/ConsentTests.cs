@@ -1,0 +1,128 @@
+using System.Text.Json;
+using Moldau.Processes;
+
+namespace Moldau.Cli.Tests.Resources;
+
+/// <summary>Tests that <c>moldau apply</c> changes only the cluster, and deletes only the resources, that the operator has meant.</summary>
+public sealed class ConsentTests
+{
+    private static readonly string[] PruneAll = ["--prune", "--scope", "*"],
+        PruneBilling = ["--prune", "--scope", "billing-*"];
+
+    [Fact]
+    public async Task Files_and_consent_are_tied_to_one_cluster_and_one_plan()
+    {
+        await using ManagedNode staging = await ManagedNode.StartAsync(),
+            prod = await ManagedNode.StartAsync();
+        const string Before = "topics: {old: , kept: }",
+            After = "topics: {kept: }",
+            Shorter = "topics: {kept: {configs: {retention.ms: 5}}}";
+        string heading = (await staging.PlanAsync(Before))[0],
+            pinned = await staging.ExportAsync("--pin"),
+            id = pinned.Split('\n')[0]["cluster: ".Length..].Trim('\'');
+        Assert.Equal($"Cluster: {id} at {staging.Node.Setup.Bootstrap}", heading);
+        Assert.Contains(heading, (await staging.ApplyAsync(pinned, "--check")).Succeeded().Errors, StringComparison.Ordinal);
+        Finished elsewhere = await prod.ApplyAsync(pinned, "--yes");
+        Assert.Equal((3, ""), (elsewhere.ExitCode, elsewhere.Output));
+        Assert.Contains($"the file is for the cluster {id}", elsewhere.Errors, StringComparison.Ordinal);
+        Assert.Contains("+ topic old", await prod.PlanAsync(Before));
+
+        Finished asked = await staging.ApplyAsync(After, [.. PruneAll, "--json"]);
+        string code = JsonElement.Parse(asked.Output).GetProperty("consent").GetString()!;
+        Assert.Equal(2, asked.ExitCode);
+        Assert.Contains($"--consent {code}", asked.Errors, StringComparison.Ordinal);
+        string[] consent = [.. PruneAll, "--consent", code];
+        Assert.Equal(2, (await prod.ApplyAsync(After, consent)).ExitCode);
+        Assert.Equal(2, (await staging.ApplyAsync(Shorter, consent)).ExitCode);
+        Assert.Contains("- topic old", await staging.PlanAsync(After, consent));
+
+        // Consent that is left over does no harm, and does not cover a new topic of the same name.
+        await staging.PlanAsync(Before, consent);
+        Assert.Equal(2, (await staging.ApplyAsync(After, consent)).ExitCode);
+        Assert.Equal(pinned, await staging.ExportAsync("--pin"));
+    }
+
+    [Fact]
+    public async Task A_KafkaUser_owns_its_ACLs_and_quotas()
+    {
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        const string Invoices = "{resource: {type: topic, name: billing-invoices}, operation: Read}",
+            Parcels = "{resource: {type: topic, name: parcels}, operation: Write}",
+            Topic = "{apiVersion: v1, kind: KafkaTopic, metadata: {name: billing-invoices}}",
+            Paused = ", annotations: {strimzi.io/pause-reconciliation: 'true'}";
+        static string User(string name, string acls, string metadata = "", string spec = "") =>
+            $$"""
+                ---
+                apiVersion: kafka.strimzi.io/v1
+                kind: KafkaUser
+                metadata: {name: {{name}}{{metadata}} }
+                spec: {authentication: {type: tls}, authorization: {type: simple, acls: [{{acls}}]}{{spec}} }
+
+                """;
+        string shipping = User("shipping", $"{Invoices}, {Parcels}", spec: ", quotas: {producerByteRate: 5}");
+        await node.PlanAsync($"{Topic}\n{shipping}{User("billing-app", Parcels)}");
+
+        // Billing removes its user. Neither in Strimzi's files nor in Moldau's does it take shipping's ACL unasked.
+        Assert.Equal(
+            ["- acl allow User:CN=billing-app write topic:parcels"],
+            Deletions(await node.PlanAsync(Topic, [.. PruneBilling, "--yes"]))
+        );
+        Finished own = await node.ApplyAsync("topics: {billing-invoices: }", PruneBilling);
+        Assert.Equal(2, own.ExitCode);
+        Assert.Equal(["- acl allow User:CN=shipping read topic:billing-invoices"], Deletions(own.Lines));
+        Assert.Equal(["No changes."], await node.PlanAsync(shipping, "--check"));
+
+        Assert.Equal(["No changes."], await node.PlanAsync($"{Topic}\n{User("shipping", "", Paused)}", PruneAll));
+        Assert.Equal(5, (await node.ApplyAsync(User("shipping", Parcels), "--check")).ExitCode);
+        Assert.Equal(
+            ["- quota user CN=shipping", "- acl allow User:CN=shipping read topic:billing-invoices"],
+            Deletions(await node.PlanAsync(User("shipping", Parcels)))
+        );
+        await node.PlanAsync("{apiVersion: v1, kind: KafkaUser, metadata: {name: shipping}, spec: {authentication: {type: tls}}}");
+        Assert.DoesNotContain("acls:", await node.ExportAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Topics_of_tools_are_exported_and_pruned_only_by_name_and_paused_ones_stay_as_they_are()
+    {
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        static string Topic(string retention, string annotations = "") =>
+            $$"""
+                apiVersion: kafka.strimzi.io/v1
+                kind: KafkaTopic
+                metadata: {name: orders, annotations: { {{annotations}} } }
+                spec: {config: {retention.ms: {{retention}}, max.compaction.lag.ms: 9.223372036854776e+18} }
+                """;
+        await node.PlanAsync(
+            $"{Topic("6.048e+08")}\n---\n{{apiVersion: v1, kind: KafkaTopic, metadata: {{name: a}}, spec: {{topicName: __beat}}}}"
+        );
+        string export = await node.ExportAsync();
+        Assert.All(["'__beat':", "retention.ms: 604800000\n", $"max.compaction.lag.ms: '{long.MaxValue}'"], text =>
+            Assert.Contains(text, export, StringComparison.Ordinal)
+        );
+        Assert.Equal(["No changes."], await node.PlanAsync(Topic("1", "strimzi.io/pause-reconciliation: 'true'"), PruneAll));
+        Assert.Equal(["- topic __beat"], Deletions(await node.PlanAsync(Topic("604800000"), [.. PruneAll, "--scope", "__*", "--yes"])));
+    }
+
+    [Fact]
+    public async Task The_global_level_is_exported_and_a_reverted_schema_is_drift()
+    {
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        static string Versions(params string[] types) =>
+            $"schemas: {{a: {{versions: [{string.Join(", ", types.Select(static type => $"{{type: avro, schema: '\"{type}\"'}}"))}]}}}}";
+        await node.PlanAsync(Versions("long"));
+        await node.PlanAsync($"registry: {{compatibility: none}}\n{Versions("long", "boolean")}");
+        Assert.StartsWith("registry:\n  compatibility: none\n", await node.ExportAsync(), StringComparison.Ordinal);
+
+        Finished drift = await node.ApplyAsync(Versions("long"), "--check");
+        Assert.Equal(5, drift.ExitCode);
+        Assert.StartsWith("? schema a: its latest version is 2", drift.Output, StringComparison.Ordinal);
+        Assert.Equal(
+            ["- schema a (version 2)"],
+            Deletions(await node.PlanAsync(Versions("long"), "--prune", "--scope", "schema:a", "--yes"))
+        );
+        Assert.Equal(["No changes."], await node.PlanAsync(Versions("long"), "--check"));
+    }
+
+    private static string[] Deletions(string[] plan) => Array.FindAll(plan, static line => line.StartsWith('-'));
+}
