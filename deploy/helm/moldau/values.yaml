@@ -1,8 +1,8 @@
 # docs/operations/kubernetes.md explains installing, upgrading, scaling and rotating the CA.
 
 image:
-  # Made by: dotnet publish src/Moldau -c Release -t:PublishContainer
-  repository: moldau
+  # Required: no image is published. Push the one that this makes: dotnet publish src/Moldau -c Release -t:PublishContainer
+  repository: ""
   # Default: the appVersion of the chart.
   tag: ""
   pullPolicy: IfNotPresent
@@ -20,7 +20,7 @@ config:
 # text or json
 logFormat: text
 
-# The volume of each node. Kubernetes does not let an upgrade change these two.
+# The volume of each node. Kubernetes does not let an upgrade change these two: the manual has a recipe to grow the volumes.
 storage:
   size: 20Gi
   # Default: that of the Kubernetes cluster.
@@ -59,6 +59,12 @@ auth:
   adminSecret: ""
   # Besides admin and the nodes, such as User:alice.
   superUsers: []
+
+# A listener on port 9095 for clients that authenticate with a certificate. Its subject is their principal, such as User:CN=billing.
+mtls:
+  enabled: false
+  # A ConfigMap whose ca.crt has the CAs of the clients' certificates.
+  trustConfigMap: ""
 
 # A Service for each broker, for clients outside Kubernetes.
 external:
@@ -141,6 +147,12 @@ backup:
   # A Secret whose key "secret" encrypts the users and sensitive settings in the backup. Default: NAME-backup, generated.
   secret: ""
 
+# Only for `helm template`: templates/restore.yaml then has the volumes, and a job that fills them from the backup in store.url.
+restore:
+  enabled: false
+  # More options of `moldau restore`, such as --at=2026-01-31T09:55Z. It always has --take-over.
+  options: []
+
 # What a job passes to `moldau apply` after each installation and upgrade: docs/operations/resources.md
 apply:
   # Topics, users, ACLs and so on.
@@ -153,8 +165,8 @@ apply:
   envSecrets: []
   # The patterns of --prune --scope. The user admin is never pruned.
   prune: []
-  # --yes: allows changes that destroy data. Without it the job fails on them, and changes nothing.
-  consent: false
+  # The job fails on changes that destroy data, changes nothing, and prints a code such as plan-0123456789abcdef. That code allows them.
+  consent: ""
   # --update-secrets
   updateSecrets: false
 
@@ -162,6 +174,9 @@ jobs:
   resources:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 512Mi}
+  # For the jobs and their pods.
+  labels: {}
+  podAnnotations: {}
 
 serviceAccount:
   # An existing one. Default: NAME, without permissions.

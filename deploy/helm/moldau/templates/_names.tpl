@@ -12,6 +12,11 @@ long, or no valid name of a Service, gets a hash, so that different releases kee
 {{- end -}}
 {{- end }}
 
+{{/* Identifies a revision, also for tools that count none. */}}
+{{- define "moldau.revisionHash" -}}
+{{ list .Release.Revision .Chart.Version .Values | toJson | sha256sum | trunc 8 }}
+{{- end }}
+
 {{/* The domain of the nodes: that of the headless Service. */}}
 {{- define "moldau.domain" -}}
 {{ include "moldau.name" . }}-nodes.{{ .Release.Namespace }}.svc
@@ -20,6 +25,11 @@ long, or no valid name of a Service, gets a hash, so that different releases kee
 {{/* The host of a node. Takes the context and the id. */}}
 {{- define "moldau.host" -}}
 {{ include "moldau.name" (first .) }}-{{ last . }}.{{ include "moldau.domain" (first .) }}
+{{- end }}
+
+{{/* The value of controller.quorum.voters. */}}
+{{- define "moldau.voters" -}}
+{{ range $id := list 1 2 3 }}{{ $id }}@{{ include "moldau.host" (list $ $id) }}:9093{{ if lt $id 3 }},{{ end }}{{ end }}
 {{- end }}
 
 {{/* The host that a broker advertises to external clients. Takes the context and the id. */}}

@@ -21,6 +21,31 @@ priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
+{{/* The metadata of a job. Takes the context, the suffix of the name and the component. */}}
+{{- define "moldau.jobMetadata" -}}
+{{- $own := include "moldau.metadata" (initial .) | fromYaml -}}
+{{- $_ := set $own.labels "app.kubernetes.io/component" (last .) -}}
+{{- $_ := merge $own.labels ((first .).Values.jobs.labels | default dict) -}}
+{{ toYaml $own }}
+{{- end }}
+
+{{/* The labels of a job's pod, as JSON. Takes the context and the component. */}}
+{{- define "moldau.jobPodLabels" -}}
+{{- $ := first . -}}
+{{ merge (dict "app.kubernetes.io/component" (last .)) (include "moldau.releaseLabels" $ | fromYaml) ($.Values.jobs.labels | default dict) | toJson }}
+{{- end }}
+
+{{/* The volume of a node, as the spec of its claim. */}}
+{{- define "moldau.claim" -}}
+accessModes: [ReadWriteOnce]
+{{- with .Values.storage.className }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources:
+  requests:
+    storage: {{ quote .Values.storage.size }}
+{{- end }}
+
 {{/* What all containers share. It ends with the volume mounts, to which a container can add. */}}
 {{- define "moldau.container" -}}
 image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}

@@ -35,6 +35,7 @@
   {{- include "moldau.container" $ | nindent 2 }}
 {{- end }}
 
+{{- $hash := include "moldau.revisionHash" . }}
 {{- if $applied }}
 apiVersion: v1
 kind: ConfigMap
@@ -43,19 +44,23 @@ metadata:
 data: {{ toJson $files }}
 {{- end }}
 ---
-# A job cannot change, so each revision has a new one. The values are in the hash for tools that have no revisions.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- $hash := list .Release.Revision .Chart.Version .Values | toJson | sha256sum | trunc 8 }}
-  {{- include "moldau.metadata" (list . (printf "-apply-%s" $hash)) | nindent 2 }}
-    app.kubernetes.io/component: apply
+  {{- if include "moldau.seesCluster" . }}
+  # A job cannot change, so each revision has a new one.
+  {{- include "moldau.jobMetadata" (list . (printf "-apply-%s" $hash) "apply") | nindent 2 }}
+  {{- else }}
+  # Without revisions, a name made of the values would return with them, and be that of a finished job. Argo CD replaces a hook in each sync.
+  {{- include "moldau.jobMetadata" (list . "-apply" "apply") | nindent 2 }}
+  annotations:
+    helm.sh/hook: post-install,post-upgrade
+    helm.sh/hook-delete-policy: before-hook-creation
+  {{- end }}
 spec:
   backoffLimit: 6
-  {{- if include "moldau.seesCluster" . }}
   # Helm deletes the job of the previous revision, but not that of a failed one.
   ttlSecondsAfterFinished: 604800
-  {{- end }}
   # Missing consent and invalid files fail in the same way each time.
   podFailurePolicy:
     rules:
@@ -63,9 +68,9 @@ spec:
         onExitCodes: {operator: In, values: [2, 3]}
   template:
     metadata:
-      labels:
-        {{- include "moldau.releaseLabels" . | nindent 8 }}
-        app.kubernetes.io/component: apply
+      labels: {{ include "moldau.jobPodLabels" (list . "apply") }}
+      # With the checksum, `kubectl apply` fails on the job of other values instead of leaving it as it is.
+      annotations: {{ merge (dict "checksum/values" $hash) (.Values.jobs.podAnnotations | default dict) | toJson }}
     spec:
       {{- include "moldau.pod" . | nindent 6 }}
       restartPolicy: Never
@@ -91,8 +96,9 @@ spec:
           {{- $step = append $step (printf "--scope=%s" (include "moldau.literal" .)) }}
         {{- end }}
       {{- end }}
-      {{- if $apply.consent }}
-        {{- $step = append $step "--yes" }}
+      {{- /* Never --yes: a rollback runs the job of an old revision again, against what the cluster has by then. */}}
+      {{- with $apply.consent }}
+        {{- $step = append $step (printf "--consent=%v" .) }}
       {{- end }}
       {{- if $apply.updateSecrets }}
         {{- $step = append $step "--update-secrets" }}

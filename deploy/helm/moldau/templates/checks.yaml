@@ -1,4 +1,11 @@
 {{- /* What values.schema.json cannot say, or not with a useful message. */ -}}
+{{- if not .Values.image.repository }}
+  {{- fail "image.repository is required: no image is published. Build and push one, as docs/operations/containers.md explains" }}
+{{- end }}
+{{- if eq (toString .Values.enabled) "false" }}
+  {{- fail "enabled=false has an effect only as the condition of a dependency, in the Chart.yaml of a parent chart" }}
+{{- end }}
+
 {{- $tls := .Values.tls }}
 {{- if ne (eq $tls.mode "existing") (not (empty $tls.existing.secret)) }}
   {{- fail "tls.mode=existing and tls.existing.secret go together" }}
@@ -25,6 +32,11 @@
   {{- end }}
 {{- end }}
 {{- include "moldau.checkTlsChange" . }}
+
+{{- /* --reuse-values leaves out the values that an earlier version of the chart did not have. */}}
+{{- if ne (empty (.Values.mtls).enabled) (empty (.Values.mtls).trustConfigMap) }}
+  {{- fail "mtls.enabled and mtls.trustConfigMap go together" }}
+{{- end }}
 
 {{- $external := .Values.external }}
 {{- if and (not $external.enabled) (or $external.host $external.hosts) }}

@@ -2,6 +2,9 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   {{- include "moldau.metadata" (list . "-config") | nindent 2 }}
+  annotations:
+    # Argo CD does not compare hooks, and would not sync for a value that only a job has.
+    checksum/values: {{ include "moldau.revisionHash" . | quote }}
 data:
   # What differs between nodes. It is not in the template of the pods, so that scaling restarts none.
   nodes.properties: |

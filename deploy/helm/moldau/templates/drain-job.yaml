@@ -18,8 +18,7 @@ have no such job, so that they can repair a cluster that is down. The job of a r
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "moldau.metadata" (list $ (printf "-pre-%s" $event)) | nindent 2 }}
-    app.kubernetes.io/component: drain
+  {{- include "moldau.jobMetadata" (list $ (printf "-pre-%s" $event) "drain") | nindent 2 }}
   annotations:
     helm.sh/hook: pre-{{ $event }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -28,9 +27,10 @@ spec:
   backoffLimit: 1
   template:
     metadata:
-      labels:
-        {{- include "moldau.releaseLabels" $ | nindent 8 }}
-        app.kubernetes.io/component: drain
+      labels: {{ include "moldau.jobPodLabels" (list $ "drain") }}
+      {{- with $.Values.jobs.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       {{- include "moldau.pod" $ | nindent 6 }}
       restartPolicy: Never

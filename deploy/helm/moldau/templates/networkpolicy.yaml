@@ -18,6 +18,9 @@ spec:
     - from: {{ toJson . }}
       ports:
         - port: 9092
+        {{- if ($.Values.mtls).enabled }}
+        - port: 9095
+        {{- end }}
         {{- if $.Values.console.enabled }}
         - port: 8443
         {{- end }}

@@ -14,6 +14,9 @@ spec:
     - {name: kafka, port: 9092, targetPort: kafka}
     - {name: quorum, port: 9093, targetPort: quorum}
     - {name: metrics, port: 9404, targetPort: metrics}
+    {{- if (.Values.mtls).enabled }}
+    - {name: mtls, port: 9095, targetPort: mtls}
+    {{- end }}
 ---
 apiVersion: v1
 kind: Service
@@ -24,6 +27,9 @@ spec:
     {{- include "moldau.nodeLabels" . | nindent 4 }}
   ports:
     - {name: kafka, port: 9092, targetPort: kafka}
+    {{- if (.Values.mtls).enabled }}
+    - {name: mtls, port: 9095, targetPort: mtls}
+    {{- end }}
 
 {{- range $service, $port := dict "console" 8443 "registry" 8081 }}
 {{- if (get $.Values $service).enabled }}

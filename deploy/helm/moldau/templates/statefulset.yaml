@@ -1,5 +1,6 @@
 {{- $name := include "moldau.name" . }}
 {{- $superUsers := concat (list "User:admin" (printf "User:%s" (include "moldau.subject" .))) .Values.auth.superUsers }}
+{{- $mtls := (.Values.mtls).enabled }}
 {{- /* A change of these restarts the pods, one after the other. */}}
 {{- $annotations := dict }}
 {{- if eq .Values.tls.mode "generated" }}
@@ -86,19 +87,24 @@ spec:
             - --set=config.providers.file.param.allowed.paths=/config
             - --set=node.id=$(NODE)
             - --set=process.roles=${file:/config/nodes.properties:roles.$(NODE)}
-            - --set=listeners=${file:/config/nodes.properties:listeners.$(NODE)}
-            - --set=advertised.listeners=${file:/config/nodes.properties:advertised.$(NODE)}
+            {{- /* MTLS is not in that file, which changes before the pods do: a pod gets the listener together with its settings. */}}
+            - --set=listeners=${file:/config/nodes.properties:listeners.$(NODE)}{{ if $mtls }},MTLS://0.0.0.0:9095{{ end }}
+            - --set=advertised.listeners=${file:/config/nodes.properties:advertised.$(NODE)}{{ if $mtls }},MTLS://{{ include "moldau.host" (list . "$(NODE)") }}:9095{{ end }}
             {{- if .Values.racks.enabled }}
             - --set=broker.rack=$(ZONE)
             {{- end }}
-            - --set=controller.quorum.voters={{ range $id := list 1 2 3 }}{{ $id }}@{{ include "moldau.host" (list $ $id) }}:9093{{ if lt $id 3 }},{{ end }}{{ end }}
+            - --set=controller.quorum.voters={{ include "moldau.voters" . }}
             - --set=controller.listener.names=CONTROLLER
             - --set=inter.broker.listener.name=NODES
             # Clients authenticate with SCRAM, nodes with their certificate. What no ACL allows is denied.
-            - --set=listener.security.protocol.map=CLIENTS:SASL_SSL,EXTERNAL:SASL_SSL,NODES:SSL,CONTROLLER:SSL
+            - --set=listener.security.protocol.map=CLIENTS:SASL_SSL,EXTERNAL:SASL_SSL,NODES:SSL,CONTROLLER:SSL{{ if $mtls }},MTLS:SSL{{ end }}
             - --set=sasl.enabled.mechanisms=SCRAM-SHA-512
             - --set=listener.name.nodes.ssl.client.auth=required
             - --set=listener.name.controller.ssl.client.auth=required
+            {{- if $mtls }}
+            - --set=listener.name.mtls.ssl.client.auth=required
+            - --set=listener.name.mtls.ssl.truststore.location=/client-ca/ca.crt
+            {{- end }}
             - --set=ssl.keystore.type=PEM
             - --set=ssl.keystore.location=/tls/tls-combined.pem
             - --set=ssl.truststore.type=PEM
@@ -155,6 +161,9 @@ spec:
             - {name: kafka, containerPort: 9092}
             - {name: quorum, containerPort: 9093}
             - {name: metrics, containerPort: 9404}
+            {{- if $mtls }}
+            - {name: mtls, containerPort: 9095}
+            {{- end }}
             {{- if .Values.external.enabled }}
             - {name: external, containerPort: 9094}
             {{- end }}
@@ -170,13 +179,13 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Ready means that the replicas of the node are back in their ISRs: an update waits for that before it stops the next pod.
+          # Whether the pod gets traffic: once its replicas are back in their ISRs, and also while its volume is full.
           readinessProbe:
-            httpGet: {path: /health/ready, port: metrics}
+            httpGet: {path: "/health/ready?exclude=disks", port: metrics}
             periodSeconds: 2
             timeoutSeconds: 5
           {{- with int .Values.shutdown.waitSeconds }}
-          # An update looks only at the pods that it has replaced, and readiness does not show a follower that fell behind later.
+          # Whether the pod may stop. Readiness does not show that another one has fallen behind, or has a full volume.
           lifecycle:
             preStop:
               exec:
@@ -185,11 +194,21 @@ spec:
           resources: {{ toJson .Values.resources }}
           {{- include "moldau.container" . | nindent 10 }}
             - {name: data, mountPath: /app/data}
+            {{- if $mtls }}
+            - {name: client-ca, mountPath: /client-ca, readOnly: true}
+            {{- end }}
             {{- range .Values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
       volumes:
         {{- include "moldau.volumes" (list . (include "moldau.tlsSecret" .)) | nindent 8 }}
+        {{- if $mtls }}
+        - name: client-ca
+          configMap:
+            name: {{ quote .Values.mtls.trustConfigMap }}
+            items:
+              - {key: ca.crt, path: ca.crt}
+        {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
         {{- end }}
@@ -199,13 +218,7 @@ spec:
       metadata:
         name: data
       spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
-        storageClassName: {{ quote . }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ quote .Values.storage.size }}
+        {{- include "moldau.claim" . | nindent 8 }}
 {{- if .Values.disruptionBudget.enabled }}
 ---
 apiVersion: policy/v1

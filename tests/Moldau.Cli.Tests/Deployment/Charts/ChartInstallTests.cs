@@ -41,6 +41,7 @@ public sealed class ChartInstallTests : IAsyncLifetime
             acls:
               - {principal: billing, allow: [read, write], resource: "topic:orders"}
               - {principal: billing, allow: read, resource: "group:billing"}
+              - {principal: CN=stats, allow: read, resource: "topic:visits"}
           files:
             schemas.yaml: "schemas: {orders-value: {versions: [order.avsc]}}"
             order.avsc: '"long"'
@@ -53,7 +54,9 @@ public sealed class ChartInstallTests : IAsyncLifetime
     public async Task Three_restricted_pods_serve_only_what_the_values_allow()
     {
         await release.Plane.WriteAsync("secrets", "billing", ("password", Password));
-        await release.InstallAsync(Values);
+        using X509Certificate2 clientCa = TestCertificates.Issue("CN=client CA", null);
+        await release.Plane.WriteAsync("configmaps", "clients", ("ca.crt", clientCa.ExportCertificatePem()));
+        await release.InstallAsync($"{Values}\nmtls: {{enabled: true, trustConfigMap: clients}}");
         await release.TrustAsync();
 
         foreach (string port in (string[])["kafka", "external"])
@@ -72,6 +75,7 @@ public sealed class ChartInstallTests : IAsyncLifetime
         }
 
         await AssertStrangersAreRefusedAsync();
+        await AssertCertificatesAuthenticateAsync(clientCa);
         await AssertServicesServeAdminAsync(await release.AdminPasswordAsync());
         await AssertCertificateCoversAllAddressesAsync();
         Assert.True(release.HasSaid("+ schema orders-value"));
@@ -155,8 +159,7 @@ public sealed class ChartInstallTests : IAsyncLifetime
             await load.VerifyAsync();
         }
 
-        release.Require(await release.Plane.Helm.RunAsync(["uninstall", release.Release]));
-        await release.UntilAsync(async () => (await release.Plane.GetAsync($"{ControlPlane.Core}/pods")).Items("items").Length == 0);
+        await release.UninstallAsync();
         await release.InstallAsync($"tls: {Own}\n{Rest}");
         Assert.NotEmpty((await release.ExecAsync("consume", "orders", "--from=beginning", "--exit-at-end")).Lines);
         // The generated CA is still there.
@@ -222,7 +225,9 @@ public sealed class ChartInstallTests : IAsyncLifetime
         async Task<string[]> RenderGeneratedAsync() =>
             [
                 .. release
-                    .Require(await release.Plane.Helm.RunAsync(["template", "prod", Helm.Chart, "--set=store.url=s3://bucket/prod"]))
+                    .Require(
+                        await release.Plane.Helm.RunAsync(["template", "prod", Helm.Chart, Helm.Image, "--set=store.url=s3://bucket/prod"])
+                    )
                     .Output.Split("\n---\n")
                     .Where(static document => document.Contains("resource-policy: keep", StringComparison.Ordinal)),
             ];
@@ -237,21 +242,35 @@ public sealed class ChartInstallTests : IAsyncLifetime
         await using KafkaClient guesser = release.Connect("admin", "admin");
         KafkaException refusal = await Assert.ThrowsAnyAsync<KafkaException>(() => guesser.Admin.Cluster.DescribeAsync());
         Assert.Equal(ErrorCode.SaslAuthenticationFailed, refusal.Code);
-        Finished anonymous = await ChildProcess.RunAsync(
+        foreach (string port in (string[])["nodes", "mtls"])
+            Assert.Contains("requires a certificate", (await ListTopicsAsync(port)).Errors, StringComparison.Ordinal);
+    }
+
+    private async Task AssertCertificatesAuthenticateAsync(X509Certificate2 clientCa)
+    {
+        using X509Certificate2 issued = TestCertificates.Issue("CN=stats", clientCa);
+        string file = Path.Combine(release.Kubelet.Folder, "stats.pem");
+        await File.WriteAllTextAsync(file, $"{TestCertificates.KeyOf(issued)}\n{issued.ExportCertificatePem()}");
+        string[] keystore = ["-X", "ssl.keystore.type=PEM", "-X", $"ssl.keystore.location={file}"];
+        Assert.StartsWith("visits", Assert.Single((await ListTopicsAsync("mtls", keystore)).Succeeded().Lines), StringComparison.Ordinal);
+        Assert.NotEqual(0, (await ListTopicsAsync("nodes", keystore)).ExitCode);
+    }
+
+    private Task<Finished> ListTopicsAsync(string port, params string[] more) =>
+        ChildProcess.RunAsync(
             MoldauCli.Executable,
             [
                 "topic",
                 "list",
                 "-b",
-                release.Pod(1).AddressOf("nodes"),
+                release.Pod(1).AddressOf(port),
                 "-X",
                 "security.protocol=SSL",
                 "-X",
                 $"ssl.truststore.location={release.TrustStore}",
+                .. more,
             ]
         );
-        Assert.Contains("requires a certificate", anonymous.Errors, StringComparison.Ordinal);
-    }
 
     private async Task AssertServicesServeAdminAsync(string password)
     {

@@ -39,7 +39,8 @@ internal sealed class ChartRelease : IAsyncDisposable
     public RunningPod Pod(int node) => Kubelet.PodOf($"{Name}-{node}");
 
     /// <summary>Installs the release, and waits for its pods and its job.</summary>
-    public async Task InstallAsync(string values) => Require(await HelmAsync(["install", Release, Helm.Chart, "--values=-"], values));
+    public async Task InstallAsync(string values) =>
+        Require(await HelmAsync(["install", Release, Helm.Chart, Helm.Image, "--values=-"], values));
 
     /// <summary>Changes values, and waits for the pods and the job.</summary>
     public async Task UpgradeAsync(string values) => Require(await TryUpgradeAsync(values));
@@ -121,6 +122,13 @@ internal sealed class ChartRelease : IAsyncDisposable
         ClientSecurity security = new KafkaProperties(properties).ToSecurity();
         security = security with { Sasl = security.Sasl with { UserName = user, Password = password } };
         return KafkaClient.Create(ClientOptions.For(servers) with { Security = security });
+    }
+
+    /// <summary>Uninstalls the release, and waits until its pods have ended.</summary>
+    public async Task UninstallAsync()
+    {
+        Require(await Plane.Helm.RunAsync(["uninstall", Release]));
+        await UntilAsync(async () => (await Plane.GetAsync($"{ControlPlane.Core}/pods")).Items("items").Length == 0);
     }
 
     public async ValueTask DisposeAsync()

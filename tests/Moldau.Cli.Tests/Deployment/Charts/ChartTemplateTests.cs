@@ -15,6 +15,10 @@ public sealed partial class ChartTemplateTests : IDisposable
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-template-").FullName;
 
     [Theory]
+    [InlineData("image.repository=", "image.repository is required")]
+    [InlineData("enabled=false", "parent chart")]
+    [InlineData("mtls.enabled=true", "mtls.trustConfigMap")]
+    [InlineData("restore.enabled=true,store.url=s3://bucket/prod", "backup.secret")]
     [InlineData("replicas=2", "replicas")]
     [InlineData("replica=4", "replica")]
     [InlineData("tls.mode=none", "mode")]
@@ -42,7 +46,7 @@ public sealed partial class ChartTemplateTests : IDisposable
     [Fact]
     public async Task The_chart_passes_the_linter_and_has_the_version_of_the_program()
     {
-        (await new Helm(folder).RunAsync(["lint", "--strict", Helm.Chart])).Succeeded();
+        (await new Helm(folder).RunAsync(["lint", "--strict", Helm.Chart, Helm.Image])).Succeeded();
         string version = XDocument
             .Load(Path.Combine(RepositoryFolder.Root, "Directory.Build.props"))
             .Descendants("DevelopmentVersion")
@@ -67,10 +71,59 @@ public sealed partial class ChartTemplateTests : IDisposable
     }
 
     [Fact]
+    public async Task Without_revisions_the_job_is_a_hook_that_each_sync_replaces_and_it_never_has_yes()
+    {
+        const string Values = "apply.resources.topics.a.partitions=1";
+        IReadOnlyList<YamlNode> first = await RenderAsync(Values),
+            second = await RenderAsync($"{Values},apply.consent=true");
+        YamlNode job = One(second, "Job");
+        Assert.Equal(One(first, "Job")["metadata"]["name"], job["metadata"]["name"]);
+        Assert.Equal("post-install,post-upgrade", $"{job["metadata"]["annotations"]["helm.sh/hook"]}");
+        Assert.Equal("before-hook-creation", $"{job["metadata"]["annotations"]["helm.sh/hook-delete-policy"]}");
+        Assert.DoesNotContain("--yes", job["spec"]["template"]["spec"]["containers"][0]["args"].Texts());
+        // Only a difference outside the hooks starts a sync.
+        Assert.NotEqual($"{One(first, "ConfigMap", "prod-moldau-config")}", $"{One(second, "ConfigMap", "prod-moldau-config")}");
+    }
+
+    [Fact]
+    public async Task A_parent_chart_enables_it_and_labels_its_jobs()
+    {
+        string parent = Path.Combine(folder, "parent");
+        Directory.CreateSymbolicLink(
+            Path.Combine(Directory.CreateDirectory(Path.Combine(parent, "charts")).FullName, "moldau"),
+            Helm.Chart
+        );
+        await File.WriteAllTextAsync(
+            Path.Combine(parent, "Chart.yaml"),
+            "{apiVersion: v2, name: shop, version: 1.0.0, dependencies: [{name: moldau, version: '*', condition: moldau.enabled}]}"
+        );
+        Finished run = await new Helm(folder).RunAsync(
+            ["template", "prod", parent, "--values=-"],
+            """
+            moldau:
+              enabled: true
+              image: {repository: moldau}
+              tls: {mode: certManager, certManager: {issuerRef: {name: ca}}}
+              scaleDown: {always: true}
+              jobs: {labels: {team: data, app.kubernetes.io/component: node}, podAnnotations: {mesh: "off"}}
+            """
+        );
+        YamlNode[] jobs = [.. YamlFile.Parse(run.Succeeded().Output).Where(static each => $"{each["kind"]}" == "Job")];
+        Assert.Equal(
+            ["apply data data off", "drain data data off"],
+            from job in jobs
+            let pod = job["spec"]["template"]["metadata"]
+            let component = $"{pod["labels"]["app.kubernetes.io/component"]}"
+            orderby component
+            select $"{component} {job["metadata"]["labels"]["team"]} {pod["labels"]["team"]} {pod["annotations"]["mesh"]}"
+        );
+    }
+
+    [Fact]
     public async Task Configs_reach_the_node_as_they_are_written()
     {
         Finished run = await new Helm(folder).RunAsync(
-            ["template", "prod", Helm.Chart, $"--set={CertManager}", "--values=-"],
+            ["template", "prod", Helm.Chart, Helm.Image, $"--set={CertManager}", "--values=-"],
             "config: {log.retention.ms: 604800000, log.cleaner.min.cleanable.ratio: 0.25, moldau.console.name: 'a: \"$(NODE)\" #'}"
         );
         YamlNode pod = One(YamlFile.Parse(run.Succeeded().Output), "StatefulSet")["spec"]["template"]["spec"];
@@ -134,7 +187,7 @@ public sealed partial class ChartTemplateTests : IDisposable
     [Fact]
     public async Task Only_the_release_reaches_the_ports_between_nodes_and_an_empty_list_admits_nobody()
     {
-        Assert.Equal(["9092,8081", "9404"], await OpenPortsAsync("registry.enabled=true"));
+        Assert.Equal(["9092,9095,8081", "9404"], await OpenPortsAsync("registry.enabled=true,mtls.enabled=true,mtls.trustConfigMap=ca"));
         Assert.Equal(["9404"], await OpenPortsAsync("", "--set-json=networkPolicy.clients=[]"));
 
         async Task<string[]> OpenPortsAsync(string values, params string[] more)
@@ -173,7 +226,7 @@ public sealed partial class ChartTemplateTests : IDisposable
         Assert.Single(objects, each => $"{each["kind"]}" == kind && (name is null || $"{each["metadata"]["name"]}" == name));
 
     private Task<Finished> TemplateAsync(string release, string values, params string[] more) =>
-        new Helm(folder).RunAsync(["template", release, Helm.Chart, "--namespace=kafka", $"--set={values}", .. more]);
+        new Helm(folder).RunAsync(["template", release, Helm.Chart, Helm.Image, "--namespace=kafka", $"--set={values}", .. more]);
 
     private async Task<IReadOnlyList<YamlNode>> RenderAsync(string values, string release = "prod", params string[] more) =>
         YamlFile.Parse((await TemplateAsync(release, $"{CertManager},{values}".TrimEnd(','), more)).Succeeded().Output);

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
 using Moldau.Client;
 using Moldau.Client.Clusters;
 using Moldau.Client.Producing;
@@ -16,7 +17,11 @@ public sealed class ChartUpgradeTests : IAsyncLifetime
         apply: {resources: {topics: {orders: {partitions: 3}}}}
         """;
 
+    private const string Jobs = $"/apis/batch/v1/namespaces/{ControlPlane.Namespace}/jobs";
+
     private readonly ChartRelease release = new();
+
+    private string StoreFolder => Path.Combine(release.Kubelet.Folder, "claims", "store", "prod");
 
     [Fact]
     public async Task A_cluster_is_rolled_grown_and_gets_a_new_CA_without_a_failed_record()
@@ -110,29 +115,77 @@ public sealed class ChartUpgradeTests : IAsyncLifetime
         await using (var producer = new Producer(client))
             await producer.ProduceAsync(new ProducerRecord("orders", "kept"u8.ToArray()));
 
-        release.Require(await release.Plane.Helm.RunAsync(["uninstall", release.Release]));
-        await release.UntilAsync(async () => (await release.Plane.GetAsync($"{ControlPlane.Core}/pods")).Items("items").Length == 0);
+        await release.UninstallAsync();
         await release.InstallAsync(Plain);
         Assert.Equal(password, await release.AdminPasswordAsync());
         Assert.Equal(3, (await PartitionsAsync(client, "orders")).Count);
 
-        release.Require(
-            await release.TryUpgradeAsync("apply: {resources: {topics: {orders: {configs: {retention.ms: 1}}}}}", waits: false)
+        string code = await RefusedAsync(() =>
+            release.TryUpgradeAsync("apply: {resources: {topics: {orders: {partitions: 4}}}}", waits: false)
         );
-        await release.UntilAsync(async () =>
-            (await release.Plane.GetAsync($"/apis/batch/v1/namespaces/{ControlPlane.Namespace}/jobs"))
-                .Items("items")
-                .SelectMany(static job => job.Items("status", "conditions"))
-                .Any(static condition => condition.Text("reason") == "PodFailurePolicy")
-        );
-        Assert.True(release.HasSaid("apply exited with 2"));
         Assert.Equal(["kept"], (await release.ExecAsync("consume", "orders", "--from=beginning", "--exit-at-end")).Lines);
-        await release.UpgradeAsync("apply: {consent: true, resources: {topics: {orders: {partitions: 4}}}}");
+        Assert.Equal(3, (await PartitionsAsync(client, "orders")).Count);
+        await release.UpgradeAsync($"apply: {{consent: {code}}}");
         await release.UntilAsync(async () => (await PartitionsAsync(client, "orders")).Count == 4);
 
         await AssertRenewsWhenDueAsync();
         await release.Plane.SendAsync(HttpMethod.Delete, $"{ControlPlane.Core}/secrets/prod-moldau-ca");
         Assert.Contains("prod-moldau-ca is missing", (await release.TryUpgradeAsync("{}")).Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_rollback_to_a_revision_with_consent_deletes_no_newer_topic()
+    {
+        await release.InstallAsync(Plain);
+        await release.ExecAsync("topic", "create", "old");
+        string code = await RefusedAsync(() => release.TryUpgradeAsync("apply: {consent: true, prune: ['topic:*']}", waits: false));
+        await release.UpgradeAsync($"apply: {{consent: {code}}}");
+        await release.UpgradeAsync("apply: {resources: {topics: {newer: {}}}}");
+
+        await RefusedAsync(() => release.HelmAsync(["rollback", release.Release, "3"], waits: false));
+        Assert.Equal(["newer", "orders"], (await release.ExecAsync("topic", "list")).Lines.Select(static line => line.Split('\t')[0]));
+    }
+
+    [Fact]
+    public async Task The_recipes_grow_the_volumes_without_a_restart_and_restore_a_lost_cluster()
+    {
+        const string Values = """
+            store: {url: /store/prod}
+            backup: {secret: backup}
+            extraVolumes: [{name: store, persistentVolumeClaim: {claimName: store}}]
+            extraVolumeMounts: [{name: store, mountPath: /store}]
+            shutdown: {waitSeconds: 0}
+            tls: {extraNames: [127.0.0.1]}
+            config: {moldau.backup.age.ms: 6000, offsets.topic.num.partitions: 6}
+            """;
+        await release.Plane.WriteAsync("secrets", "backup", ("secret", new string('s', 40)));
+        await release.InstallAsync(Values);
+        await release.TrustAsync();
+        await release.ExecAsync("topic", "create", "orders");
+        string password = await release.AdminPasswordAsync();
+        await using (KafkaClient client = release.Connect("admin", password))
+        await using (var producer = new Producer(client))
+            await producer.ProduceAsync(new ProducerRecord("orders", "saved"u8.ToArray()));
+
+        release.TakeLifecycle();
+        const string Set = $"/apis/apps/v1/namespaces/{ControlPlane.Namespace}/statefulsets/prod-moldau";
+        await release.Plane.SendAsync(HttpMethod.Delete, $"{Set}?propagationPolicy=Orphan");
+        await release.UntilAsync(async () => await release.Plane.GetAsync(Set) is null);
+        await release.UpgradeAsync("storage: {size: 50Gi}");
+        Assert.Contains("50Gi", (await release.Plane.GetAsync(Set)).Text("spec", "volumeClaimTemplates"), StringComparison.Ordinal);
+        Assert.Empty(release.TakeLifecycle());
+
+        await release.UntilAsync(async () =>
+            await release.Pod(1).ExecAsync("backup", "verify", $"--from={StoreFolder}", "--json") is { ExitCode: 0 } verified
+            && JsonNode.Parse(verified.Output).Text("readBytes") != "0"
+        );
+        await release.UninstallAsync();
+        foreach (string volume in Directory.GetDirectories(Path.Combine(release.Kubelet.Folder, "claims"), "data-*"))
+            Directory.Delete(volume, recursive: true);
+        await RunRestoreAsync(Values);
+        await release.InstallAsync(Values);
+        Assert.Equal(["saved"], (await release.ExecAsync("consume", "orders", "--from=beginning", "--exit-at-end")).Lines);
+        await release.ExecAsync("cluster", "wait", "--limit=60");
     }
 
     public async ValueTask InitializeAsync() => await release.StartAsync();
@@ -141,6 +194,46 @@ public sealed class ChartUpgradeTests : IAsyncLifetime
 
     private static async Task<IReadOnlyList<PartitionMetadata>> PartitionsAsync(KafkaClient client, string topic) =>
         [.. (await client.Admin.Topics.DescribeAsync([topic]))[0].Partitions.OrderBy(static partition => partition.Number)];
+
+    // Returns the code that the job has asked for.
+    private async Task<string> RefusedAsync(Func<Task<Finished>> change)
+    {
+        release.Kubelet.History.Clear();
+        release.Require(await change());
+        await release.UntilAsync(async () =>
+            release.HasSaid("apply exited with 2")
+            && (await release.Plane.GetAsync(Jobs))
+                .Items("items")
+                .SelectMany(static job => job.Items("status", "conditions"))
+                .Any(static condition => condition.Text("reason") == "PodFailurePolicy")
+        );
+        return release.Kubelet.History.Last(static line => line.Contains(": Consent: ", StringComparison.Ordinal)).Split(' ')[^1];
+    }
+
+    private async Task RunRestoreAsync(string values)
+    {
+        Finished rendered = await release.Plane.Helm.RunAsync(
+            [
+                "template",
+                release.Release,
+                Helm.Chart,
+                Helm.Image,
+                "--values=-",
+                "--set=restore.enabled=true",
+                "--show-only=templates/restore.yaml",
+            ],
+            values
+        );
+        foreach (string document in release.Require(rendered).Output.Split("---\n", StringSplitOptions.RemoveEmptyEntries))
+        {
+            var found = YamlFile.Parse(document)[0];
+            string list = $"{found["kind"]}" == "Job" ? Jobs : $"{ControlPlane.Core}/{found["kind"].ToString().ToLowerInvariant()}s";
+            await release.Plane.ApplyAsync($"{list}/{found["metadata"]["name"]}", document);
+        }
+
+        await release.UntilSaidAsync("restore exited with");
+        Assert.True(release.HasSaid("restore exited with 0"), string.Join('\n', release.Kubelet.History.TakeLast(20)));
+    }
 
     private async Task RotateCaAsync()
     {

@@ -6,6 +6,9 @@ namespace Moldau.Cli.Tests.Deployment.Charts;
 /// <summary>Runs <c>helm</c> with the kubeconfig in a folder of the test, and without any setting of the user.</summary>
 internal sealed class Helm(string folder)
 {
+    /// <summary>The option with the one value that the chart requires.</summary>
+    public const string Image = "--set=image.repository=moldau";
+
     /// <summary>Gets the folder of the chart.</summary>
     public static string Chart { get; } = Path.Combine(RepositoryFolder.Root, "deploy", "helm", "moldau");
 
