@@ -13,6 +13,9 @@ public readonly record struct RestoredTopicId(Uuid TopicId, int LeaderEpoch)
     /// <summary>The name of the setting.</summary>
     public const string Key = "moldau.restore";
 
+    /// <summary>The name of a second setting, with the id of the plan whose shortfalls the client accepts. The broker removes it.</summary>
+    public const string AcceptedPlanKey = "moldau.restore.accept";
+
     /// <summary>Parses the value that a broker has set. Returns null for any other.</summary>
     public static RestoredTopicId? Parse(string? text) =>
         text?.Split(':') is [var id, var number]

@@ -11,6 +11,7 @@ using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Tiering;
@@ -19,7 +20,7 @@ using Moldau.Tiering.Backups;
 namespace Moldau.Restore;
 
 /// <summary>
-/// Makes the directories of a new cluster from a backup. It changes the backup only for a take-over, and only at the end.
+/// Plans and makes the directories of a new cluster from a backup. It changes the backup only for a take-over, and only at the end.
 /// </summary>
 internal sealed class ClusterRestore
 {
@@ -38,6 +39,9 @@ internal sealed class ClusterRestore
     private readonly ConcurrentDictionary<RemotePartition, FilledLog> filled = new();
     private readonly ConcurrentQueue<RestoreDamage> damage = new();
     private readonly SortedDictionary<string, KeyValuePair<string, string>> raised = new(StringComparer.Ordinal);
+    private readonly RestoredSecrets secrets;
+    private readonly MetadataImage image;
+    private List<TopicSource> topics = [];
     private ILookup<int, RemoteSegment> tier = null!;
 
     private ClusterRestore(RestoreOptions options, RestoreSource source, IScheduler scheduler)
@@ -52,74 +56,142 @@ internal sealed class ClusterRestore
         );
         directories = new NewDirectories(options.Nodes, scheduler);
         takeOver = options.TakesOver ? new StoreTakeOver(options.Store, source, objects, scheduler) : null;
+        secrets = RestoredSecrets.Open(saved, options.Secret);
+        image = NewMetadataLog.Replay([.. PortableMetadata.Decode(saved.Records), .. secrets.Inherited, .. secrets.Own]);
     }
+
+    /// <summary>Gets the plan.</summary>
+    public RestorePlan Plan { get; private set; } = null!;
+
+    /// <summary>Gets what adds records to certain partitions, instead of <see cref="RestoreOptions.SupplementOf"/>.</summary>
+    public Dictionary<TopicPartition, ILogSupplement> Supplements { get; } = [];
 
     private long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Restores a backup, and resumes a restore that was interrupted in the same directories.</summary>
-    /// <exception cref="BackupException">
-    /// A directory is not empty, the backup is missing or damaged, or its cluster still writes.
-    /// </exception>
+    // A restore point does not need the rounds and metadata that could not be read.
+    private IReadOnlyCollection<string> Skipped => options.AtMs is null ? source.Skipped.Values : [];
+
+    /// <summary>Reads a backup, and plans its restore. Changes nothing.</summary>
+    /// <exception cref="BackupException">A directory is not empty, or the backup is missing or damaged.</exception>
     /// <exception cref="ObjectStoreException">The store has failed.</exception>
-    /// <exception cref="IOException">A disk has failed.</exception>
-    public static async Task<RestoreReport> RunAsync(RestoreOptions options, IScheduler scheduler, CancellationToken cancellation)
+    public static async Task<ClusterRestore> PlanAsync(RestoreOptions options, IScheduler scheduler, CancellationToken cancellation)
     {
         await scheduler.RunBlocking(() => NewDirectories.RequireUsable(options.Nodes));
         options = options with { Store = new RetryingStore(options.Store, scheduler, options.Retrying) };
         RestoreSource source = await RestoreSource.ChooseAsync(options, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(), cancellation);
+        return await TranslateAsync(() => new ClusterRestore(options, source, scheduler).PlanAsync(cancellation));
+    }
+
+    /// <summary>Carries out the plan, and resumes a restore that was interrupted in the same directories.</summary>
+    /// <param name="acceptedPlan">The id of the plan whose shortfalls the operator accepts.</param>
+    /// <param name="cancellation">Ends the work.</param>
+    /// <exception cref="BackupException">The plan has a shortfall, the backup is damaged, or its cluster still writes.</exception>
+    /// <exception cref="ObjectStoreException">The store has failed.</exception>
+    /// <exception cref="IOException">A disk has failed.</exception>
+    public async Task<RestoreReport> RunAsync(string? acceptedPlan, CancellationToken cancellation) =>
+        Plan.FindObjection(acceptedPlan) is { } objection
+            ? throw new BackupException(objection)
+            : await TranslateAsync(() => RunAsync(cancellation));
+
+    /// <summary>Returns a topic as it is going to be restored; null if there is none of that name.</summary>
+    public TopicSource? Find(string topic) => topics.Find(each => each.Topic.Name == topic);
+
+    /// <summary>Passes the records with keys that a compacted partition is going to have to a function.</summary>
+    /// <exception cref="BackupException">An object is damaged.</exception>
+    /// <exception cref="ObjectStoreException">The store has failed.</exception>
+    public Task ReadAsync(LogSource log, Action<byte[], byte[]?> read, CancellationToken cancellation) =>
+        TranslateAsync(async () =>
+        {
+            await new SavedRecords(reader, objects, scheduler).ReadAsync(log, read, cancellation);
+            return true;
+        });
+
+    private static async Task<T> TranslateAsync<T>(Func<Task<T>> work)
+    {
         try
         {
-            return await new ClusterRestore(options, source, scheduler).RunAsync(cancellation);
+            return await work();
         }
-        catch (Exception failure) when (failure is TierException or MetadataReplayException)
+        catch (Exception failure) when (failure is TierException or MetadataReplayException or RecordFormatException)
         {
             throw new BackupException(failure.Message, failure);
         }
     }
 
-    private async Task<RestoreReport> RunAsync(CancellationToken cancellation)
+    private async Task<ClusterRestore> PlanAsync(CancellationToken cancellation)
     {
-        var secrets = RestoredSecrets.Open(saved, options.Secret);
-        MetadataImage image = NewMetadataLog.Replay([.. PortableMetadata.Decode(saved.Records), .. secrets.Inherited, .. secrets.Own]);
-        if (takeOver is not null && !options.IsForced)
-            await takeOver.WatchAsync(options.Progress, cancellation);
         var planner = new LogPlanner(state, reader, objects, Damaged)
         {
             NowMs = NowMs,
             IsOfPoint = source.Point is not null,
             Image = image,
         };
-        List<TopicSource> topics = await new RestorePlanner(planner, options.Progress).PlanAsync(
-            [.. saved.LiveTopics],
-            options.DownloadBytes,
-            cancellation
-        );
+        topics = await new RestorePlanner(planner, options.Progress).PlanAsync([.. saved.LiveTopics], options.DownloadBytes, cancellation);
+        string chosen = source.Point is { } point ? $"the restore point {point}" : "the newest state",
+            result = options.TakesOver
+                ? "a new cluster that takes over the object store"
+                : "a drill: a new cluster that only reads from the object store";
+        Plan = new RestorePlan(saved.ClusterId, chosen, result, state.Cover()!.CompleteAtMs)
+        {
+            PointMs = source.Point?.TimeMs ?? 0,
+            Shortfalls =
+            [
+                .. source.Shortfalls.Concat(FindUnsaved()).DistinctBy(static each => (each.Topic, each.Partition)),
+                .. SortedDamage()
+                    .Where(static each => each.From < each.To)
+                    .Select(static each => each.ToShortfall() with { IsAccepted = true }),
+            ],
+            Notes = [.. source.Notes, .. PlannedWarnings(), .. RestoreWarnings.OfReplicas(topics, directories.Brokers.Count()), .. Skipped],
+        };
+        return this;
+    }
+
+    // A new partition belongs to the tail of the lost cluster until the backup has had its time for it.
+    private IEnumerable<Shortfall> FindUnsaved()
+    {
+        long dueMs = state.Cover()!.NewestAtMs - source.Newest.TargetAgeMs;
+        return from topic in topics
+            where SavedTopic.HasSavedRecords(topic.Topic.Name) && topic.Topic.GrownAtMs < dueMs
+            from log in topic.Logs.Select(static each => each.Log)
+            where log.SavedAtMs == 0
+            let text = $"{log.Partition} lacks any offsets from {log.EndOffset} on: the backup has never caught up with it."
+            select Shortfall.Of(ShortfallKind.Unsaved, log.Partition, log.EndOffset, null, text);
+    }
+
+    private IEnumerable<string> PlannedWarnings() =>
+        [
+            .. RestoreWarnings.OfPoint(source, options),
+            .. RestoreWarnings.OfSecrets(saved, secrets),
+            .. RestoreWarnings.Of(state, image, topics),
+        ];
+
+    private RestoreDamage[] SortedDamage() =>
+        [
+            .. damage
+                .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
+                .ThenBy(static each => (each.Partition.Partition, each.From)),
+        ];
+
+    private async Task<RestoreReport> RunAsync(CancellationToken cancellation)
+    {
+        if (takeOver is not null && !options.IsForced)
+            await takeOver.WatchAsync(options.Progress, cancellation);
         if (topics.Exists(static each => each.IsTiered) && !topics.Exists(static each => each.Topic.Name == TopicNames.RemoteLogMetadata))
             topics.Add(EmptySource(TierMetadataTopic.Describe(RandomIds.Next(scheduler))));
-        int clamped = await FillAsync(topics, cancellation);
+        int clamped = await FillAsync(cancellation);
         var settings = new RestoredSettings(1, options.Cluster, [.. StoreSettings(topics.Exists(static each => each.IsTiered))])
         {
             OriginId = saved.ClusterId,
             DrillOf = options.TakesOver ? null : options.Url,
             Required = options.IsUnsecured ? Protections.None : SavedProtections.Of(source.Newest, image),
         };
-        string clusterId = await FormatAsync(topics, image, settings, secrets, cancellation);
-        return Report(clusterId, topics, image, secrets) with
-        {
-            ClampedOffsets = clamped,
-            Required = settings.Required,
-            Settings = settings.Keys,
-        };
+        string clusterId = await FormatAsync(settings, cancellation);
+        return Report(clusterId) with { ClampedOffsets = clamped, Required = settings.Required, Settings = settings.Keys };
     }
 
-    private RestoreReport Report(string clusterId, List<TopicSource> topics, MetadataImage image, RestoredSecrets secrets)
+    private RestoreReport Report(string clusterId)
     {
-        RestoreDamage[] found =
-        [
-            .. damage
-                .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
-                .ThenBy(static each => (each.Partition.Partition, each.From)),
-        ];
+        RestoreDamage[] found = SortedDamage();
         return new RestoreReport(
             clusterId,
             saved.ClusterId,
@@ -135,32 +207,19 @@ internal sealed class ClusterRestore
             ResumedBytes = directories.ResumedBytes,
             Warnings =
             [
-                .. RestoreWarnings.OfPoint(source, options),
-                .. RestoreWarnings.OfSecrets(saved, secrets),
-                .. RestoreWarnings.Of(state, image, topics),
+                .. PlannedWarnings(),
                 .. RestoreWarnings.OfRetention(raised.Select(static each => $"{each.Key} ({each.Value.Value})")),
-                .. RestoreWarnings.OfSalvage(found, options.AtMs is null ? source.Skipped.Values : [], options.TakesOver),
+                .. RestoreWarnings.OfSalvage(found, Skipped, options.TakesOver),
             ],
         };
     }
 
     // Returns the id of the new cluster.
-    private async Task<string> FormatAsync(
-        List<TopicSource> topics,
-        MetadataImage image,
-        RestoredSettings settings,
-        RestoredSecrets secrets,
-        CancellationToken cancellation
-    )
+    private async Task<string> FormatAsync(RestoredSettings settings, CancellationToken cancellation)
     {
         string clusterId = RandomIds.Next(scheduler).ToString();
         long offset = saved.Offset + NewMetadataLog.OffsetJump;
-        List<MetadataRecord> records = NewMetadataLog.Records(
-            image,
-            directories.Brokers,
-            topics.SelectMany(each => RecordsOf(each, image)),
-            NowMs
-        );
+        List<MetadataRecord> records = NewMetadataLog.Records(image, directories.Brokers, topics.SelectMany(RecordsOf), NowMs);
         await directories.WriteMetadataAsync(records, offset, settings, NowMs);
         if (takeOver is not null)
         {
@@ -176,7 +235,7 @@ internal sealed class ClusterRestore
                     Offset = offset - 1,
                     InheritedSecrets = secrets.Unopened,
                 },
-                Inherited(topics),
+                Inherited(),
                 cancellation
             );
         }
@@ -185,7 +244,7 @@ internal sealed class ClusterRestore
         return clusterId;
     }
 
-    private ImmutableArray<InheritedLog> Inherited(List<TopicSource> topics)
+    private ImmutableArray<InheritedLog> Inherited()
     {
         HashSet<RemotePartition> damaged = [.. damage.Select(static each => each.Partition)];
         return
@@ -222,7 +281,7 @@ internal sealed class ClusterRestore
             : [];
 
     // Returns the number of clamped offsets.
-    private async Task<int> FillAsync(List<TopicSource> topics, CancellationToken cancellation)
+    private async Task<int> FillAsync(CancellationToken cancellation)
     {
         PlacedLog[] all =
         [
@@ -230,7 +289,8 @@ internal sealed class ClusterRestore
             from log in topic.Logs
             select new PlacedLog(topic, log, directories.Place(topic.Topic.Replicas))
             {
-                Supplement = options.SupplementOf(topic.Topic.Name, source.LaterHistories),
+                Supplement = Supplements.GetValueOrDefault(new TopicPartition(topic.Topic.Name, log.Log.Partition.Partition))
+                    ?? options.SupplementOf(topic.Topic.Name, source.LaterHistories),
             },
         ];
         tier = TierMetadataTopic.Distribute(
@@ -289,7 +349,7 @@ internal sealed class ClusterRestore
         return new FilledLog(log.Replicas, logs[0].LogStartOffset, writer.EndOffset, logs[0].SizeInBytes, writer.Aborted, oldestMs);
     }
 
-    private IEnumerable<MetadataRecord> RecordsOf(TopicSource restored, MetadataImage image)
+    private IEnumerable<MetadataRecord> RecordsOf(TopicSource restored)
     {
         SavedTopic topic = restored.Topic;
         IEnumerable<PartitionRegistration> partitions =

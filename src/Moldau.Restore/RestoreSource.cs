@@ -1,4 +1,5 @@
 using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
@@ -17,9 +18,6 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
     // Above the leader epochs that a cluster reaches while a forced take-over ends its backup.
     private const int EpochsAhead = 100;
 
-    // How far a restore without a time may go back without asking.
-    private const long SilentLossMs = 30 * 60_000;
-
     /// <summary>Gets the state to restore.</summary>
     public BackupState State { get; private init; } = Newest;
 
@@ -28,6 +26,12 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
 
     /// <summary>Gets whether each transaction is whole or absent.</summary>
     public bool IsConsistent { get; private init; }
+
+    /// <summary>Gets what the restore point lacks of the time that was asked for.</summary>
+    public IReadOnlyList<Shortfall> Shortfalls { get; private init; } = [];
+
+    /// <summary>Gets the notes on the distance between the restore point and that time.</summary>
+    public IReadOnlyList<string> Notes { get; private init; } = [];
 
     /// <summary>Gets the time of the restore point as which a take-over keeps the newest state. Needs <see cref="Points"/>.</summary>
     public long EndMs => Math.Max(Newest.Cover()?.NewestAtMs ?? 0, Points[^1].TimeMs + 1);
@@ -60,12 +64,9 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
             : NoBackup(options.Store);
         }
 
-        if (options.AtMs is not { } timeMs)
-            source = await source.LatestAsync(reader, options, nowMs, cancellation);
-        else if (PointRules.Find(points, timeMs, options.AllowsInconsistent) is { } name)
-            source = source.At(name, await reader.ReadPointAsync(name, cancellation), nowMs);
-        else
-            throw new BackupException(PointRules.ExplainLack(points, timeMs));
+        source = options.AtMs is { } timeMs
+            ? await source.EarlierAsync(reader, timeMs, options.AllowsInconsistent, nowMs, cancellation)
+            : await source.LatestAsync(reader, options, nowMs, cancellation);
         // The names become folders.
         return source.State.Metadata!.Topics.Any(static topic => TopicNames.Reject(topic.Name) is not null || topic.Partitions < 1)
             ? throw new BackupException(
@@ -106,6 +107,21 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
             );
     }
 
+    private async Task<RestoreSource> EarlierAsync(
+        BackupReader reader,
+        long timeMs,
+        bool allowsInconsistent,
+        long nowMs,
+        CancellationToken cancellation
+    )
+    {
+        PointName name = PointRules.Choose(Points, timeMs, allowsInconsistent, nowMs, out string? lack) ?? throw new BackupException(lack!);
+        RestorePoint point = await reader.ReadPointAsync(name, cancellation);
+        var choice = new PointChoice(reader, Points, Newest, name, point, timeMs);
+        (List<Shortfall> shortfalls, List<string> notes) = await choice.CompareAsync(cancellation);
+        return At(name, point, nowMs) with { Shortfalls = shortfalls, Notes = notes };
+    }
+
     // The newest state if it has lost nothing, and cannot have parts of transactions or may; otherwise the last point that will do.
     private async Task<RestoreSource> LatestAsync(BackupReader reader, RestoreOptions options, long nowMs, CancellationToken cancellation)
     {
@@ -138,23 +154,39 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
             && point.Logs.All(log =>
                 Newest.Find(log.Partition.TopicId, log.Partition.Partition)?.Log is not { } now || SavePlan.IsPrefix(log, now)
             );
-        // Points may have ended long ago: after a rollback, with a partition that has no leader, or by the leap of a clock.
-        if (
-            !takesAny
-            && !isSame
-            && !HasLostRounds(Newest, point)
-            && Math.Max(Newest.Cover()!.NewestAtMs - name.TimeMs, name.TimeMs - nowMs) > SilentLossMs
-        )
-            throw new BackupException(
-                $"the last consistent restore point is {name}, and the backup has changed since. Choose: '--at {name}' restores that point, and "
-                    + "--inconsistent the newest state, in which transactions may be cut"
-            );
-        return HasLostRounds(Newest, point) || !(takesAny || isSame)
-            ? atPoint
-            : plain with
+        if (HasLostRounds(Newest, point))
+            return atPoint;
+        return takesAny || isSame
+            ? plain with
             {
                 IsConsistent = plain.IsConsistent || (isSame && name.IsConsistent),
+            }
+            : atPoint with
+            {
+                Shortfalls = [.. atPoint.FindLeftOut(nowMs)],
             };
+    }
+
+    // Within the age of the backup, what follows the last consistent point is the tail of the lost cluster. But points may have ended long
+    // ago: after a rollback, with a partition that has no leader, or by the leap of a clock.
+    private IEnumerable<Shortfall> FindLeftOut(long nowMs)
+    {
+        long heldMs = Math.Max(Point!.TimeMs, Point == Points[^1] ? Newest.PointsUpToMs : 0);
+        if (Math.Max(Newest.Cover()!.NewestAtMs - heldMs, Point.TimeMs - nowMs) <= Newest.TargetAgeMs)
+            return [];
+        string cause =
+            $"the last consistent restore point is {Point}. --inconsistent restores the newest state, in which transactions may be cut";
+        return Newer
+            .Select(each =>
+                Shortfall.Of(
+                    ShortfallKind.NoPoint,
+                    each.Partition,
+                    each.From,
+                    each.To,
+                    $"{each.Partition} lacks the offsets {each.From} to {each.To - 1}: {cause}."
+                )
+            )
+            .DefaultIfEmpty(new Shortfall(ShortfallKind.NoPoint, "", $"Later changes of the logs are left out: {cause}."));
     }
 
     // The point becomes the successor of the newest state: with higher versions, and with the topics that it lacks as deleted ones.
@@ -185,8 +217,17 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
             Topics = point.Metadata.Topics.AddRange(others),
             PurgedBeforeMs = newest.PurgedBeforeMs,
         };
-        var successor = new RestorePoint(point.BeganMs, metadata, [.. logs, .. others.SelectMany(Newest.LogsOf)]);
+        var successor = new RestorePoint(point.BeganMs, metadata, [.. logs, .. others.SelectMany(LastLogsOf)]);
         return this with { State = successor.ToState(), Point = name, IsConsistent = name.IsConsistent };
+    }
+
+    // The topics that a take-over leaves out end with what the backup has of them.
+    private IEnumerable<SavedLog> LastLogsOf(SavedTopic topic)
+    {
+        bool wasLive = Newest.Metadata?.LiveTopics.Any(each => each.Id == topic.Id) == true;
+        return from log in Newest.LogsOf(topic)
+            let isFinal = wasLive ? log.SavedAtMs > 0 : Newest.Find(topic.Id, log.Partition.Partition)!.Log.Status == SavedLogStatus.Final
+            select isFinal ? log with { Status = SavedLogStatus.Final } : log;
     }
 }
 

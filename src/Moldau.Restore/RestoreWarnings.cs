@@ -15,12 +15,7 @@ internal static class RestoreWarnings
     /// <summary>Returns the warning of records that a restore has left out without being asked to.</summary>
     public static IEnumerable<string> OfPoint(RestoreSource source, RestoreOptions options)
     {
-        if (source.Point is not { } point)
-            yield break;
-        PointName? later = source.Points.FindLast(each => each.TimeMs > point.TimeMs && each.TimeMs <= options.AtMs);
-        if (later is not null)
-            yield return $"The restore point {later} is closer to that time, but may have parts of transactions. --inconsistent restores it.";
-        if (options.AtMs is not null)
+        if (source.Point is not { } point || options.AtMs is not null)
             yield break;
         if (
             List(source.Newer.Select(static each => $"{each.Partition} ({each.From} to {each.To - 1})")) is { } newer
@@ -98,6 +93,12 @@ internal static class RestoreWarnings
         if (List(defaults) is { } kept)
             yield return $"These defaults of the old cluster are settings of all brokers now, which override their files: {kept}.";
     }
+
+    /// <summary>Returns the note on topics that get fewer replicas than they had.</summary>
+    public static IEnumerable<string> OfReplicas(IReadOnlyList<TopicSource> topics, int brokers) =>
+        List(topics.Where(each => each.Topic.Replicas > brokers).Select(static each => each.Topic.Name)) is { } fewer
+            ? [$"The new cluster has fewer brokers than these topics had replicas, so they get the replication factor {brokers}: {fewer}."]
+            : [];
 
     /// <summary>Returns the warnings of a salvage.</summary>
     /// <param name="damage">The objects of partitions that could not be read.</param>

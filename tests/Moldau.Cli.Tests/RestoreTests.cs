@@ -4,12 +4,14 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Time.Testing;
+using Moldau.Cli.Tests.Tables;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
-using Moldau.Commands;
 using Moldau.Metadata.Configuration;
+using Moldau.Operations;
+using Moldau.Operations.Formats;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Starting;
@@ -112,10 +114,84 @@ public sealed class RestoreTests : IAsyncDisposable
     [InlineData("23:00", "2026-01-30T23:00:00Z")]
     [InlineData("2026-01-02T09:55Z", "2026-01-02T09:55:00Z")]
     [InlineData("-1h", "2026-01-31T11:00:00Z")]
-    public void A_restore_takes_a_time_of_day_a_date_or_an_age(string text, string expected)
+    [InlineData("12:55+01:00", "2026-01-31T11:55:00Z")]
+    [InlineData("12:55+01", "2026-01-31T11:55:00Z", 1, true)]
+    [InlineData("23:30-0500", "2026-01-31T04:30:00Z")]
+    [InlineData("01:30+14:00", "2026-01-31T11:30:00Z")]
+    [InlineData("2026-01-31T09:55", "2026-01-31T09:55:00Z", 1)]
+    [InlineData("2026-01-31 09:55+01:00", "2026-01-31T08:55:00Z", 1, true)]
+    [InlineData("-5m", "2026-01-31T11:55:00Z", 1, true)]
+    [InlineData("09:55", "2026-01-31T09:55:00Z", 0, true)]
+    public void A_restore_takes_a_time_of_day_a_date_or_an_age(string text, string expected, int zone = 0, bool takesOver = false) =>
+        Assert.Equal(
+            DateTimeOffset.Parse(expected, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds(),
+            AskedTime.Parse(text, NoonUtcIn(zone), takesOver).Ms
+        );
+
+    [Theory]
+    [InlineData("12:55", 1, false, "12:55+01:00")]
+    [InlineData("06:55", -5, false, "06:55-05:00")]
+    [InlineData("2026-01-31T09:55", 1, true, "2026-01-31T09:55+01:00")]
+    [InlineData("12:55", 0, true, "yesterday")]
+    [InlineData("25:00", 0, false, "expected")]
+    [InlineData("09:55-15:00", 0, false, "expected")]
+    [InlineData("", 0, false, "expected")]
+    public void A_time_that_is_likely_misread_is_refused(string text, int zone, bool takesOver, string advice) =>
+        Assert.Contains(
+            advice,
+            Assert.Throws<UsageException>(() => AskedTime.Parse(text, NoonUtcIn(zone), takesOver)).Message,
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public void The_plan_says_how_a_time_was_read() =>
+        Assert.Equal(
+            "2026-01-30T12:55:00.000Z (yesterday, 23 h ago, 13:55:00+01:00 on this machine; a time without a zone is UTC)",
+            AskedTime.Parse("2026-01-30T12:55", NoonUtcIn(1)).Describe(NoonUtcIn(1))
+        );
+
+    [Fact]
+    [Trait("category", "full")]
+    public async Task After_a_take_over_a_table_continues_unless_the_plan_names_it()
     {
-        var clock = new FakeTimeProvider(new DateTimeOffset(2026, 1, 31, 12, 0, 0, TimeSpan.Zero));
-        Assert.Equal(DateTimeOffset.Parse(expected, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds(), RestoreTime.Parse(text, clock));
+        string lake = Path.Combine(folder, "lake");
+        Dictionary<string, string> tables = new() { ["moldau.tables.places"] = lake, ["group.initial.rebalance.delay.ms"] = "0" };
+        NodeProcess node = (await StartAsync(Single("old") with { Settings = BackupSettings.Concat(tables).ToDictionary() }))[0];
+        async Task WriteAsync(string topic, int rows)
+        {
+            (await RunAsync(node, "{\"n\":1}\n", "produce", topic)).Succeeded();
+            if (rows == 1)
+                (
+                    await RunAsync(node, null, "table", "create", topic, "--to", Path.Combine(lake, topic), "--commit-interval", "0.1")
+                ).Succeeded();
+            await TablesNode.UntilRowsAsync(arguments => RunAsync(node, null, arguments), topic, rows);
+        }
+
+        await Task.WhenAll(WriteAsync("covered", 1), WriteAsync("ahead", 1));
+        await node.StopAsync();
+        string saved = Path.Combine(folder, "saved");
+        Copy(Store, saved);
+        node.Start();
+        await node.ServingAsync(Cancellation);
+        await WriteAsync("ahead", 2);
+        await node.KillAsync();
+        NodeSetup setup = Single("new") with { Settings = tables };
+
+        string plan = (await RunAsync(node, null, "restore", "--from", saved, "--data", setup.DataFolder, "--take-over"))
+            .Succeeded()
+            .Errors;
+
+        Assert.Contains("continue once a worker runs: covered.", plan, StringComparison.Ordinal);
+        Assert.Contains("'ahead' does not continue: it has the offsets 1 to 1 of ahead-0", plan, StringComparison.Ordinal);
+        node = (await StartAsync(setup))[0];
+        await WriteAsync("covered", 2);
+        await TablesNode.UntilAsync(
+            arguments => RunAsync(node, null, arguments),
+            "ahead",
+            static table => table.ToString().Contains("is ahead of this cluster", StringComparison.Ordinal)
+        );
+        (await RunAsync(node, null, "table", "resume", "ahead", "--take-over")).Succeeded();
+        await WriteAsync("ahead", 3);
     }
 
     [Fact]
@@ -164,10 +240,12 @@ public sealed class RestoreTests : IAsyncDisposable
         (await RunAsync(node, null, "topic", "restore", "lines", "--dry-run")).Succeeded();
         Array.ForEach(Directory.GetFiles(Path.Combine(Store, "moldau", "backup", "tails")), File.Delete);
 
-        Finished restore = await RunAsync(node, null, "topic", "restore", "lines");
+        Finished refused = await RunAsync(node, null, "topic", "restore", "lines", "--json");
+        string plan = JsonDocument.Parse(refused.Output).RootElement[0].GetProperty("plan").GetProperty("id").GetString()!;
+        Finished restore = await RunAsync(node, null, "topic", "restore", "lines", "--accept-loss", plan);
 
-        Assert.Equal(1, restore.ExitCode);
-        Assert.Contains("lines-0 lacks the offsets 0 to 1", restore.Errors, StringComparison.Ordinal);
+        Assert.Equal((1, 1), (refused.ExitCode, restore.ExitCode));
+        Assert.Contains("is incomplete. lines-0 lacks the offsets 0 to 1", restore.Errors, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -305,6 +383,13 @@ public sealed class RestoreTests : IAsyncDisposable
 
     private static async Task<string[]> ConsumeAsync(NodeProcess node) =>
         (await RunAsync(node, null, "consume", "lines", "--from", "beginning", "--exit-at-end")).Succeeded().Lines;
+
+    private static FakeTimeProvider NoonUtcIn(int zone)
+    {
+        var clock = new FakeTimeProvider(new DateTimeOffset(2026, 1, 31, 12, 0, 0, TimeSpan.Zero));
+        clock.SetLocalTimeZone(TimeZoneInfo.CreateCustomTimeZone("here", TimeSpan.FromHours(zone), null, null));
+        return clock;
+    }
 
     private static void Copy(string from, string to)
     {

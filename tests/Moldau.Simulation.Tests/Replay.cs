@@ -136,6 +136,7 @@ internal static class Replay
             ["memory"] = static (seed, lines) => Memory.MemoryScenarios.Play(seed, lines).Hash,
             ["memory-unguarded"] = Memory.MemoryScenarios.PlayUnguarded,
             ["node"] = NodeScenario.Play,
+            ["plans"] = Backups.PlanScenario.Play,
             ["points"] = Backups.PointScenario.Play,
             ["power-3-1"] = static (seed, lines) => PowerFailureScenario.Play(seed, 3, 1, lines),
             ["power-5-1"] = static (seed, lines) => PowerFailureScenario.Play(seed, 5, 1, lines),

@@ -92,9 +92,19 @@ internal sealed class BackupCollector(BackupServices services)
         ImmutableArray<string> next = [.. found.Order(StringComparer.Ordinal)];
         await services.PutAsync(BackupKeys.GarbageList(services.NowMs, services.Random()), BackupCodec.EncodeGarbage(next), cancellation);
         await services.DeleteAsync(lists, cancellation);
+        await DeleteOutagesAsync(cancellation);
         services.Logger.BackupSwept(due.Count, found.Count);
         if (salvaged > 0)
             services.Logger.BackupKeepsSalvaged(salvaged, BackupKeys.Salvage);
+    }
+
+    // Those from before the oldest restore point.
+    private async Task DeleteOutagesAsync(CancellationToken cancellation)
+    {
+        if (await services.Reader.ListOutagesAsync(cancellation) is not [_, ..] outages)
+            return;
+        long oldestMs = (await services.Reader.ListPointsAsync(cancellation)).FirstOrDefault()?.TimeMs ?? long.MaxValue;
+        await services.DeleteAsync(outages.Where(each => each < oldestMs).Select(BackupKeys.Outage), cancellation);
     }
 
     // Returns the time up to which objects may be needed by a restore point that cannot be read.

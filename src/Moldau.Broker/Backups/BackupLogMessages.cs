@@ -32,8 +32,12 @@ internal static partial class BackupLogMessages
     )]
     public static partial void BackupKeepsSalvaged(this ILogger logger, int objects, string prefix);
 
-    [LoggerMessage(9204, LogLevel.Information, "The topic {Topic} gets the records that {Source} had at the restore point {Point}")]
-    public static partial void TopicRestoredFromPoint(this ILogger logger, string topic, string source, PointName point);
+    [LoggerMessage(
+        9204,
+        LogLevel.Information,
+        "The topic {Topic} is restored from {Source}, by the plan {Plan} with {Shortfalls} shortfalls"
+    )]
+    public static partial void TopicRestorePlanned(this ILogger logger, string topic, string source, string plan, int shortfalls);
 
     [LoggerMessage(
         9205,

@@ -85,6 +85,10 @@ internal sealed class BackupReader(IObjectStore store)
     public async Task<List<PointName>> ListPointsAsync(CancellationToken cancellation) =>
         PointRules.Current(await ListRevisionsAsync(cancellation));
 
+    /// <summary>Returns the times at which the backup has begun to miss restore points, oldest first. Each lasted until the next point.</summary>
+    public async Task<List<long>> ListOutagesAsync(CancellationToken cancellation) =>
+        [.. (await ListAsync(BackupKeys.Outages, cancellation)).Select(BackupKeys.TimeOfOutage).OfType<long>()];
+
     /// <summary>Returns a restore point, or the revision that has replaced it since it was listed.</summary>
     public async Task<RestorePoint> ReadPointAsync(PointName name, CancellationToken cancellation) =>
         await TryReadPointAsync(name.Key, cancellation)

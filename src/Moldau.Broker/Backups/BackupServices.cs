@@ -27,7 +27,8 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning, burst: 5);
     private long failures,
         writtenBytes,
-        turns;
+        turns,
+        pointsUpToMs;
     private volatile BackupFailure? lastFailure;
     private volatile Inheritance inheritance = new(null, []);
     private volatile bool takesPoints;
@@ -57,6 +58,13 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     {
         get => takesPoints;
         set => takesPoints = value;
+    }
+
+    /// <inheritdoc cref="RoundHeader.PointsUpToMs"/>
+    public long PointsUpToMs
+    {
+        get => Volatile.Read(ref pointsUpToMs);
+        set => Volatile.Write(ref pointsUpToMs, value);
     }
 
     /// <summary>Gets or sets the objects that the last verification has found missing or damaged, and that leaders replace.</summary>

@@ -69,6 +69,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         var header = new RoundHeader(nodeId, run, lastTimeMs = Math.Max(given?.TimeMs ?? services.NowMs, lastTimeMs + 1))
         {
             Traits = new WriterTraits(services.Options.IntervalMs, Protections, isLast),
+            PointsUpToMs = services.PointsUpToMs,
         };
         ReleaseExpiredFinals(header.TimeMs);
         bool isConfirmed = await Leadership.CatchUpAsync(cancellation, patience / 2);

@@ -43,6 +43,9 @@ public static class OwnTags
 
         /// <summary>A question about the refills of a topic from the backup, and their state.</summary>
         public static readonly OwnField Refill = new(0x4D52);
+
+        /// <summary>A question about the restore of a topic, and its plan (docs/adr/0051).</summary>
+        public static readonly OwnField RestorePlan = new(0x4D56);
     }
 
     /// <summary>The fields of ApiVersions.</summary>

@@ -86,6 +86,12 @@ public sealed class BatchRun : IRegionFile
     public static byte[] SnapshotFile(byte[] openTransactions) =>
         openTransactions.Length > 0 ? openTransactions : ProducerSnapshotFile.Encode([]);
 
+    /// <summary>Returns where the oldest of some open transactions begins; null if there are none, and 0 if they cannot be read.</summary>
+    public static long? FirstOpenOffset(byte[] openTransactions) =>
+        ProducerSnapshotFile.Decode(SnapshotFile(openTransactions)) is { } producers
+            ? producers.Where(static each => each.TransactionStart >= 0).Min(static each => (long?)each.TransactionStart)
+            : 0;
+
     /// <summary>Returns the content of the file of leader epochs.</summary>
     public static byte[] EpochFile(IEnumerable<EpochStart> epochs) => Encoding.UTF8.GetBytes(LeaderEpochCheckpointFile.Format([.. epochs]));
 

@@ -39,7 +39,8 @@ internal sealed class FolderCatalog(WorkerContext context, TableFolder folder) :
             );
         // A writer may have died before its hint, or have written an old one late.
         if (
-            known.Property(Checkpoint.Key) is not null
+            !context.IsReadOnly
+            && known.Property(Checkpoint.Key) is not null
             && !(await folder.FindAsync(Hint, cancellation) ?? []).SequenceEqual(HintOf(version))
         )
             await WriteHintAsync(version, cancellation);

@@ -87,6 +87,9 @@ internal sealed class TableLedger
         return ledger;
     }
 
+    /// <summary>Returns the table whose entry has a key; null for the other keys of the status topic.</summary>
+    public static string? NameOf(string key) => key.StartsWith(KeyPrefix, StringComparison.Ordinal) ? key[KeyPrefix.Length..] : null;
+
     /// <summary>Returns whether records of a name are judged.</summary>
     public bool HasRoomFor(string name) => entries.Count < EntriesMax || entries.ContainsKey(name);
 
@@ -120,7 +123,7 @@ internal sealed class TableLedger
                 storedBeginMs ??= 0;
                 storedBeginMs = JsonAccess.ParseObject(record.Value.Span).Number("time");
             }
-            else if (key.StartsWith(KeyPrefix, StringComparison.Ordinal) && key[KeyPrefix.Length..] is var name)
+            else if (NameOf(key) is { } name)
             {
                 if (record.Value.HasValue)
                     stored[name] = LedgerEntry.Parse(name, record.Value.Span);

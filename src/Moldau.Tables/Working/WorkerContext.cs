@@ -41,6 +41,9 @@ internal sealed class WorkerContext : IDisposable
 
     public TableTopics Topics { get; }
 
+    /// <summary>Gets whether tables are only looked at, so that loading one repairs nothing.</summary>
+    public bool IsReadOnly { get; init; }
+
     public ILogger Logger { get; }
 
     public AllowedPlaces Places { get; }

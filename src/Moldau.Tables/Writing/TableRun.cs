@@ -70,7 +70,11 @@ internal sealed class TableRun
         // First, so that a failure names the destination and not that of the errors, and that another cluster's table is not changed.
         TableMetadata? existing = await context.OpenCatalog(definition.Destination).LoadAsync(cancellation);
         if (existing is not null && Checkpoint.Of(existing) is var found && found.Topic == definition.Topic)
+        {
+            if (found.ClusterId is { } owner && owner != claim.ClusterId)
+                claim = claim with { Replaced = await ReplacedLog.FindAsync(context.Topics, owner, topic.Id, cancellation) };
             claim.Check(found);
+        }
         RowLayout layout = RowLayout.For(definition, existing);
         ErrorTable errors = await ErrorTable.OpenAsync(context, definition, topic.Id, cancellation);
         TableWriter writer = (await TableWriter.OpenAsync(context, layout, creates: true, cancellation))!;

@@ -34,6 +34,7 @@ public static class BackupCodec
             writer.WriteBool(traits.IsStopping);
             WriteEditions(writer, round.Logs);
             writer.WriteVarlong(round.Header.MetadataOffset);
+            writer.WriteVarlong(round.Header.PointsUpToMs);
         });
 
     /// <summary>Decodes a round.</summary>
@@ -162,7 +163,8 @@ public static class BackupCodec
         if (r.Remaining > 0)
             header = header with { Traits = new WriterTraits(r.ReadVarint(), (Protections)r.ReadVarint(), r.ReadBool()) };
         logs = r.Remaining > 0 ? WithEditions(ref r, logs) : logs;
-        return new BackupRound(r.Remaining > 0 ? header with { MetadataOffset = r.ReadVarlong() } : header, logs);
+        header = r.Remaining > 0 ? header with { MetadataOffset = r.ReadVarlong() } : header;
+        return new BackupRound(r.Remaining > 0 ? header with { PointsUpToMs = r.ReadVarlong() } : header, logs);
     }
 
     private static void Write(WireWriter writer, InheritedLog log)

@@ -30,6 +30,9 @@ public static class BackupKeys
     /// <summary>The prefix of the restore points.</summary>
     public const string Points = Root + "points/";
 
+    /// <summary>The prefix of the marks for the times from which restore points were missed. Their keys tell all.</summary>
+    public const string Outages = Root + "outages/";
+
     /// <summary>The prefix of the parts of restore points from which new topics are being filled.</summary>
     public const string Copies = Root + "copies/";
 
@@ -74,6 +77,15 @@ public static class BackupKeys
     /// <summary>Returns whether a key is that of a later round of the same run.</summary>
     public static bool IsLaterRound(string key, RoundHeader than) =>
         key.EndsWith(Hex(than.Run), StringComparison.Ordinal) && string.CompareOrdinal(key, than.Key) > 0;
+
+    /// <summary>Returns the key of the mark for an outage.</summary>
+    public static string Outage(long sinceMs) => Outages + Number(sinceMs);
+
+    /// <summary>Returns when an outage began; null for other keys.</summary>
+    public static long? TimeOfOutage(string key) =>
+        long.TryParse(key.Split('/')[^1], NumberStyles.None, CultureInfo.InvariantCulture, out long time) && Outage(time) == key
+            ? time
+            : null;
 
     /// <summary>Returns the key of a bundle.</summary>
     public static string Bundle(BundleName name) => $"{Bundles}{Number(name.TimeMs)}-{name.Random:x16}";

@@ -23,6 +23,9 @@ public sealed record RoundHeader(int NodeId, Uuid Run, long TimeMs)
     /// <summary>Gets the offset of the metadata that the store had for this round; 0 if its writer does not tell.</summary>
     public long MetadataOffset { get; init; }
 
+    /// <summary>Gets when the writer last took a restore point, or found the newest one unchanged; 0 if it has not.</summary>
+    public long PointsUpToMs { get; init; }
+
     /// <summary>Gets the key of the round's object.</summary>
     public string Key => field ??= BackupKeys.Round(this);
 

@@ -9,6 +9,8 @@ namespace Moldau.Tiering.Backups;
 /// </summary>
 public sealed record BackupState
 {
+    private const long DefaultAgeMs = 300_000;
+
     /// <summary>Gets the state of a store without a backup.</summary>
     public static BackupState Empty { get; } = new();
 
@@ -35,6 +37,18 @@ public sealed record BackupState
     /// </summary>
     public long? LostMetadataOffset =>
         LastRounds.Values.MaxBy(static round => round.TimeMs)?.MetadataOffset is var offset && offset > Metadata?.Offset ? offset : null;
+
+    /// <summary>Gets up to when the newest restore point is known to stand for the cluster; 0 if no round tells.</summary>
+    public long PointsUpToMs => LastRounds.Values.Select(static round => round.PointsUpToMs).Append(0).Max();
+
+    /// <summary>Gets how old the brokers have let the backup become: three of their intervals. The default if no round tells.</summary>
+    public long TargetAgeMs =>
+        3L
+            * LastRounds
+                .Values.Where(static round => round.NodeId != RoundHeader.NoNode)
+                .MaxBy(static round => round.TimeMs)
+                ?.Traits?.IntervalMs
+        ?? DefaultAgeMs;
 
     /// <summary>Returns the newest description of a partition; null if there is none.</summary>
     public PublishedLog? Find(Uuid topicId, int partition) => Logs.GetValueOrDefault((topicId, partition));

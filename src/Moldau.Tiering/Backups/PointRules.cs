@@ -8,6 +8,9 @@ public static class PointRules
         Periods = 96;
     private const long RecentMsMax = 2 * 3_600_000;
 
+    // Clocks differ.
+    private const long FutureMsMax = 60_000;
+
     /// <summary>Returns the newest revision of each point, oldest first.</summary>
     public static List<PointName> Current(IEnumerable<PointName> names) =>
         [
@@ -22,6 +25,23 @@ public static class PointRules
     /// <param name="allowsInconsistent">Whether a point will do that may have parts of transactions.</param>
     public static PointName? Find(List<PointName> points, long timeMs, bool allowsInconsistent) =>
         points.FindLast(point => point.TimeMs <= timeMs && (point.IsConsistent || allowsInconsistent));
+
+    /// <summary>
+    /// Returns the point for a time that an operator has given; null, with the reason, if there is none. A time in the future would choose
+    /// the newest point, which has the mistake, and so must be that of a point.
+    /// </summary>
+    public static PointName? Choose(List<PointName> points, long timeMs, bool allowsInconsistent, long nowMs, out string? lack)
+    {
+        PointName? found = Find(points, timeMs, allowsInconsistent);
+        lack = (found?.TimeMs == timeMs ? null : ExplainFuture(timeMs, nowMs)) ?? (found is null ? ExplainLack(points, timeMs) : null);
+        return lack is null ? found : null;
+    }
+
+    /// <summary>Returns the refusal of a time in the future; null for other times.</summary>
+    public static string? ExplainFuture(long timeMs, long nowMs) =>
+        timeMs - nowMs > FutureMsMax
+            ? $"that time is {(timeMs - nowMs) / 60_000} min in the future: it is now {PointName.Format(nowMs)}. A time without a zone is UTC"
+            : null;
 
     /// <summary>Returns why <see cref="Find"/> has found no point.</summary>
     public static string ExplainLack(List<PointName> points, long timeMs) =>

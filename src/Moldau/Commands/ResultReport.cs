@@ -42,10 +42,17 @@ internal sealed class ResultReport(bool json, string verb)
     }
 
     /// <summary>Writes the JSON document, if requested, and returns the exit code.</summary>
-    public int Complete()
+    /// <param name="detail">A further member of the first item in the JSON.</param>
+    public int Complete(KeyValuePair<string, JsonNode?>? detail = null)
     {
         if (json)
-            listing.Write(json: true);
+        {
+            JsonArray items = listing.ToJson();
+            if (detail is { } member)
+                items[0]!.AsObject().Add(member);
+            JsonText.Write(items);
+        }
+
         return hasFailed ? ExitCode.Failure : ExitCode.Success;
     }
 }

@@ -85,12 +85,13 @@ internal sealed class BackupScenario
         bool takesOver = random.Chance(500);
         long downloadBytes = random.Pick([0L, 1 << 30]);
         string[] before = [.. store.Memory.Keys];
-        SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", random.Pick([1, 2, 4]), options =>
-            options with
-            {
-                TakesOver = takesOver,
-                DownloadBytes = downloadBytes,
-            }
+        SavedCluster restored = await SavedCluster.RestoreAsync(
+            world,
+            store,
+            "new",
+            random.Pick([1, 2, 4]),
+            options => options with { TakesOver = takesOver, DownloadBytes = downloadBytes },
+            acceptsLoss: true
         );
         await CheckAsync(restored);
         await GoOnAsync(restored, takesOver);

@@ -387,8 +387,8 @@ public sealed class BackupTests
                 Assert.Contains("--salvage", refusal.Message, StringComparison.Ordinal);
                 IReadOnlyList<string> left = used!.Nodes[0].Files.ListFiles(SavedCluster.Data);
                 Assert.Equal((true, false), (left.Contains("restore-is-unfinished"), left.Contains("meta.properties")));
-                await ClusterRestore.RunAsync(used with { Salvages = true }, world.Driver.Scheduler, default);
-                refusal = await Assert.ThrowsAsync<BackupException>(() => ClusterRestore.RunAsync(used, world.Driver.Scheduler, default));
+                await SavedCluster.RunAsync(world, used with { Salvages = true });
+                refusal = await Assert.ThrowsAsync<BackupException>(() => SavedCluster.RunAsync(world, used));
                 Assert.Contains("is not empty", refusal.Message, StringComparison.Ordinal);
                 SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, static options =>
                     options with
@@ -475,12 +475,7 @@ public sealed class BackupTests
     private static MetadataImage ImageOf(SavedCluster cluster) =>
         cluster.Nodes.First(static node => node.IsServing && node.Running is not null).Running!.Context.Metadata.Image;
 
-    internal static async Task<TopicCreation> RestoreTopicAsync(SavedCluster cluster, string name) =>
-        (
-            await cluster.Client.Admin.Topics.CreateAsync([
-                new NewTopic(name, -1, -1) { Configs = new Dictionary<string, string> { [Metadata.RestoredTopicId.Key] = "" } },
-            ])
-        )[0];
+    internal static Task<TopicCreation> RestoreTopicAsync(SavedCluster cluster, string name) => cluster.RestoreTopicAsync(name, "");
 
     private static async Task<List<long>> TakeAsync(SavedCluster cluster, int count)
     {

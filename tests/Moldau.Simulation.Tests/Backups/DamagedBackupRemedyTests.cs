@@ -164,7 +164,7 @@ public sealed class DamagedBackupRemedyTests
                 {
                     await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
                     await cluster.PauseAsync(SavedCluster.Age);
-                    (await RestoreTopicAsync(cluster, "lines")).ThrowIfFailed();
+                    await cluster.AcceptLossAsync("lines");
                 }
                 else
                     await cluster.OrderAsync(new IntegrityOrder { Gap = new GapOrder("lines", 0, 0, 10) { IsInBackup = true } });

@@ -179,7 +179,15 @@ internal sealed class PointScenario
                 Salvages = isDamaging,
                 DownloadBytes = downloadBytes,
             };
-        SavedCluster restored = await SavedCluster.RestoreAsync(world, store, $"new{++restores}-", 1, Change, more: Settings);
+        SavedCluster restored = await SavedCluster.RestoreAsync(
+            world,
+            store,
+            $"new{++restores}-",
+            1,
+            Change,
+            acceptsLoss: true,
+            more: Settings
+        );
         PointName? point = restored.Report.Point;
         if (atMs is not null && point != chosen)
             throw new BrokenPromiseException($"the restore has taken {point} instead of {chosen}");

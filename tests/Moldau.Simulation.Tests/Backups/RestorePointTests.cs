@@ -250,7 +250,8 @@ public sealed class RestorePointTests
                 worker.Host.Kill();
                 store.BeforeRequest = null;
 
-                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1);
+                await Assert.ThrowsAsync<BackupException>(() => SavedCluster.RestoreAsync(world, store, "refused", 1));
+                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, acceptsLoss: true);
                 await job.CheckAsync(world, restored);
                 Assert.Equal(10, (await restored.ReadAsync("results")).Count);
                 Assert.Contains("lines-0 (10 to 19)", restored.Report.Warnings.Single(), StringComparison.Ordinal);
@@ -268,6 +269,7 @@ public sealed class RestorePointTests
                     "owner",
                     1,
                     static options => options with { TakesOver = true },
+                    acceptsLoss: true,
                     more: LongWindow
                 );
                 await owner.PointAsync();
@@ -443,12 +445,6 @@ public sealed class RestorePointTests
     private static Task<SavedCluster> RestoreAtAsync(SimulatedWorld world, SimulatedObjectStore store, string name, long timeMs) =>
         SavedCluster.RestoreAsync(world, store, name, 1, options => options with { AtMs = timeMs });
 
-    private static async Task<TopicCreation> CopyAsync(SavedCluster cluster, long timeMs, bool allowsInconsistent = false)
-    {
-        var configs = new Dictionary<string, string>
-        {
-            [Metadata.RestoredTopicId.Key] = new Metadata.TopicAtTime("lines", timeMs, allowsInconsistent).ToString(),
-        };
-        return (await cluster.Client.Admin.Topics.CreateAsync([new NewTopic("before", -1, -1) { Configs = configs }]))[0];
-    }
+    private static Task<TopicCreation> CopyAsync(SavedCluster cluster, long timeMs, bool allowsInconsistent = false) =>
+        cluster.RestoreTopicAsync("before", new Metadata.TopicAtTime("lines", timeMs, allowsInconsistent).ToString());
 }

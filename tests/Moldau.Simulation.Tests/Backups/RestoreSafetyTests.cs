@@ -93,9 +93,7 @@ public sealed class RestoreSafetyTests
                             request.Key == KeyOf(last, SegmentKey.LogSuffix)
                                 ? throw new ObjectStoreException(ObjectStoreFailure.Denied, "expired")
                                 : Task.CompletedTask;
-                        await Assert.ThrowsAsync<ObjectStoreException>(() =>
-                            ClusterRestore.RunAsync(options, world.Driver.Scheduler, default)
-                        );
+                        await Assert.ThrowsAsync<ObjectStoreException>(() => SavedCluster.RunAsync(world, options));
                         foreach (NewNode node in options.Nodes.Where(_ => losesPower))
                             ((SimulatedDisk)node.Files).PowerCut();
                     }
@@ -120,7 +118,7 @@ public sealed class RestoreSafetyTests
                 await HalveAsync(store, last);
                 SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, before: async (_, options) =>
                 {
-                    await Assert.ThrowsAsync<BackupException>(() => ClusterRestore.RunAsync(options, world.Driver.Scheduler, default));
+                    await Assert.ThrowsAsync<BackupException>(() => SavedCluster.RunAsync(world, options));
                     await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
                     await cluster.CreateAsync("lines", 1);
                     await cluster.ProduceAsync("lines", 100, 65);

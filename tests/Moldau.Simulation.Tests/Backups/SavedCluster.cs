@@ -1,16 +1,20 @@
 using System.Text;
 using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Broker.Recovery;
+using Moldau.Broker.Recovery.Refills;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Insight;
+using Moldau.Metadata.Image;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 using Moldau.Restore;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
@@ -71,6 +75,12 @@ internal sealed class SavedCluster
         where node.IsServing && node.Running is not null
         select node.Running!.Part<BackupPart>().Backup;
 
+    /// <summary>The metadata of the nodes that serve.</summary>
+    public IEnumerable<MetadataImage> Images =>
+        from node in Nodes
+        where node.IsServing && node.Running is not null
+        select node.Running!.Context.Metadata.Image;
+
     /// <summary>The ranges that the nodes know to be damaged.</summary>
     public IEnumerable<DamageStatus> Damage => Nodes.SelectMany(static node => node.Running?.Context.Damage.Open ?? []);
 
@@ -125,6 +135,7 @@ internal sealed class SavedCluster
     /// <param name="change">Changes the options.</param>
     /// <param name="own">The store of a drill, in which it keeps a backup.</param>
     /// <param name="before">Runs before the restore, when the machines exist.</param>
+    /// <param name="acceptsLoss">Whether the id of the plan is given.</param>
     /// <param name="more">Further settings of the nodes.</param>
     public static async Task<SavedCluster> RestoreAsync(
         SimulatedWorld world,
@@ -134,6 +145,7 @@ internal sealed class SavedCluster
         Func<RestoreOptions, RestoreOptions>? change = null,
         IObjectStore? own = null,
         Func<SavedCluster, RestoreOptions, Task>? before = null,
+        bool acceptsLoss = false,
         params string[] more
     )
     {
@@ -146,7 +158,7 @@ internal sealed class SavedCluster
         options = change?.Invoke(options) ?? options;
         if (before is not null)
             await before(cluster, options);
-        cluster.Report = await ClusterRestore.RunAsync(options, world.Driver.Scheduler, CancellationToken.None);
+        cluster.Report = await RunAsync(world, options, acceptsLoss);
         // What was not flushed does not count.
         foreach (SimulatedNode node in cluster.Nodes)
             node.Host.PowerCut();
@@ -158,6 +170,13 @@ internal sealed class SavedCluster
                 : null,
             own is null ? [.. settings, .. more] : [.. settings, .. more, "moldau.store=own", "moldau.backup.enable=true"]
         );
+    }
+
+    /// <summary>Plans a restore and carries it out, as <c>moldau restore</c> does.</summary>
+    public static async Task<RestoreReport> RunAsync(SimulatedWorld world, RestoreOptions options, bool acceptsLoss = false)
+    {
+        ClusterRestore restore = await ClusterRestore.PlanAsync(options, world.Driver.Scheduler, CancellationToken.None);
+        return await restore.RunAsync(acceptsLoss ? restore.Plan.Id : null, CancellationToken.None);
     }
 
     /// <summary>Returns the state of a backup, and throws unless the store has every object that it names.</summary>
@@ -300,6 +319,32 @@ internal sealed class SavedCluster
             await (await Client.Cluster.BrokerAsync(broker, LinkPurpose.Reports, default)).SendAsync(
                 InsightTag.Ask(InsightParts.None, order)
             );
+    }
+
+    /// <summary>Asks a running broker for the plan of <c>moldau topic restore</c>.</summary>
+    public async Task<(RestorePlan? Plan, string? Refusal)> PlanTopicAsync(string name, string wanted)
+    {
+        int broker = 1 + Nodes.Index().First(static each => each.Item is { IsServing: true, Running: not null }).Index;
+        DescribeClusterResponse answer = await ManagedClient.AskAsync(world.Driver, async () =>
+            await (await Client.Cluster.BrokerAsync(broker, LinkPurpose.Reports, default)).SendAsync(PlanTag.Ask(name, wanted))
+        );
+        return (PlanTag.PlanOf(answer), answer.ErrorMessage);
+    }
+
+    /// <summary>Sends the request of <c>moldau topic restore</c>.</summary>
+    public async Task<TopicCreation> RestoreTopicAsync(string name, string wanted, string? acceptedPlan = null)
+    {
+        Dictionary<string, string> configs = new() { [Metadata.RestoredTopicId.Key] = wanted };
+        if (acceptedPlan is not null)
+            configs[Metadata.RestoredTopicId.AcceptedPlanKey] = acceptedPlan;
+        return (await Client.Admin.Topics.CreateAsync([new NewTopic(name, -1, -1) { Configs = configs }]))[0];
+    }
+
+    /// <summary>Restores a deleted topic whose plan has a shortfall, as the refusal advises.</summary>
+    public async Task AcceptLossAsync(string name)
+    {
+        string refusal = (await RestoreTopicAsync(name, "")).Message!;
+        (await RestoreTopicAsync(name, "", refusal.Split("--accept-loss ")[1])).ThrowIfFailed();
     }
 
     public Task PauseAsync(TimeSpan time) => world.Driver.Scheduler.Delay(time);

@@ -43,7 +43,14 @@ public sealed class StreamsRestoreTests
         await old.LoseAsync();
         first.Kill();
 
-        SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, options => options with { AtMs = atMs });
+        SavedCluster restored = await SavedCluster.RestoreAsync(
+            world,
+            store,
+            "new",
+            1,
+            options => options with { AtMs = atMs },
+            acceptsLoss: true
+        );
         Assert.InRange((await SumsAsync(restored)).Values.Sum(), SumBeforePoint, written - 1);
         Start(world, restored, "second");
         await restored.ProduceAsync("numbers", 1_000_000, 10);

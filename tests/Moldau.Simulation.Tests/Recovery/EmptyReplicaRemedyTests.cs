@@ -176,7 +176,7 @@ public sealed class EmptyReplicaRemedyTests
 
             await incident.Cluster.Client.Admin.Topics.DeleteAsync([Lines.Topic]);
             await incident.Cluster.PauseAsync(SavedCluster.Age);
-            (await BackupTests.RestoreTopicAsync(incident.Cluster, Lines.Topic)).ThrowIfFailed();
+            await incident.Cluster.AcceptLossAsync(Lines.Topic);
 
             await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
         });

@@ -153,11 +153,24 @@ internal sealed class PointTaker(
         if (!isRepeated)
         {
             services.RequireRecent("a restore point", point.BeganMs);
+            await MarkOutageAsync(points, point.BeganMs, cancellation);
             await services.PutAsync(name.Key, BackupCodec.Encode(point), cancellation);
             written = (name, hash);
         }
 
+        services.PointsUpToMs = point.BeganMs;
         return points is [var oldest, ..] ? oldest.TimeMs : name.TimeMs;
+    }
+
+    // Before the point that ends an outage, so that no restore takes that time for an idle one. Later times are those of a wrong clock.
+    private async Task MarkOutageAsync(List<PointName> points, long beganMs, CancellationToken cancellation)
+    {
+        if (PointRules.Find(points, beganMs, allowsInconsistent: true) is not { } last)
+            return;
+        long[] known = [last.TimeMs, services.PointsUpToMs, writer.State.PointsUpToMs];
+        long dueMs = known.Where(each => each <= beganMs).Max() + services.Options.IntervalMs;
+        if (beganMs - dueMs > services.Options.IntervalMs / 2)
+            await services.PutAsync(BackupKeys.Outage(dueMs), "outage\n"u8.ToArray(), cancellation);
     }
 
     // A point that stands for a long time is read back as often as the rest of the backup is verified.

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Moldau.Metadata;
+using Moldau.Storage.Extracts;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 
@@ -31,6 +32,9 @@ internal sealed record LogSource(SavedLog Log, ImmutableArray<SavedSegment> Remo
         Downloads is [var first, ..] ? first.OpenTransactions
         : Log.Tail is [var piece, ..] ? piece.OpenTransactions
         : Log.OpenTransactions;
+
+    /// <summary>Gets the offset before which the restore aborts no transaction, so that the log is the same as that of the old cluster.</summary>
+    public long StableEnd => BatchRun.FirstOpenOffset(Log.OpenTransactions) ?? Log.EndOffset;
 
     /// <summary>Gets the segments and pieces that go to the disk, in order.</summary>
     public IEnumerable<LogPart> Parts =>

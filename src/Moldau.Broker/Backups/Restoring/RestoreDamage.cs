@@ -15,6 +15,9 @@ internal sealed record RestoreDamage(RemotePartition Partition, string Reason, l
     /// <summary>Gets whether all records were salvaged from the damaged segment.</summary>
     public bool IsSalvaged { get; init; }
 
+    /// <summary>Returns the damage as a part of a plan.</summary>
+    public Shortfall ToShortfall() => Shortfall.Of(ShortfallKind.Damaged, Partition, From, To, ToString());
+
     /// <summary>Returns the warning of a salvage.</summary>
     public override string ToString() =>
         IsSalvaged ? $"{Partition} has all records of a damaged segment: {Reason}."

@@ -23,17 +23,24 @@ internal sealed class TopicRestoreFilter(TopicReturn? returns)
         CreateTopicsRequest.CreatableTopic first = request.Topics[0];
         // Before the backup is asked, whose answers tell which topics there were.
         ApiError error = RestoredTopicId.Authorize(context.Access, first.Name);
+        string? ValueOf(string key) => first.Configs.FirstOrDefault(config => config.Name == key)?.Value;
         if (!error.IsFailure)
         {
             error =
-                request.Topics.Count > 1 || first.Configs.Count > 1
+                request.Topics.Count > 1 || first.Configs.Count(static config => config.Name != RestoredTopicId.AcceptedPlanKey) > 1
                     ? new ApiError(ErrorCode.InvalidRequest, "A topic is restored alone, and with the settings that it had.")
                 : returns is null
                     ? new ApiError(
                         ErrorCode.InvalidConfig,
                         $"This node keeps no backup: deleted topics can be restored only with {BackupConfigKeys.Enable.Name}=true."
                     )
-                : await returns.CompleteAsync(first, first.Configs[0].Value ?? "", request.ValidateOnly, context.Cancellation);
+                : await returns.CompleteAsync(
+                    first,
+                    ValueOf(RestoredTopicId.Key) ?? "",
+                    ValueOf(RestoredTopicId.AcceptedPlanKey),
+                    request.ValidateOnly,
+                    context.Cancellation
+                );
         }
 
         if (!error.IsFailure)

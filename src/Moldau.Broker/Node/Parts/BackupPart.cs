@@ -49,7 +49,7 @@ internal sealed class BackupPart(NodeContext node, BackupOptions options, Storag
         };
         History = new HistoryGuard(Services, node.Files, node.Options.MetadataLogDir, storage.Identity.MetadataDirectoryId);
         Backup = NewBackup(channel = node.Channel("restore-points"));
-        Returns = new TopicReturn(Services, Backup, node.Metadata);
+        Returns = new TopicReturn(Services, new TopicChooser(Services, Backup, node.Metadata, storage.Identity.ClusterId));
         var markers = new OwedMarkers(node.Options.NodeId, node.Metadata, coordinators = node.Channel("refills"), KeyPartitioner.Partition);
         refill = new TopicRefill(Services, markers, () => Backup.State) { SupplementOf = node.SupplementOf };
         Replicas = new ReplicaBackup(Services, Backup, refill);

@@ -69,6 +69,7 @@ internal sealed class TopicsPart(
         new(node.Metadata, clusterId, () => quorum.Raft, new NodeReportResponder(clusterId, reporter.Report, integrity, node.Scheduler))
         {
             Points = backup?.Backup.Member is { } member ? new RestorePointResponder(clusterId, member, node.Scheduler) : null,
+            Plans = backup?.Returns is { } returns ? new RestorePlanResponder(clusterId, returns.Chooser) : null,
             Refills = backup?.Refills is { } refills ? new RefillResponder(clusterId, refills, node.Scheduler) : null,
         };
 }

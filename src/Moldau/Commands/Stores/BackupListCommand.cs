@@ -39,20 +39,25 @@ internal static class BackupListCommand
             new("Time", "time"),
             new("Consistent", "consistent"),
             new("History", "history", true),
-            new("Taken over", "takenOver")
+            new("Taken over", "takenOver"),
+            new("Then an outage from", "outageFrom")
         );
         List<uint> histories = [.. points.Select(static point => point.History).Distinct()];
+        List<long> outages = await reader.ListOutagesAsync(signals.Token);
         foreach (PointName point in points)
             listing.Add(
                 $"{point}",
                 point.IsConsistent,
                 histories.IndexOf(point.History) + 1,
-                point.TakenOverMs > 0 ? PointName.Format(point.TakenOverMs) : null
+                point.TakenOverMs > 0 ? PointName.Format(point.TakenOverMs) : null,
+                outages.Find(each => PointRules.Find(points, each, allowsInconsistent: true) == point) is > 0 and var ms
+                    ? PointName.Format(ms)
+                    : null
             );
         listing.Write(parsed.GetValue(BackupStores.Json));
         if (points.Count == 0)
             Terminal.Warning(PointRules.ExplainLack(points, 0));
-        string reach = points.Count > 0 ? "Each point stands for the time up to the next. " : "";
+        string reach = points.Count > 0 ? "Each point stands for the time up to the next, or to an outage. " : "";
         if (state.Cover() is { } newest && !parsed.GetValue(BackupStores.Json))
             Console.Error.WriteLine(reach + BackupCommand.Describe(newest));
         return ExitCode.Success;

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Commands.Storage;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
@@ -92,6 +94,8 @@ internal static class RestoreCommand
             Unsecured,
             Download,
             Salvage,
+            RestorePlanOutput.AcceptLoss,
+            DryRun.Option,
             KeepRetention,
             Config,
             BackupStores.Set,
@@ -120,16 +124,33 @@ internal static class RestoreCommand
     {
         if (parsed.GetValue(Force) && !parsed.GetValue(TakeOver))
             throw new UsageException("--force needs --take-over");
+        TimeProvider clock = OfflineNode.Scheduler.Time;
+        AskedTime? time = RestoreTime.Of(parsed, clock, parsed.GetValue(TakeOver));
         var nodes = RestoreNodes.Of(parsed.GetValue(Data)!, parsed.GetValue(Cluster), parsed.GetValue(Node)!);
         using var stores = new BackupStores(parsed, parsed.GetValue(Config) ?? parsed.GetValue(Node)!.FirstOrDefault());
         using var signals = new StopSignals();
-        var progress = new RestoreProgressDisplay(Console.Error, Terminal.IsInteractive, OfflineNode.Scheduler.Time);
+        var progress = new RestoreProgressDisplay(Console.Error, Terminal.IsInteractive, clock);
         try
         {
-            RestoreOptions options = OptionsOf(parsed, nodes, stores) with { Progress = progress.Show, Retrying = progress.Retrying };
-            RestoreReport report = await ClusterRestore.RunAsync(options, OfflineNode.Scheduler, signals.Token);
+            RestoreOptions options = OptionsOf(parsed, nodes, stores) with
+            {
+                AtMs = time?.Ms,
+                Progress = progress.Show,
+                Retrying = progress.Retrying,
+            };
+            ClusterRestore restore = await ClusterRestore.PlanAsync(options, OfflineNode.Scheduler, signals.Token);
             progress.End();
-            RestoreOutput.Write(report, options, nodes, parsed.GetValue(BackupStores.Json));
+            List<string> tables = options.TakesOver ? await TableTakeOver.PlanAsync(restore, stores.Values, clock, signals.Token) : [];
+            RestorePlan plan = restore.Plan with { Notes = [.. restore.Plan.Notes, .. tables] };
+            var shown = new RestorePlanOutput(plan, $"in {options.Store.Address}", time is null ? "the latest state" : "the cluster", time);
+            (bool json, string? accepted) = (parsed.GetValue(BackupStores.Json), parsed.GetValue(RestorePlanOutput.AcceptLoss));
+            if (!json)
+                shown.Write(clock);
+            if (plan.FindObjection(accepted) is var objection && (objection is not null || parsed.GetValue(DryRun.Option)))
+                return Stop(shown, objection, json);
+            RestoreReport report = await restore.RunAsync(accepted, signals.Token);
+            progress.End();
+            RestoreOutput.Write(report, plan, options, nodes, json ? shown.ToJson() : null);
             return ExitCode.Success;
         }
         finally
@@ -138,10 +159,19 @@ internal static class RestoreCommand
         }
     }
 
+    private static int Stop(RestorePlanOutput plan, string? objection, bool json)
+    {
+        if (json)
+            JsonText.Write(new JsonObject { ["plan"] = plan.ToJson(), ["error"] = objection });
+        if (objection is null)
+            return ExitCode.Success;
+        Terminal.Error(objection);
+        return ExitCode.Failure;
+    }
+
     private static RestoreOptions OptionsOf(ParseResult parsed, RestoreNodes nodes, BackupStores stores) =>
         new(stores.Open(stores.Url), stores.Url, nodes.Nodes)
         {
-            AtMs = RestoreTime.Of(parsed),
             AllowsInconsistent = parsed.GetValue(RestoreTime.Inconsistent),
             KeepsRetention = parsed.GetValue(KeepRetention),
             Cluster = parsed.GetValue(Cluster),

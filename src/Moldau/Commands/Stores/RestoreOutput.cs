@@ -14,23 +14,24 @@ namespace Moldau.Commands.Stores;
 /// <summary>Prints what a restore has made, and how to go on.</summary>
 internal static class RestoreOutput
 {
-    public static void Write(RestoreReport report, RestoreOptions options, RestoreNodes nodes, bool json)
+    /// <summary>Writes JSON if the plan is given as such. Otherwise leaves out the warnings that the plan has shown.</summary>
+    public static void Write(RestoreReport report, RestorePlan plan, RestoreOptions options, RestoreNodes nodes, JsonObject? planJson)
     {
-        Listing topics = List(report, json);
-        if (json)
+        Listing topics = List(report, planJson is not null);
+        if (planJson is not null)
         {
-            JsonText.Write(ToJson(report, options, topics));
+            JsonText.Write(ToJson(report, options, topics, planJson));
             return;
         }
 
         topics.Write(json: false);
         foreach (string line in Lines(report, options).Concat(StartLines(report, options, nodes)))
             Console.Out.WriteLine(Terminal.Printable(line));
-        foreach (string warning in report.Warnings)
+        foreach (string warning in report.Warnings.Except(plan.Notes))
             Terminal.Warning(warning);
     }
 
-    private static JsonObject ToJson(RestoreReport report, RestoreOptions options, Listing topics) =>
+    private static JsonObject ToJson(RestoreReport report, RestoreOptions options, Listing topics, JsonObject plan) =>
         new()
         {
             ["clusterId"] = report.ClusterId,
@@ -49,6 +50,7 @@ internal static class RestoreOutput
             ["newer"] = new JsonArray([.. report.Newer.Select(static each => RangeOf(each.Partition, each.From, each.To))]),
             ["topics"] = topics.ToJson(),
             ["warnings"] = new JsonArray([.. report.Warnings.Select(static warning => (JsonNode)warning)]),
+            ["plan"] = plan,
         };
 
     private static JsonObject RangeOf(RemotePartition partition, long from, long to) =>
@@ -94,7 +96,8 @@ internal static class RestoreOutput
 
     private static IEnumerable<string> Lines(RestoreReport report, RestoreOptions options)
     {
-        string others = report.Coverage.UnsavedPartitions > 0 || report.Damage.Count > 0 ? ", except in the partitions named below" : "";
+        string others =
+            report.Coverage.UnsavedPartitions > 0 || report.Damage.Count > 0 ? ", except in the partitions named in the plan or below" : "";
         yield return "";
         if (report.ResumedBytes > 0)
             yield return $"Resumed an interrupted restore, which had downloaded {ByteSize.Text(report.ResumedBytes)}.";

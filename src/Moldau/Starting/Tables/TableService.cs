@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Metrics;
 using Moldau.Client;
@@ -74,6 +75,10 @@ internal sealed class TableService
 
         return service;
     }
+
+    /// <summary>Returns the options with which a command reads tables as a worker would.</summary>
+    public static TableWorkerOptions ReaderOptions(TableOptions options, TimeProvider time) =>
+        new TableService(options, "reader", time, NullLoggerFactory.Instance, null).WorkerOptions(null);
 
     /// <summary>Works until it is stopped, and then returns.</summary>
     public async Task RunAsync(ClientOptions connection, CancellationToken stopping)

@@ -1,0 +1,223 @@
+using System.Runtime.CompilerServices;
+using Moldau.Metadata;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Tiering;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Broker.Backups.Restoring;
+
+/// <summary>
+/// Represents the restore point that stands for a time, and finds what it lacks of that time. The backup records when it has missed points
+/// or partitions; its later states then tell which offsets were written meanwhile.
+/// </summary>
+/// <param name="reader">Reads the backup.</param>
+/// <param name="points">The restore points.</param>
+/// <param name="newest">The newest state, which is at least as new as the points.</param>
+/// <param name="name">The point.</param>
+/// <param name="point">Its content.</param>
+/// <param name="timeMs">The time.</param>
+internal sealed class PointChoice(
+    BackupReader reader,
+    List<PointName> points,
+    BackupState newest,
+    PointName name,
+    RestorePoint point,
+    long timeMs
+)
+{
+    private readonly BackupState chosen = point.ToState();
+    private readonly SortedDictionary<(Uuid, int), Doubt> doubts = [];
+
+    /// <summary>Gets the name of the only topic that is restored; null for the whole cluster.</summary>
+    public string? Topic { get; init; }
+
+    /// <summary>Gets whether the cluster is known to run. The end of its backup is then an outage, and not the tail of a lost one.</summary>
+    public bool IsRunning { get; init; }
+
+    private bool IsOfNewest => newest.Cover() is not null && newest.Metadata!.ClusterId == point.Metadata.ClusterId;
+
+    private PointName? Next => points.Find(each => each.TimeMs > name.TimeMs && each.History == name.History);
+
+    /// <summary>Returns what the point lacks, and notes on its distance from the time.</summary>
+    public async Task<(List<Shortfall> Shortfalls, List<string> Notes)> CompareAsync(CancellationToken cancellation)
+    {
+        string? cause = FindCause(await reader.ListOutagesAsync(cancellation));
+        // The partitions of a lost cluster have the times of their brokers.
+        if (name.TakenOverMs == 0 || cause is not null)
+            Suspect(point.Metadata.Topics, sinceMs => cause is not null || sinceMs < point.BeganMs);
+        SavedMetadata? after = null;
+        bool isPassed = cause is null;
+        await foreach (BackupState later in ReadLaterAsync(() => !isPassed || doubts.Values.Any(static each => each.IsOpen), cancellation))
+        {
+            if (!isPassed)
+            {
+                long laterMs = later.Cover()!.NewestAtMs;
+                // A topic can come and go between two points.
+                IEnumerable<SavedTopic> gone = IsOfNewest ? newest.Metadata!.Topics.Except(newest.Metadata.LiveTopics) : [];
+                Suspect(
+                    later.Metadata!.LiveTopics.Concat(gone.Where(each => each.DeletedAtMs > name.TimeMs && each.GrownAtMs <= laterMs)),
+                    static _ => true
+                );
+                (after, isPassed) = (later.Metadata, laterMs >= timeMs);
+            }
+
+            Settle(later);
+        }
+
+        List<Shortfall> found =
+        [
+            .. doubts
+                .Values.OrderBy(static each => TopicNames.IsInternal(each.Partition.Topic))
+                .Select(each => ShortfallOf(each, cause))
+                .OfType<Shortfall>(),
+            .. after is null ? [] : ChangesUpTo(after, cause!),
+        ];
+        return (found, found.Count == 0 && DescribeDistance(cause) is { } note ? [note] : []);
+    }
+
+    private static string Time(long ms) => PointName.Format(ms);
+
+    // Each block of producer ids changes the records.
+    private static byte[] SettingsOf(SavedMetadata metadata) =>
+        PortableMetadata.Encode(PortableMetadata.Decode(metadata.Records).Where(static each => each.Message is not ProducerIdsRecord));
+
+    private bool IsWanted(SavedTopic topic) => SavedTopic.HasSavedRecords(topic.Name) && (Topic is null || topic.Name == Topic);
+
+    // Returns why the point does not stand for the time; null if the backup has taken its points until then.
+    private string? FindCause(List<long> outages)
+    {
+        if (points.FindLast(each => each.TimeMs > name.TimeMs && each.TimeMs <= timeMs) is { } closer)
+            return $"the closer restore point {closer} may have parts of transactions, and needs --inconsistent";
+        if (outages.Find(each => each > name.TimeMs && each <= timeMs) is > 0 and var sinceMs)
+            return $"the backup took no restore point from {Time(sinceMs)} {(Next is { } next ? $"to {next}" : "on")}";
+        // An outage is recorded when it ends, which it does not for a cluster that is lost.
+        long heldMs = Math.Max(name.TimeMs, Next is null && IsOfNewest ? newest.PointsUpToMs : 0);
+        return name.TakenOverMs == 0 && Next?.TakenOverMs is null or > 0 && timeMs - heldMs > newest.TargetAgeMs
+            ? $"the backup has taken no restore point since {Time(heldMs)}"
+            : null;
+    }
+
+    private void Suspect(IEnumerable<SavedTopic> topics, Func<long, bool> isBehind)
+    {
+        foreach (SavedTopic topic in topics.Where(IsWanted))
+        {
+            for (int number = 0; number < topic.Partitions; number++)
+            {
+                SavedLog? log = chosen.Find(topic.Id, number)?.Log;
+                if (isBehind(log?.SavedAtMs ?? 0))
+                    doubts.TryAdd(
+                        (topic.Id, number),
+                        new Doubt(new(topic.Id, topic.Name, number), log?.EndOffset ?? 0, log?.SavedAtMs ?? 0)
+                    );
+            }
+        }
+    }
+
+    // The states of the same cluster, from the last one up to the time on.
+    private async IAsyncEnumerable<BackupState> ReadLaterAsync(Func<bool> isNeeded, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        long fromMs = Math.Max(name.TimeMs + 1, PointRules.Find(points, timeMs, allowsInconsistent: true)?.TimeMs ?? 0);
+        foreach (PointName each in points.Where(each => each.TimeMs >= fromMs && each.History == name.History).TakeWhile(_ => isNeeded()))
+        {
+            RestorePoint later;
+            try
+            {
+                later = await reader.ReadPointAsync(each, cancellation);
+            }
+            catch (BackupException)
+            {
+                // The next one has the same records, and more.
+                continue;
+            }
+
+            yield return later.ToState();
+        }
+
+        if (IsOfNewest && isNeeded())
+            yield return newest;
+    }
+
+    private void Settle(BackupState later)
+    {
+        HashSet<Uuid> live = [.. later.Metadata!.LiveTopics.Select(static topic => topic.Id)];
+        foreach (Doubt doubt in doubts.Values.Where(static each => each.IsOpen))
+        {
+            // Only the newest state has deleted topics.
+            doubt.IsDeleted = !live.Contains(doubt.Partition.TopicId);
+            BackupState state = doubt.IsDeleted && IsOfNewest ? newest : later;
+            if (state.Find(doubt.Partition.TopicId, doubt.Partition.Partition) is not { } found)
+                continue;
+            doubt.To = Math.Max(doubt.To, found.Log.EndOffset);
+            doubt.IsBounded = state.SavedAtMs(found) >= timeMs || (doubt.IsDeleted && found.Log.Status == SavedLogStatus.Final);
+        }
+    }
+
+    private Shortfall? ShortfallOf(Doubt doubt, string? cause)
+    {
+        (RemotePartition partition, long from) = (doubt.Partition, doubt.From);
+        // Beyond the end of its backup a lost cluster has its unsaved tail, which the plan gives as a time.
+        bool isEndKnown = doubt.IsBounded || !(doubt.IsDeleted || (IsRunning && IsOfNewest));
+        if (isEndKnown && doubt.To == from)
+            return null;
+        ShortfallKind kind = cause is null ? ShortfallKind.Unsaved : ShortfallKind.NoPoint;
+        cause ??=
+            doubt.SinceMs == 0
+                ? $"the backup had not caught up with {partition}"
+                : $"the backup had {partition} only up to {Time(doubt.SinceMs)}";
+        string offsets = isEndKnown ? $"the offsets {from} to {doubt.To - 1}" : $"any offsets from {from} on";
+        string text = $"{partition} lacks {offsets}, as far as they were written by that time: {cause}.";
+        return Shortfall.Of(kind, partition, from, isEndKnown ? doubt.To : null, text);
+    }
+
+    private IEnumerable<Shortfall> ChangesUpTo(SavedMetadata after, string cause)
+    {
+        Dictionary<Uuid, SavedTopic> before = point.Metadata.Topics.ToDictionary(static topic => topic.Id);
+        foreach (SavedTopic topic in after.LiveTopics.Where(IsWanted))
+        {
+            string? change =
+                !before.TryGetValue(topic.Id, out SavedTopic? known) ? "creation"
+                : known.Partitions != topic.Partitions || !known.Configs.SequenceEqual(topic.Configs) ? "change"
+                : null;
+            if (change is not null)
+                yield return new(
+                    ShortfallKind.NoPoint,
+                    topic.Name,
+                    $"A later {change} of '{topic.Name}' may be from before that time: {cause}."
+                );
+        }
+
+        if (
+            Topic is null
+            && !(SettingsOf(after).SequenceEqual(SettingsOf(point.Metadata)) && after.Secrets.SequenceEqual(point.Metadata.Secrets))
+        )
+            yield return new(
+                ShortfallKind.NoPoint,
+                "",
+                $"Later changes of ACLs, users, quotas or configs may be from before that time: {cause}."
+            );
+    }
+
+    private string? DescribeDistance(string? cause) =>
+        name.TakenOverMs > 0 ? $"This point is the last state of a cluster that was replaced at {Time(name.TakenOverMs)}."
+        : Next is null && IsOfNewest && newest.Cover()!.CompleteAtMs is var endMs && timeMs - endMs > newest.TargetAgeMs
+            ? $"The backup ends at {Time(endMs)}. Whatever the cluster has accepted since then is missing."
+        : cause is not null ? $"The backup shows no change since this point, although {cause}."
+        : timeMs - name.TimeMs > newest.TargetAgeMs
+            ? "The backup has recorded no outage between this point and that time: the cluster was idle"
+                + (Next is { } next ? $", or the points in between have been thinned out. The next one is {next}." : ".")
+        : null;
+
+    // A partition of which the point may lack records.
+    private sealed record Doubt(RemotePartition Partition, long From, long SinceMs)
+    {
+        public long To { get; set; } = From;
+
+        // Whether no record from To on can be from before the time.
+        public bool IsBounded { get; set; }
+
+        public bool IsDeleted { get; set; }
+
+        public bool IsOpen => !IsBounded && !IsDeleted;
+    }
+}

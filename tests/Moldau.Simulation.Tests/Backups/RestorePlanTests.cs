@@ -1,0 +1,184 @@
+using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
+using Moldau.Client.Admin;
+using Moldau.Metadata;
+using Moldau.Protocol;
+using Moldau.Simulation.Tests.Nodes;
+using Moldau.Tiering.Backups;
+using static Moldau.Simulation.Tests.Backups.BackupChecks;
+using static Moldau.Simulation.Tests.Backups.BackupTests;
+
+namespace Moldau.Simulation.Tests.Backups;
+
+/// <summary>Restores name what they lack, and refuse it without consent. <c>MOLDAU_MINUTES</c> runs more seeds of <see cref="PlanScenario"/>.</summary>
+[Trait("category", "full")]
+public sealed class RestorePlanTests
+{
+    [Fact]
+    public void A_plan_names_exactly_what_is_missing_and_success_means_no_shortfall()
+    {
+        int planned = Math.Max(2, NodeTests.SeedCount / 50);
+        (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
+            ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), static seed => PlanScenario.Play(seed))
+            : (planned, Seeds.PlayAll(NodeTests.FirstSeed, planned, static seed => PlanScenario.Play(seed)));
+        TestContext.Current.TestOutputHelper?.WriteLine($"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail");
+        Assert.True(
+            failures.Count == 0,
+            string.Join('\n', failures.Select(static each => $"{each.Value.Message}: {Replay.Command(each.Key, "plans")}"))
+        );
+    }
+
+    [Fact]
+    [Trait("category", "long")]
+    public void The_scenario_notices_a_backup_that_records_no_outages()
+    {
+        static void Lie(SimulatedObjectStore store) =>
+            store.AfterRequest = request =>
+                BackupKeys.TimeOfOutage(request.Key) is null ? Task.CompletedTask : store.Inner.DeleteAsync([request.Key], default);
+        Assert.Contains(Enumerable.Range(1, 20), static seed =>
+            Record.Exception(() => PlanScenario.Play((ulong)seed, Lie, null))?.Message.Contains("does not name", StringComparison.Ordinal)
+            == true
+        );
+    }
+
+    [Fact]
+    public void A_topic_that_was_deleted_during_an_outage_returns_only_with_the_id_of_its_plan() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                store.IsDown = true;
+                await cluster.ProduceAsync("lines", 5, 45);
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                await cluster.Nodes[0].RestartAsync();
+                store.IsDown = false;
+                await cluster.Nodes[0].ServingAsync();
+                await cluster.SavedAsync();
+
+                RestorePlan plan = (await cluster.PlanTopicAsync("lines", "")).Plan!;
+
+                Assert.Equal((0, 5L, null), plan.Shortfalls.Select(static each => (each.Partition, each.From, each.To)).Single());
+                Assert.Contains(
+                    $"--accept-loss {plan.Id}",
+                    (await cluster.RestoreTopicAsync("lines", "")).Message,
+                    StringComparison.Ordinal
+                );
+                TopicCreation other = await cluster.RestoreTopicAsync("other", "lines@", plan.Id);
+                Assert.Contains("another plan or cluster", other.Message, StringComparison.Ordinal);
+                (await cluster.RestoreTopicAsync("lines", "", plan.Id)).ThrowIfFailed();
+                await AssertWritableAsync(cluster, Enumerable.Range(0, 5));
+            }
+        );
+
+    [Fact]
+    public void The_end_of_a_topic_at_its_first_deletion_does_not_stand_for_its_second() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                (await cluster.RestoreTopicAsync("lines", "")).ThrowIfFailed();
+                store.BeforeRequest = static request =>
+                    request.Kind == ObjectStores.StoreRequestKind.Put
+                        ? throw new ObjectStores.ObjectStoreException(ObjectStores.ObjectStoreFailure.Unavailable, "refused")
+                        : Task.CompletedTask;
+                await cluster.ProduceAsync("lines", 5, 5);
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                await cluster.Nodes[0].RestartAsync();
+                store.BeforeRequest = null;
+                await cluster.Nodes[0].ServingAsync();
+                await cluster.SavedAsync();
+
+                Assert.Equal(5, (await cluster.PlanTopicAsync("lines", "")).Plan!.Shortfalls.Single().From);
+            }
+        );
+
+    [Fact]
+    public void A_time_within_an_outage_is_refused_and_one_in_an_idle_period_is_not_until_both_leave_the_window() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, "moldau.backup.window.ms=60000");
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.PauseAsync(4 * SavedCluster.Age);
+                long idleMs = cluster.NowMs;
+                await cluster.PauseAsync(SavedCluster.Age);
+                store.IsDown = true;
+                await cluster.ProduceAsync("lines", 5, 5);
+                await cluster.PauseAsync(SavedCluster.Age);
+                long downMs = cluster.NowMs;
+                store.IsDown = false;
+                await cluster.PointAsync();
+                Task<SavedCluster> RestoreAsync(string name, long timeMs) =>
+                    SavedCluster.RestoreAsync(world, store, name, 1, options => options with { AtMs = timeMs });
+                async Task<string?> CopyAsync(long timeMs) =>
+                    (await cluster.RestoreTopicAsync($"at{timeMs}", new TopicAtTime("lines", timeMs, false).ToString())).Message;
+
+                const string Loss = "lines-0 lacks the offsets 5 to 9";
+                Assert.Contains(Loss, await CopyAsync(downMs), StringComparison.Ordinal);
+                Assert.Contains(
+                    Loss,
+                    (await Assert.ThrowsAsync<BackupException>(() => RestoreAsync("down", downMs))).Message,
+                    StringComparison.Ordinal
+                );
+                Assert.Contains("in the future", await CopyAsync(downMs + 3_600_000), StringComparison.Ordinal);
+                Assert.Null(await CopyAsync(idleMs));
+                Assert.Equal(5, (await NumbersAsync(await RestoreAsync("idle", idleMs))).Count());
+                await cluster.PauseAsync(TimeSpan.FromSeconds(60) + TwoSweeps);
+                Assert.Empty(await new BackupReader(store.Inner).ListOutagesAsync(default));
+            }
+        );
+
+    [Fact]
+    public void A_topic_that_producers_have_created_again_does_not_stand_for_the_deleted_one() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 20);
+                string id = cluster.Images.Single().Topics.Find("lines")!.Id.ToString();
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                await cluster.RestartClientAsync();
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 100, 3);
+                Assert.Contains($"{id} (20 offsets", (await cluster.RestoreTopicAsync("lines", "")).Message, StringComparison.Ordinal);
+                (await cluster.RestoreTopicAsync("beside", $"lines@{id}")).ThrowIfFailed();
+                Assert.Equal(20, (await cluster.ReadAsync("beside")).Count);
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+
+                Assert.Contains($"{id} (20 offsets", (await cluster.RestoreTopicAsync("lines", "")).Message, StringComparison.Ordinal);
+
+                (await cluster.RestoreTopicAsync("lines", id)).ThrowIfFailed();
+                await AssertWritableAsync(cluster, Enumerable.Range(0, 20));
+            }
+        );
+
+    [Fact]
+    public void A_broker_that_is_down_gets_its_replica_of_a_restored_topic_and_a_removed_one_is_a_shortfall() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.CreateAsync("other", 1);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.Nodes[2].StopForGoodAsync();
+                await cluster.SavedAsync();
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines", "other"]);
+
+                (await cluster.RestoreTopicAsync("lines", "")).ThrowIfFailed();
+
+                await AssertWritableAsync(cluster, Enumerable.Range(0, 5));
+                await cluster.StartAgainAsync(cluster.Nodes[2]);
+                await cluster.UntilAsync(() =>
+                    cluster.Images.All(static image => image.Topics.Find("lines")?.Partition(0)!.Isr.Length == 3)
+                );
+                await cluster.Nodes[2].StopForGoodAsync();
+                await cluster.Client.Admin.Cluster.UnregisterBrokerAsync(3);
+                await cluster.SavedAsync();
+                TopicCreation refused = await cluster.RestoreTopicAsync("other", "");
+                Assert.Equal(ErrorCode.InvalidRequest, refused.Error);
+                Assert.Contains("replication factor 3, and gets 2", refused.Message, StringComparison.Ordinal);
+            }
+        );
+}
