@@ -27,6 +27,9 @@ internal sealed class ConnectionUsage(ClientAccount account)
     /// <summary>Gets or sets the partitions in which the client has to reset its position; null if there are none.</summary>
     public PositionResets? Resets { get; set; }
 
+    /// <summary>Gets or sets how <see cref="CommitOverlaps"/> knows the connection; null until it commits without being a member.</summary>
+    public Committer? Committer { get; set; }
+
     /// <summary>Counts a request.</summary>
     public void Requested(ApiKey api)
     {

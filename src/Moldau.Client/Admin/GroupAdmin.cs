@@ -81,7 +81,10 @@ public sealed class GroupAdmin
                 member.ClientId,
                 member.ClientHost,
                 AssignmentOf(described.ProtocolType, member.MemberAssignment)
-            )),
+            )
+            {
+                Subscription = described.ProtocolType == ConsumerProtocol.Type ? ConsumerProtocol.TopicsOf(member.MemberMetadata) : [],
+            }),
         ];
         return new GroupDescription(
             group,

@@ -60,6 +60,9 @@ public sealed record MemberDescription(
 
     /// <summary>Gets the tasks of a member of a streams group.</summary>
     public IReadOnlyList<StreamsTask> Tasks { get; init; } = [];
+
+    /// <summary>Gets the topics to which the member subscribes by name; empty in a streams group, and while a classic one rebalances.</summary>
+    internal IReadOnlyList<string> Subscription { get; init; } = [];
 }
 
 /// <summary>Represents a committed offset.</summary>

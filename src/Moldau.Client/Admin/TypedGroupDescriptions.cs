@@ -83,6 +83,7 @@ internal sealed class TypedGroupDescriptions(AdminRequests requests)
                 )
                 {
                     Epoch = member.MemberEpoch,
+                    Subscription = [.. member.SubscribedTopicNames],
                 }),
             ]
         )
@@ -112,6 +113,7 @@ internal sealed class TypedGroupDescriptions(AdminRequests requests)
                 )
                 {
                     Epoch = member.MemberEpoch,
+                    Subscription = [.. member.SubscribedTopicNames],
                 }),
             ]
         )

@@ -39,6 +39,19 @@ internal static class ConsumerProtocol
         return subscription;
     }
 
+    /// <summary>Returns the topics of a subscription; none if the bytes are not one.</summary>
+    public static string[] TopicsOf(byte[] bytes)
+    {
+        try
+        {
+            return bytes.Length == 0 ? [] : [.. ReadSubscription(bytes).Topics];
+        }
+        catch (WireFormatException)
+        {
+            return [];
+        }
+    }
+
     public static byte[] WriteAssignment(MemberAssignment share)
     {
         var assignment = new ConsumerProtocolAssignment();

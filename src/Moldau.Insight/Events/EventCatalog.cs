@@ -38,12 +38,12 @@ public static class EventCatalog
         1004,
         "member-refused",
         SubjectTypes.Group,
-        $"Group {{subject}}: {WhichClient} may not join: {{error}}[: {{reason}}]",
+        $"Group {{subject}}: {WhichClient}[ with instance id {{instance}}] may not join: {{error}}[: {{reason}}]",
         "A consumer cannot join: the group is full, its instance id is in use, or its settings do not fit the group or the broker."
     )
     {
         IsWarning = true,
-        DistinctBy = [Client, User, Address, Error],
+        DistinctBy = [Client, User, Address, Instance, Error],
     };
 
     public static readonly EventKind RebalanceStarted = OfMember(
@@ -136,6 +136,18 @@ public static class EventCatalog
         $"Group {{subject}} was changed by {WhichClient}: {{change}}",
         "A client has changed the configs of a group."
     );
+
+    public static readonly EventKind CommitsOverlap = new(
+        1014,
+        "commits-overlap",
+        SubjectTypes.Group,
+        $"Group {{subject}}: {WhichClient} and {{other}} overwrite each other's offsets of {{partitions}}",
+        "Two connections that are not members, such as consumers that call `assign()`, keep committing the same partition in turns."
+    )
+    {
+        IsWarning = true,
+        DistinctBy = [Client, User, Address, Other],
+    };
 
     public static readonly EventKind TransactionTimedOut = new(
         1020,
@@ -624,6 +636,7 @@ public static class EventCatalog
         GroupDeleted,
         OffsetsReset,
         GroupChanged,
+        CommitsOverlap,
         TransactionTimedOut,
         ProducerFenced,
         MarkerFailing,

@@ -18,6 +18,9 @@ public static class EventField
     /// <summary>The IP address of the client.</summary>
     public const string Address = "address";
 
+    /// <summary>A second client, as a phrase with its id and address.</summary>
+    public const string Other = "other";
+
     /// <summary>Why it happened, as a phrase.</summary>
     public const string Reason = "reason";
 

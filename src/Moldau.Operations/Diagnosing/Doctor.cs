@@ -33,6 +33,8 @@ internal static class Doctor
         IdleSettingRules.Apply,
         GivenSettingRules.Apply,
         CreationRules.Apply,
+        SubscriptionRules.Apply,
+        SharingRules.Apply,
         OffsetRules.Apply,
         RebalanceRules.Apply,
         LagRules.Apply,
@@ -69,6 +71,7 @@ internal static class Doctor
                 HotPartitionRules.ToSample(evidence).Union(ProducerRules.ToSample(evidence)),
                 KeyRules.ToSample(evidence)
             ),
+            MissingTopics = await Examination.FindMissingAsync(probe, SubscriptionRules.ToLookUp(evidence)),
             Gaps = probe.Gaps,
         };
     }

@@ -43,6 +43,9 @@ internal static class RuleNames
     public const string CertificateExpires = "certificate-expires";
     public const string GroupRebalancing = "group-rebalancing";
     public const string GroupRefused = "group-refused";
+    public const string InstanceShared = "instance-shared";
+    public const string CommitsOverlap = "commits-overlap";
+    public const string TopicMissing = "topic-missing";
     public const string GroupNoMembers = "group-no-members";
     public const string GroupBlocked = "group-blocked";
     public const string GroupStuck = "group-stuck";

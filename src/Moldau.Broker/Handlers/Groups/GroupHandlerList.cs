@@ -1,6 +1,7 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Coordination.Sharing;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
@@ -18,9 +19,14 @@ internal static class GroupHandlerList
         ShareOffsetEditor shareOffsets,
         PartitionFinder partitions,
         LeadershipCheck leadership,
-        TableChangeAudit tables
+        TableChangeAudit tables,
+        CommitOverlaps overlaps
     ) =>
-        [.. Classic(groups), .. Consumer(groups, protocols), .. ForEveryType(groups, topics, shareOffsets, partitions, leadership, tables)];
+        [
+            .. Classic(groups),
+            .. Consumer(groups, protocols),
+            .. ForEveryType(groups, topics, shareOffsets, partitions, leadership, tables, overlaps),
+        ];
 
     /// <summary>Creates the handlers of the APIs for share groups.</summary>
     public static IEnumerable<ApiHandler> Share(
@@ -64,10 +70,11 @@ internal static class GroupHandlerList
         ShareOffsetEditor shareOffsets,
         PartitionFinder partitions,
         LeadershipCheck leadership,
-        TableChangeAudit tables
+        TableChangeAudit tables,
+        CommitOverlaps overlaps
     ) =>
         [
-            new OffsetCommitHandler(groups, topics, tables),
+            new OffsetCommitHandler(groups, topics, tables, overlaps),
             new OffsetFetchHandler(groups, topics, partitions, leadership),
             new OffsetDeleteHandler(groups, topics),
             new ListGroupsHandler(groups),

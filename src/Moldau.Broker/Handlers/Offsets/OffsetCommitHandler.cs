@@ -1,6 +1,8 @@
 using Moldau.Broker.Coordination.Groups;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Requests;
 using Moldau.Coordinators.Groups;
+using Moldau.Coordinators.Groups.Offsets;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -14,8 +16,12 @@ namespace Moldau.Broker.Handlers;
 /// REBALANCE_IN_PROGRESS, GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE,
 /// GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED. An error of one partition does not affect the others.
 /// </remarks>
-internal sealed class OffsetCommitHandler(GroupCoordinator coordinator, GroupTopics topics, TableChangeAudit tables)
-    : ApiHandler<OffsetCommitRequest, OffsetCommitResponse>(ApiKey.OffsetCommit, 2, 10)
+internal sealed class OffsetCommitHandler(
+    GroupCoordinator coordinator,
+    GroupTopics topics,
+    TableChangeAudit tables,
+    CommitOverlaps overlaps
+) : ApiHandler<OffsetCommitRequest, OffsetCommitResponse>(ApiKey.OffsetCommit, 2, 10)
 {
     private readonly OffsetCommitFilter filter = new(topics, ApiKey.OffsetCommit, tables);
 
@@ -45,6 +51,8 @@ internal sealed class OffsetCommitHandler(GroupCoordinator coordinator, GroupTop
             error => OffsetCommitFilter.Refused(existing, error)
         );
         tables.Record(context.Access, context.ClientId, existing, answer);
+        if (OffsetRequests.IsFromOutside(existing) && context.Connection.Usage is { } usage)
+            overlaps.Record(usage, existing.GroupId, answer);
         response.Merge(answer);
     }
 }

@@ -6,6 +6,7 @@ using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Coordination.Sharing.Exchanges;
 using Moldau.Broker.Coordination.Transactions;
 using Moldau.Broker.Handlers;
+using Moldau.Broker.Insight;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
@@ -41,10 +42,11 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             var finder = new PartitionFinder(storage.Partitions, node.Metadata, node.Options.NodeId);
             var latest = new LatestOffsets(finder, shareCoordinators!, new BrokerId(node.Options.NodeId));
             var tables = new TableChangeAudit(AuthorizerOptions.From(node.Options.Values), node.Events);
+            var overlaps = new CommitOverlaps(node.Events, node.Scheduler.Time);
             return
             [
                 new FindCoordinatorHandler(Coordinators, node.Metadata, creation, node.Options.NodeId),
-                .. GroupHandlerList.All(groups, known, protocols, Coordinators.ShareOffsets, finder, node.Leadership, tables),
+                .. GroupHandlerList.All(groups, known, protocols, Coordinators.ShareOffsets, finder, node.Leadership, tables, overlaps),
                 .. GroupHandlerList.Share(groups, protocols, Coordinators.ShareOffsets, latest, node.Metadata),
                 .. GroupHandlerList.Streams(groups, protocols, topics.ApplicationCreation),
                 new InitProducerIdHandler(

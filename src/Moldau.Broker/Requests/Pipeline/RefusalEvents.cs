@@ -12,6 +12,8 @@ namespace Moldau.Broker.Requests.Pipeline;
 /// </summary>
 internal static class RefusalEvents
 {
+    private const string Taken = "another process has taken its instance id";
+
     /// <summary>Returns the event for a response with an error; null if the error is routine.</summary>
     public static Occurrence? Of(RequestContext context, ErrorCode error) =>
         error is ErrorCode.SaslAuthenticationFailed or ErrorCode.UnsupportedSaslMechanism
@@ -72,18 +74,29 @@ internal static class RefusalEvents
                 or ErrorCode.GroupAuthorizationFailed
                 or ErrorCode.TopicAuthorizationFailed;
 
-    // A member that cannot leave, which is what a negative epoch asks for, has no problem.
+    // A member that cannot leave, which is what a negative epoch asks for, has no problem. Nor has a process that has died while its request
+    // was parked, and is fenced by its own restart.
     private static Occurrence? OfMember(RequestContext context, ErrorCode error) =>
         (context.RequestMessage, context.ResponseMessage) switch
         {
-            (JoinGroupRequest join, _) => Refused(join.GroupId, ReasonOfJoin(join, error)),
-            (HeartbeatRequest beat, _) when error == ErrorCode.FencedInstanceId => Refused(
-                beat.GroupId,
-                $"another process has taken its instance id {beat.GroupInstanceId}"
+            _ when error == ErrorCode.FencedInstanceId && context.Connection.HasClientLeft => null,
+            (JoinGroupRequest join, _) => Refused(join.GroupId, ReasonOfJoin(join, error), join.GroupInstanceId),
+            (SyncGroupRequest sync, _) when error == ErrorCode.FencedInstanceId => Refused(sync.GroupId, Taken, sync.GroupInstanceId),
+            (HeartbeatRequest beat, _) when error == ErrorCode.FencedInstanceId => Refused(beat.GroupId, Taken, beat.GroupInstanceId),
+            (OffsetCommitRequest commit, _) when error == ErrorCode.FencedInstanceId => Refused(
+                commit.GroupId,
+                Taken,
+                commit.GroupInstanceId
+            ),
+            (TxnOffsetCommitRequest commit, _) when error == ErrorCode.FencedInstanceId => Refused(
+                commit.GroupId,
+                Taken,
+                commit.GroupInstanceId
             ),
             (ConsumerGroupHeartbeatRequest { MemberEpoch: >= 0 } beat, ConsumerGroupHeartbeatResponse answer) => Refused(
                 beat.GroupId,
-                answer.ErrorMessage
+                answer.ErrorMessage,
+                beat.InstanceId
             ),
             (ShareGroupHeartbeatRequest { MemberEpoch: >= 0 } beat, ShareGroupHeartbeatResponse answer) => Refused(
                 beat.GroupId,
@@ -92,6 +105,7 @@ internal static class RefusalEvents
             (StreamsGroupHeartbeatRequest { MemberEpoch: >= 0 } beat, StreamsGroupHeartbeatResponse answer) => Refused(
                 beat.GroupId,
                 answer.ErrorMessage,
+                beat.InstanceId,
                 IsAboutTopology(error, answer.ErrorMessage) ? EventCatalog.TopologyRefused : null
             ),
             _ => null,
@@ -100,6 +114,7 @@ internal static class RefusalEvents
     private static string? ReasonOfJoin(JoinGroupRequest join, ErrorCode error) =>
         error switch
         {
+            ErrorCode.FencedInstanceId => Taken,
             ErrorCode.InvalidSessionTimeout =>
                 $"its session.timeout.ms of {join.SessionTimeoutMs} is outside of group.min.session.timeout.ms and group.max.session.timeout.ms",
             ErrorCode.InconsistentGroupProtocol =>
@@ -112,8 +127,8 @@ internal static class RefusalEvents
         error is ErrorCode.StreamsInvalidTopology or ErrorCode.StreamsInvalidTopologyEpoch
         || (error == ErrorCode.InvalidRequest && message?.Contains("topology", StringComparison.OrdinalIgnoreCase) == true);
 
-    private static Occurrence Refused(string groupId, string? reason, EventKind? kind = null) =>
-        (kind ?? EventCatalog.MemberRefused).Of(groupId).With(EventField.Reason, reason?.TrimEnd('.'));
+    private static Occurrence Refused(string groupId, string? reason, string? instance = null, EventKind? kind = null) =>
+        (kind ?? EventCatalog.MemberRefused).Of(groupId).With(EventField.Instance, instance).With(EventField.Reason, reason?.TrimEnd('.'));
 
     // From v4 on, AddPartitionsToTxn is sent by brokers, which pass the error on to the producer.
     private static Occurrence? OfProducer(IMessage request, short version) =>

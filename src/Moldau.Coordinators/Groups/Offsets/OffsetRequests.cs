@@ -18,6 +18,10 @@ public sealed class OffsetRequests
         delete = new OffsetDeleteOperation(store, directory);
     }
 
+    /// <summary>Returns whether a commit is that of an application's client that is no member, so that nothing fences it.</summary>
+    public static bool IsFromOutside(OffsetCommitRequest request) =>
+        !OffsetCommitOperation.NamesMember(request) && !OffsetResets.IsBookkeeping(request.GroupId);
+
     /// <summary>
     /// Handles OffsetCommit, v2-10, for topics that exist: names and ids must be set. Answered with an <see cref="OffsetCommitResponse"/>.
     /// </summary>

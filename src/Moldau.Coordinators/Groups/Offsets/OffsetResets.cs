@@ -17,10 +17,13 @@ internal sealed class OffsetResets(OffsetStore store)
     // Tables and 'moldau topic copy' keep their own state in committed offsets.
     private static readonly string[] Bookkeeping = ["moldau-table-", "moldau-copy-"];
 
+    /// <summary>Returns whether Moldau's own tools keep their state in a group, so that its offsets are no positions of consumers.</summary>
+    public static bool IsBookkeeping(string groupId) => StartsWithAny(groupId, Bookkeeping);
+
     /// <summary>Adds the event if the records of a commit from outside the group are a reset. Called before they are replayed.</summary>
     public void Report(string groupId, IGroup? group, RequestOrigin origin, CoordinatorResult result)
     {
-        if (StartsWithAny(groupId, Bookkeeping))
+        if (IsBookkeeping(groupId))
             return;
         bool expectsResets = group is { ProtocolType.Length: > 0 } || StartsWithAny(origin.ClientId, Tools);
         foreach (CoordinatorRecord record in result.Records)

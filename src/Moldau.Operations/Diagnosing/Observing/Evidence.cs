@@ -64,6 +64,9 @@ internal sealed record Evidence(ClusterStatus Status, DoctorOptions Options)
     public IReadOnlyDictionary<TopicPartition, IReadOnlyList<SampledRecord>> Samples { get; init; } =
         new Dictionary<TopicPartition, IReadOnlyList<SampledRecord>>();
 
+    /// <summary>Gets the topics that consumers want, and of which a broker has said that they do not exist.</summary>
+    public IReadOnlySet<string> MissingTopics { get; init; } = new HashSet<string>();
+
     /// <summary>Gets the topics that are written as tables; null if there are none.</summary>
     public WatchedTables? Tables { get; init; }
 

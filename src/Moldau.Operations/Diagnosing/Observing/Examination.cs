@@ -1,5 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
 using Moldau.Insight;
 using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
@@ -36,6 +37,23 @@ internal static class Examination
         evidence = evidence with { Tokens = await TokensAsync(probe, evidence.BrokerConfigs) };
         long askedMs = probe.NowMs;
         return evidence with { Insight = await InsightAsync(probe), InsightMs = probe.NowMs - askedMs, NowMs = probe.NowMs };
+    }
+
+    /// <summary>Returns the topics that do not exist. The list of all topics also lacks new ones, and those that the user may not describe.</summary>
+    public static async Task<HashSet<string>> FindMissingAsync(Probe probe, IEnumerable<string> names)
+    {
+        HashSet<string> missing = [];
+        foreach (string[] some in names.Chunk(TopicsPerRequest))
+        {
+            IReadOnlyList<TopicMetadata>? found = await probe.TryAsync("the subscriptions of groups", () =>
+                probe.Cluster.Admin.Topics.DescribeAsync(some, probe.Cluster.Cancellation)
+            );
+            if (found is null)
+                break;
+            missing.UnionWith(found.Where(static each => each.Error == ErrorCode.UnknownTopicOrPartition).Select(static each => each.Name));
+        }
+
+        return missing;
     }
 
     private static async Task<(IReadOnlyDictionary<TopicPartition, WatchedPartition>, IReadOnlyList<WatchedGroup>)> WatchAsync(

@@ -70,6 +70,7 @@ internal static class ErrorRules
         "THROTTLING_QUOTA_EXCEEDED",
         "UNKNOWN_TOPIC_OR_PARTITION",
         "PRODUCER_FENCED",
+        "FENCED_INSTANCE_ID",
         "INVALID_PRODUCER_EPOCH",
         "KAFKA_STORAGE_ERROR",
         "REPLICA_NOT_AVAILABLE",
@@ -87,6 +88,9 @@ internal static class ErrorRules
         where remedy is not null
         group (error, remedy) by (client, error.Error) into same
         select Found(evidence, same.Key.client, [.. same.Select(static each => each.error)], same.First().remedy);
+
+    /// <summary>Returns the topic for which a client has last got an error; null if the error is about something else.</summary>
+    public static string? TopicOf(ClientError error) => error.Subject?.Split(' ', 2) is ["topic", var topic] ? topic : null;
 
     private static Finding Found(Evidence evidence, ClientActivity client, ClientError[] errors, Remedy remedy)
     {
@@ -134,7 +138,7 @@ internal static class ErrorRules
         };
 
     private static bool WaitsForTopic(Evidence evidence, ClientActivity client, ClientError error) =>
-        error.Subject?.Split(' ', 2) is ["topic", var topic]
+        TopicOf(error) is { } topic
             ? !evidence.HasTopic(topic)
             : client.Connections > 0 && (client.Topics.Count == 0 || evidence.Insight.NowMs - error.LastMs <= RetryMs);
 

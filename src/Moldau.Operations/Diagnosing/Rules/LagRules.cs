@@ -39,7 +39,7 @@ internal static class LagRules
             .Groups.SelectMany(group =>
                 OfLag(evidence, group, departures[group.Id].LastOrDefault(), cycling.Contains(Subject.Group(group.Id)))
                     .Concat(OfIdleMembers(group))
-                    .Concat(OfNoPartitions(group))
+                    .Concat(OfNoPartitions(evidence, group))
                     .Concat(OfApplications(group))
             )
             .Where(each => each.Rule != RuleNames.GroupNoMembers || !cycling.Contains(each.Subject));
@@ -250,7 +250,7 @@ internal static class LagRules
         );
     }
 
-    private static IEnumerable<Finding> OfNoPartitions(WatchedGroup group)
+    private static IEnumerable<Finding> OfNoPartitions(Evidence evidence, WatchedGroup group)
     {
         if (
             group.Looks.All(static look =>
@@ -263,7 +263,8 @@ internal static class LagRules
                 Severity.Warning,
                 Subject.Group(group.Id),
                 $"Group {group.Id} gets no records, because it has no partitions: the topics to which it subscribes do not exist, or its user may not "
-                    + $"describe them. Idle: {Phrases.List(group.Latest.Members.Select(Phrases.Member))}.",
+                    + $"describe them. Idle: {Phrases.List(group.Latest.Members.Select(Phrases.Member))}."
+                    + (SubscriptionRules.MissingOf(evidence, group) is [_, ..] missing ? $" Missing: {Phrases.List(missing)}." : ""),
                 [new Remedy("Compare the subscription of that application with the topics.", ShellCommand.Of("topic list"))]
             );
     }
