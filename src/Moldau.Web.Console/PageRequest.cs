@@ -24,6 +24,9 @@ internal sealed class PageRequest(HttpRequest request, Visitor visitor)
     /// <summary>Gets the brokers for which the reader's pages have stopped waiting since this request has begun.</summary>
     public IReadOnlyList<int> SilentBrokers => Cluster.Client.Cluster.Links.SilentSince(begun);
 
+    /// <inheritdoc cref="Visitor.User"/>
+    public string? User => visitor.User;
+
     /// <summary>Gets the schemas that the reader may see.</summary>
     public ConsoleSchemas Schemas => visitor.Schemas;
 

@@ -84,12 +84,28 @@ internal sealed class RecordDecoder(SchemaRegistryClient registry, Action expire
         {
             return Decode(schema, afterId, isInHeader, isInHeader ? data.Memory : afterId);
         }
-        // The last one for text that is no valid Unicode.
-        catch (Exception e) when (e is SchemaDataException or SchemaException or JsonException or InvalidOperationException)
+        catch (Exception e) when (IsMismatch(e))
         {
             return new DecodedPart(data, Problem: $"what follows the id does not match {NameOf(id)}: {e.Message}");
         }
     }
+
+    /// <summary>Decodes data that names no schema. With Protobuf, it is the first message of the schema.</summary>
+    public DecodedPart Decode(RegisteredSchema schema, NullableBytes data)
+    {
+        try
+        {
+            return Decode(schema, afterId: new byte[] { 0 }, isInHeader: true, data.Memory);
+        }
+        catch (Exception e) when (IsMismatch(e))
+        {
+            return new DecodedPart(data, Problem: $"it does not match the schema: {e.Message}");
+        }
+    }
+
+    // The last one for text that is no valid Unicode.
+    private static bool IsMismatch(Exception e) =>
+        e is SchemaDataException or SchemaException or JsonException or InvalidOperationException;
 
     private async Task<(RegisteredSchema Schema, string? Problem)> FindAsync(SchemaIdentifier id, CancellationToken cancellation)
     {

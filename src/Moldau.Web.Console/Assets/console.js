@@ -15,7 +15,7 @@ const repeat = (seconds, step) => setTimeout(async () => {
 }, seconds * 1000)
 
 const isInUse = main =>
-  main.querySelector('details[open]') ||
+  main.querySelector('details[open], :popover-open') ||
   !getSelection().isCollapsed ||
   (main.contains(document.activeElement) && document.activeElement.matches('input, select, textarea, summary'))
 

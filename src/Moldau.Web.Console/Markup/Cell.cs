@@ -69,6 +69,21 @@ internal readonly record struct Cell(string Text, double? Number = null)
     /// <summary>Returns a cell with a link to a topic.</summary>
     public static Cell Topic(string name) => new(name) { Link = $"topic?name={Uri.EscapeDataString(name)}" };
 
+    /// <summary>Returns a cell with links to the first topics of a list, and the number of the others.</summary>
+    public static Cell Topics(IReadOnlyCollection<string> names, int named)
+    {
+        Cell list = List(names, named);
+        return names.Count == 0 ? list : list with { Content = WriteLinks };
+
+        void WriteLinks(Html html)
+        {
+            html.Write($"<span>");
+            foreach ((int index, string name) in names.Take(named).Index())
+                html.Write($"{(index > 0 ? ", " : "")}<a href=\"{Topic(name).Link}\">{name}</a>");
+            html.Write($"{(names.Count > named ? $" and {names.Count - named} more" : "")}</span>");
+        }
+    }
+
     /// <summary>Returns a cell with a link to a group.</summary>
     public static Cell Group(string id) => new(id) { Link = $"group?id={Uri.EscapeDataString(id)}" };
 

@@ -54,6 +54,20 @@ internal sealed class Html
         }
     }
 
+    /// <summary>Returns what a part of a page reads, for another part; null if it fails, which <see cref="TryAsync"/> then shows.</summary>
+    public static async Task<T?> OrNullAsync<T>(Task<T> reading)
+        where T : class
+    {
+        try
+        {
+            return await reading;
+        }
+        catch (KafkaException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Appends sentences that say what the page lacks.</summary>
     public void WriteGaps(IEnumerable<string> gaps)
     {

@@ -27,15 +27,25 @@ internal static class BrokerPage
         ClusterDescription all = await cluster.Admin.Cluster.DescribeAsync(cluster.Cancellation);
         BrokerEndpoint broker = all.Brokers.Concat(all.Fenced).FirstOrDefault(each => each.Id == id)
             ?? throw new PageException(404, $"There is no broker {id}.");
-        PageFrame.Begin(html, $"Broker {id}", "brokers");
-        html.Write($"<dl><dt>Address</dt><dd>{broker.Host}:{broker.Port}</dd><dt>Rack</dt><dd>{broker.Rack ?? "none"}</dd></dl>");
         if (all.Fenced.Contains(broker))
+        {
+            Begin(html, broker, null);
             html.Write(
                 $"<p class=\"health bad\">✗ It is down, or still starting. Only a broker that runs tells its directories and settings.</p>"
             );
+        }
         else
+        {
             await WriteDetailsAsync(page, html, broker);
+        }
+
         PageFrame.End(html);
+    }
+
+    private static void Begin(Html html, BrokerEndpoint broker, Action<ActionBar>? actions)
+    {
+        PageFrame.Begin(html, $"Broker {broker.Id}", "brokers", actions: actions);
+        html.Write($"<dl><dt>Address</dt><dd>{broker.Host}:{broker.Port}</dd><dt>Rack</dt><dd>{broker.Rack ?? "none"}</dd></dl>");
     }
 
     // Directories and settings need different permissions.
@@ -54,10 +64,11 @@ internal static class BrokerPage
             documentation: true,
             cluster.Cancellation
         );
+        Task<IReadOnlyList<LogDirDescription>> directories = cluster.Admin.Cluster.DescribeLogDirsAsync(id, cluster.Cancellation);
+        IReadOnlyList<ConfigEntry> known = await Html.OrNullAsync(settings) ?? [];
+        Begin(html, broker, bar => bar.Form("Change a setting", "set-broker", ("broker", $"{id}"), () => WriteFields(html, known)));
         html.Write($"<h2>Log directories (JBOD)</h2>");
-        await html.TryAsync(async () =>
-            BrokersPage.WriteDirectories(html, [new(id, await cluster.Admin.Cluster.DescribeLogDirsAsync(id, cluster.Cancellation))])
-        );
+        await html.TryAsync(async () => BrokersPage.WriteDirectories(html, [new(id, await directories)]));
         IntegrityFigures.Write(html, await report);
         TierFigures.Write(html, await report);
         FindingList.Write(html, BackupStatus.Of((await report).Reports));
@@ -65,21 +76,23 @@ internal static class BrokerPage
         await html.TryAsync(async () => WriteSettings(html, page, id, await settings));
     }
 
+    private static void WriteFields(Html html, IReadOnlyList<ConfigEntry> settings)
+    {
+        SettingsList.WriteFields(html, settings);
+        html.Write(
+            $"""
+            <label>For <select name="scope"><option value="">this broker</option><option value="all">all brokers</option></select></label>
+            <button>Set</button>
+            """
+        );
+    }
+
     private static void WriteSettings(Html html, PageRequest page, int id, IReadOnlyList<ConfigEntry> settings)
     {
         var list = new NamedList(page, int.MaxValue);
         html.Write($"<form action=\"broker\"><input type=\"hidden\" name=\"id\" value=\"{id}\">");
         list.WriteField(html, "Name", "log.*");
-        html.Write($"<button>Show</button></form><details><summary>Change a setting</summary>");
-        html.BeginForm("set-broker");
-        html.Write($"<input type=\"hidden\" name=\"broker\" value=\"{id}\">");
-        SettingsList.WriteFields(html, settings);
-        html.Write(
-            $"""
-            <label>For <select name="scope"><option value="">this broker</option><option value="all">all brokers</option></select></label>
-            <button>Set</button></form></details>
-            """
-        );
+        html.Write($"<button>Show</button></form>");
         ConfigEntry[] wanted = list.Select(settings, static each => each.Name);
         foreach ((ConfigSource source, string title) in Sources.Where(kind => wanted.Any(each => each.Source == kind.Source)))
         {

@@ -97,7 +97,7 @@ internal static class ClientsPage
             {
                 Tone = throttling,
             },
-            Cell.List(client.Topics.Select(static each => each.Topic).ToArray(), NamedTopics),
+            Cell.Topics(client.Topics.Select(static each => each.Topic).ToArray(), NamedTopics),
         ];
     }
 }

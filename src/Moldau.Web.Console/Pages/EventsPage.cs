@@ -60,7 +60,8 @@ internal static class EventsPage
         );
     }
 
-    private static Table TableOf(ClusterEvent[] events)
+    /// <summary>Returns a table of events.</summary>
+    public static Table TableOf(ClusterEvent[] events)
     {
         var table = new Table(
             new("Time (UTC)", "time"),

@@ -31,10 +31,11 @@ internal static class FindingList
     public static void Write(Html html, BackupStatus? backup)
     {
         if (backup is not null)
-            html.Write($"<p class=\"hint\">{backup.ToString()}</p>");
+            html.Write($"<p class=\"hint\">{backup.ToString()} <a href=\"backup\">Details</a></p>");
     }
 
-    private static void Write(Html html, Finding finding)
+    /// <summary>Writes a finding with its remedies.</summary>
+    public static void Write(Html html, Finding finding)
     {
         string severity = $"{finding.Severity}";
         html.Write($"<div class=\"warning\" data-severity=\"{severity}\"><p><b>{severity}:</b> {finding.Text}");

@@ -1,6 +1,5 @@
 using Moldau.Client.Admin;
 using Moldau.Operations;
-using Moldau.Operations.Formats;
 using Moldau.Operations.Groups;
 using Moldau.Protocol;
 using Moldau.Web.Markup;
@@ -22,21 +21,26 @@ internal static class GroupPage
             group.Type == GroupPositions.ShareType ? await ShareAsync(cluster, group) : await ConsumersAsync(cluster, group);
         if (partitions.Count == 0 && DescribedGroup.IsMissing(group))
             throw new PageException(404, $"There is no group '{group.Id}'.");
-        PageFrame.Begin(html, $"Group {group.Id}", "groups", RefreshSeconds);
+        PageFrame.Begin(html, $"Group {group.Id}", "groups", RefreshSeconds, bar => WriteActions(html, bar, group));
         if (read.Where(static each => each.End is null).Select(static each => each.Partition).ToArray() is [_, ..] silent)
             html.WriteGaps([GroupTable.NotCounted(silent)]);
         if (read.Select(static each => each.Warning).OfType<string>().ToArray() is [_, ..] warnings)
             html.WriteGaps([.. warnings.Take(WarningsMax).Select(static text => $"{char.ToUpperInvariant(text[0])}{text[1..]}.")]);
-        Cell state = GroupTable.StateOf(group.State);
-        html.Write($"<p><b class=\"{state.ToneClass}\">{state.Text}</b>, {Numbers.Of(group.Members.Count, "member")}, {group.Type} group");
-        html.Write($" · <a href=\"events?q={Uri.EscapeDataString(group.Id)}\">Its events</a></p>");
+        html.Write($"<p class=\"links\"><a href=\"events?q={Uri.EscapeDataString(group.Id)}\">Its events</a></p>");
+        Figure.Write(
+            html,
+            new Figure("State", GroupTable.StateOf(group.State)),
+            new("Members", Cell.Count(group.Members.Count)),
+            new("Type", Cell.Of(group.Type)),
+            new("Assignor", Cell.Of(group.Protocol)),
+            new("Coordinator", new Cell($"broker {group.Coordinator}"))
+        );
         var chart = new Chart(html, cluster.Time.GetUtcNow());
         chart.WriteCounts("Consumer lag (records)", page.Trends.LagsOf(group.Id));
         chart.WriteSpans();
         html.Write($"<h2>Partitions</h2>");
         partitions.Write(html, "The group has no committed offsets yet.");
         WriteMembers(html, group);
-        WriteForms(html, group);
         PageFrame.End(html);
     }
 
@@ -65,31 +69,39 @@ internal static class GroupPage
                     .Select(static topic => $"{topic.Key}: {string.Join(", ", topic.Select(static each => each.Partition).Order())}")
             );
 
-    private static void WriteForms(Html html, GroupDescription group)
+    private static void WriteActions(Html html, ActionBar bar, GroupDescription group)
     {
-        html.Write($"<h2>Changes</h2>");
+        const string Reset = "Reset its offsets",
+            Delete = "Delete the group";
         if (group.Members.Count > 0)
         {
-            html.Write($"<p class=\"hint\">Stop the members to reset the group's offsets, or to delete it.</p>");
+            bar.Dialog(Reset, WriteRefusal);
+            bar.Dialog(Delete, WriteRefusal, Emphasis.Danger);
             return;
         }
 
-        html.Write(
-            $"""
-            <details><summary>Reset its offsets</summary><form action="offsets"><input type="hidden" name="id" value="{group.Id}">
-            <label>To <input name="to" required size="30" placeholder="beginning, end, an offset, -1h30m or a time"></label>
-            <label>Topic <input name="topic" placeholder="all"></label><button>Show what would change</button></form></details>
-            <details><summary>Delete the group</summary>
-            """
+        bar.Dialog(Reset, () => html.Write(
+                $"""
+                <form action="offsets"><input type="hidden" name="id" value="{group.Id}">
+                <label>To <input name="to" required size="40" placeholder="beginning, end, an offset, -1h30m or a time"></label>
+                <label>Topic <input name="topic" placeholder="all"></label><button>Show what would change</button></form>
+                """
+            ));
+        bar.Form(
+            Delete,
+            "delete-group",
+            ("id", group.Id),
+            () =>
+                html.Write(
+                    $"""
+                    <label class="wide">Type {group.Id} to confirm <input name="confirmed" required autocomplete="off"></label>
+                    <button class="danger">Delete it with its offsets</button>
+                    """
+                ),
+            Emphasis.Danger
         );
-        html.BeginForm("delete-group");
-        html.Write(
-            $"""
-            <input type="hidden" name="id" value="{group.Id}">
-            <label>Its name, to confirm <input name="confirmed" required autocomplete="off"></label>
-            <button class="danger">Delete it with its offsets</button></form></details>
-            """
-        );
+
+        void WriteRefusal() => html.Write($"<p>Stop the members to reset the group's offsets, or to delete it.</p>");
     }
 
     private static async Task<(Table, IReadOnlyList<GroupPartition>)> ConsumersAsync(IClusterAccess cluster, GroupDescription group)

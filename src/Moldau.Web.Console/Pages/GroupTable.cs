@@ -14,18 +14,25 @@ internal sealed class GroupTable
 {
     private const int SearchedGroupsMax = 1000,
         ParallelGroups = 16,
-        NamedMax = 10;
+        NamedMax = 10,
+        LinkedTopicsMax = 3;
 
     private static readonly Cell Unknown = new("unknown");
 
     private readonly IReadOnlyList<GroupListing> groups;
     private readonly ILookup<string, GroupLag> lags;
     private readonly Dictionary<string, GroupDelay> delays;
+    private readonly Dictionary<string, IReadOnlyList<MemberDescription>?> members;
     private readonly List<string> gaps;
 
-    private GroupTable(IReadOnlyList<GroupListing> groups, IEnumerable<GroupLag> measured, List<string> gaps)
+    private GroupTable(
+        IReadOnlyList<GroupListing> groups,
+        IEnumerable<GroupLag> measured,
+        Dictionary<string, IReadOnlyList<MemberDescription>?> members,
+        List<string> gaps
+    )
     {
-        (this.groups, this.gaps) = (groups, gaps);
+        (this.groups, this.members, this.gaps) = (groups, members, gaps);
         lags = measured.ToLookup(static each => each.Group, StringComparer.Ordinal);
         delays = GroupDelay.Of(measured);
         string[] partial = [.. measured.Where(static each => each.IsPartial).Select(static each => each.Topic).Distinct()];
@@ -46,13 +53,15 @@ internal sealed class GroupTable
     {
         (GroupListing[] all, List<string> gaps) = await Coordinated.GroupsAsync(cluster);
         GroupListing[] selected = select(all);
-        return new GroupTable(selected, await MeasureAsync(cluster, selected, gaps), gaps);
+        Task<Dictionary<string, IReadOnlyList<MemberDescription>?>> members = MembersAsync(cluster, selected);
+        return new GroupTable(selected, await MeasureAsync(cluster, selected, gaps), await members, gaps);
     }
 
     /// <summary>Reads the groups that have offsets in a topic.</summary>
     public static async Task<GroupTable> ReadOfTopicAsync(IClusterAccess cluster, string topic)
     {
         (GroupListing[] all, List<string> gaps) = await Coordinated.GroupsAsync(cluster);
+        all = Array.FindAll(all, static group => !InternalNames.HasGroup(group.Id));
         if (all.Length > SearchedGroupsMax)
             gaps.Add($"Only the first {Numbers.Of(SearchedGroupsMax)} of {Numbers.Of(all.Length)} groups were searched.");
         List<GroupListing> readers = [];
@@ -62,7 +71,13 @@ internal sealed class GroupTable
             readers.AddRange(chunk.Where((_, index) => reads[index]));
         }
 
-        return new GroupTable(readers, (await MeasureAsync(cluster, readers, gaps)).FindAll(each => each.Topic == topic), gaps);
+        Task<Dictionary<string, IReadOnlyList<MemberDescription>?>> members = MembersAsync(cluster, readers);
+        return new GroupTable(
+            readers,
+            (await MeasureAsync(cluster, readers, gaps)).FindAll(each => each.Topic == topic),
+            await members,
+            gaps
+        );
     }
 
     /// <summary>Returns the sentence about topics or partitions whose ends are unknown.</summary>
@@ -82,16 +97,19 @@ internal sealed class GroupTable
         };
 
     /// <summary>Returns the rows, those that are furthest behind first.</summary>
-    /// <param name="trends">The source of a column with the lag over time; null for none.</param>
+    /// <param name="trends">The source of the lag over time; null for the table of one topic, which has neither that nor topics.</param>
     public Table ToTable(ClusterTrends? trends)
     {
-        Column[] trend = trends is null ? [] : [new("Trend", "")];
+        Column[] trend = trends is null ? [] : [new("Trend", "")],
+            topics = trends is null ? [] : [new("Topics", "topics")];
         var table = new Table([
             new("Group", "group"),
             new("Lag (time)", "lagSeconds", true),
             new("Lag (records)", "lag", true),
             .. trend,
             new("State", "state"),
+            new("Members", "members", true),
+            .. topics,
             new("Type", "type"),
         ]);
         foreach (
@@ -103,7 +121,9 @@ internal sealed class GroupTable
             (Cell time, Cell records) = CellsOf(group, lag);
             string label = $"Consumer lag over time, now {records.Text}";
             Cell[] line = trends is null ? [] : [new(label) { Content = html => Sparkline.Write(html, trends.LagsOf(group.Id), label) }];
-            table.Add([Cell.Group(group.Id), time, records, .. line, StateOf(group.State), Cell.Of(group.Type)]);
+            Cell[] read = trends is null ? [] : [TopicsOf(group)];
+            Cell count = Cell.Count(members[group.Id]?.Count);
+            table.Add([Cell.Group(group.Id), time, records, .. line, StateOf(group.State), count, .. read, Cell.Of(group.Type)]);
         }
 
         return table;
@@ -129,6 +149,18 @@ internal sealed class GroupTable
 
     private long? LagOf(GroupListing group) => LagTotals.Sum(lags[group.Id].Select(static each => each.Lag));
 
+    // A member may have partitions in which it has not committed yet.
+    private Cell TopicsOf(GroupListing group)
+    {
+        IEnumerable<string> assigned = (members[group.Id] ?? [])
+            .SelectMany(static each => each.Assignment)
+            .Select(static each => each.Topic);
+        return Cell.Topics(
+            [.. lags[group.Id].Select(static each => each.Topic).Union(assigned).Order(StringComparer.Ordinal)],
+            LinkedTopicsMax
+        );
+    }
+
     // A partition that is not counted may have any lag, so that the others give only a lower bound.
     private (Cell Time, Cell Records) CellsOf(GroupListing group, long? lag)
     {
@@ -152,6 +184,36 @@ internal sealed class GroupTable
         {
             gaps.Add($"The consumer lag is unknown: {e.Message}.");
             return [];
+        }
+    }
+
+    // Null for a group that the reader may not describe, or whose coordinator has stopped answering.
+    private static async Task<Dictionary<string, IReadOnlyList<MemberDescription>?>> MembersAsync(
+        IClusterAccess cluster,
+        IReadOnlyList<GroupListing> groups
+    )
+    {
+        Dictionary<string, IReadOnlyList<MemberDescription>?> members = new(StringComparer.Ordinal);
+        foreach (GroupListing[] chunk in groups.Chunk(ParallelGroups))
+        {
+            foreach (
+                (GroupListing group, IReadOnlyList<MemberDescription>? found) in chunk.Zip(await Task.WhenAll(chunk.Select(FindAsync)))
+            )
+                members[group.Id] = found;
+        }
+
+        return members;
+
+        async Task<IReadOnlyList<MemberDescription>?> FindAsync(GroupListing group)
+        {
+            try
+            {
+                return group.State == "Empty" ? [] : (await DescribedGroup.FindAsync(cluster, group.Id)).Members;
+            }
+            catch (KafkaException)
+            {
+                return null;
+            }
         }
     }
 

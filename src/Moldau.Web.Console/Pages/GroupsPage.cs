@@ -27,7 +27,10 @@ internal static class GroupsPage
         var list = new NamedList(page, PageSize);
         (string state, Func<string, bool> matches) = States.FirstOrDefault(each => each.Name == page["state"], States[0]);
         GroupTable groups = await GroupTable.ReadAsync(page.Cluster, all =>
-            list.Select(all.Where(group => matches(group.State)), static group => group.Id)
+            list.Select(
+                all.Where(group => matches(group.State) && (list.ShowsInternal || !InternalNames.HasGroup(group.Id))),
+                static group => group.Id
+            )
         );
         PageFrame.Begin(html, "Groups", "groups", RefreshSeconds);
         html.Write($"<form action=\"groups\">");
@@ -35,7 +38,9 @@ internal static class GroupsPage
         html.Write($"<label>State <select name=\"state\">");
         foreach ((string name, _) in States)
             html.Write($"<option{new Flag("selected", name == state)}>{name}</option>");
-        html.Write($"</select></label><button>Show</button></form>");
+        html.Write($"</select></label>");
+        list.WriteInternalField(html);
+        html.Write($"<button>Show</button></form>");
         groups.WriteGaps(html);
         string empty = state == States[0].Name ? "There are no groups. A consumer with a group.id makes one." : "There are no such groups.";
         list.Write(html, groups.ToTable(page.Trends), groups.Count, "group", empty);

@@ -13,6 +13,9 @@ internal sealed class NamedList(PageRequest page, int pageSize)
     /// <summary>Gets the text for which the list is filtered; empty if it is not.</summary>
     public string Wanted => page["q"];
 
+    /// <summary>Gets whether the list includes what <see cref="InternalNames"/> has.</summary>
+    public bool ShowsInternal => page["internal"].Length > 0;
+
     private int Skipped => (number - 1) * pageSize;
 
     // The items are in the order of their names, so that another order needs the values of all.
@@ -31,6 +34,15 @@ internal sealed class NamedList(PageRequest page, int pageSize)
     public void WriteField(Html html, string label, string example) =>
         html.Write(
             $"<label>{label} <input name=\"q\" value=\"{Wanted}\" size=\"26\" placeholder=\"part of a name, or {example}\"></label>"
+        );
+
+    /// <summary>Writes the field for <see cref="ShowsInternal"/>.</summary>
+    public void WriteInternalField(Html html) =>
+        html.Write(
+            $"""
+            <label>Internal <select name="internal"><option value="">hidden</option>
+            <option value="1"{new Flag("selected", ShowsInternal)}>shown</option></select></label>
+            """
         );
 
     /// <summary>Writes the page of a table, the number of all items, and links to the other pages.</summary>

@@ -47,7 +47,7 @@ internal static class OffsetsPage
         html.Write(
             $"""
             <input type="hidden" name="id" value="{group}"><input type="hidden" name="offsets" value="{GroupActions.Text(after)}">
-            <button>Reset them</button> <a href="group?id={Uri.EscapeDataString(group)}">Cancel</a></form>
+            <button class="primary">Reset them</button> <a class="button" href="group?id={Uri.EscapeDataString(group)}">Cancel</a></form>
             """
         );
         PageFrame.End(html);

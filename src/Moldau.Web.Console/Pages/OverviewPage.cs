@@ -2,11 +2,9 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Clusters;
-using Moldau.Operations.Formats;
 using Moldau.Operations.Health;
 using Moldau.Security;
 using Moldau.Web.Markup;
-using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Pages;
 
@@ -34,8 +32,9 @@ internal static class OverviewPage
 
         PageFrame.Begin(html, "Overview", "./", RefreshSeconds);
         WriteHealth(html, status);
+        WriteFigures(html, status);
         FindingList.Write(html, page.Checkup.Read(status.Problems.Count));
-        WriteFigures(html, page, status);
+        TrafficCharts.Write(html, page, topic: null);
         if (status.View.Topics.Any(static topic => topic.Name == TopicTier.MetadataTopic))
             TierFigures.Write(html, await TierFigures.ReadAsync(page.Cluster, status.View.Answered.Brokers));
         html.Write($"<h2>Brokers</h2>");
@@ -80,25 +79,19 @@ internal static class OverviewPage
         html.Write($"</ul>");
     }
 
-    private static void WriteFigures(Html html, PageRequest page, ClusterStatus status)
+    private static void WriteFigures(Html html, ClusterStatus status)
     {
         IReadOnlyList<TopicMetadata> topics = status.View.Topics;
         ClusterDescription cluster = status.View.Cluster;
-        html.Write(
-            $"""
-            <div class="figures"><div>Brokers that answer <b>{status.View.Directories.Count} of {cluster.Brokers.Count
-                + cluster.Fenced.Count}</b></div>
-            <div>Topics <b>{Numbers.Of(topics.Count(static topic => !topic.IsInternal))}</b></div>
-            <div>Partitions <b>{Numbers.Of(
-                topics.Sum(static topic => topic.Partitions.Count)
-            )}</b><span class="empty">with internal topics</span></div>
-            <div>On the disks <b>{ByteSize.Text(ClusterView.BytesIn(status.View.Directories))}</b></div></div><div class="charts">
-            """
+        Figure.Write(
+            html,
+            new Figure(
+                "Brokers that answer",
+                new Cell($"{status.View.Directories.Count} of {cluster.Brokers.Count + cluster.Fenced.Count}")
+            ),
+            new("Topics", Cell.Count(topics.Count(static topic => !InternalNames.HasTopic(topic.Name, topic.IsInternal)))),
+            new("Partitions", Cell.Count(topics.Sum(static topic => topic.Partitions.Count)), "with internal topics"),
+            new("On the disks", Cell.Bytes(ClusterView.BytesIn(status.View.Directories)))
         );
-        var chart = new Chart(html, page.Cluster.Time.GetUtcNow());
-        chart.WriteCounts("Records written per second", page.Trends.RecordRates);
-        chart.WriteBytes("On the disks", page.Trends.DiskBytes);
-        html.Write($"</div>");
-        chart.WriteSpans();
     }
 }

@@ -11,10 +11,14 @@ internal static class QuotasPage
     public static async Task WriteAsync(PageRequest page, Html html)
     {
         IReadOnlyList<ClientQuota> quotas = await page.Cluster.Admin.Quotas.ListAsync(page.Cluster.Cancellation);
-        PageFrame.Begin(html, "Quotas", "users");
+        PageFrame.Begin(html, "Quotas", "users", actions: bar =>
+            bar.Form("Set a quota", "set-quota", null, () => WriteFields(html), Emphasis.Primary)
+        );
         HtmlTable.Write(html, QuotaText.Table(quotas), "There are none: everybody may use what the brokers have.");
-        html.Write($"<h2>Set a quota</h2>");
-        html.BeginForm("set-quota");
+        PageFrame.End(html);
+    }
+
+    private static void WriteFields(Html html) =>
         html.Write(
             $"""
             <label>User <input name="user" placeholder="all others"></label>
@@ -22,9 +26,7 @@ internal static class QuotasPage
             <option value="consumer_byte_rate">bytes read in a second</option>
             <option value="request_percentage">percent of a thread's time</option>
             <option value="controller_mutation_rate">changes of partitions in a second</option></select></label>
-            <label>Limit <input name="limit" placeholder="none, or 10M"></label><button>Set</button></form>
+            <label>Limit <input name="limit" placeholder="none, or 10M"></label><button>Set</button>
             """
         );
-        PageFrame.End(html);
-    }
 }

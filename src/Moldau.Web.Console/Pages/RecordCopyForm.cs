@@ -7,27 +7,20 @@ namespace Moldau.Web.Pages;
 /// <summary>Offers to write a record once more, and a dead letter back to the topic that it comes from.</summary>
 internal static class RecordCopyForm
 {
-    /// <summary>Writes the form.</summary>
-    public static void Write(Html html, in ConsumedRecord record)
+    /// <summary>Writes the button and its form; nothing for a dead letter that cannot be sent back.</summary>
+    public static void Write(Html html, ActionBar bar, ConsumedRecord record)
     {
-        if (DeadLetter.RefusalOf(record) is { } refusal)
-        {
-            html.Write($"<h2>Send it back</h2><p class=\"bad\">{refusal}</p>");
+        if (DeadLetter.RefusalOf(record) is not null)
             return;
-        }
-
         string? origin = DeadLetter.Of(record)?.Topic;
-        html.Write($"<h2>{(origin is null ? "Write it once more" : "Send it back")}</h2>");
-        html.BeginForm("copy-record");
-        html.Write(
-            $"""
-            <input type="hidden" name="topic" value="{record.Partition.Topic}"><input type="hidden" name="partition" value="{record.Partition.Partition}">
-            <input type="hidden" name="offset" value="{record.Offset}">
-            <label>To topic <input name="target" required value="{origin ?? record.Partition.Topic}"></label><button>Write</button>
-            <p class="hint">With the same key, value and headers{(
-                origin is null ? "" : ", except those that say why it is a dead letter"
-            )}.</p></form>
-            """
-        );
+        string exception = origin is null ? "" : ", except those that say why it is a dead letter";
+        bar.Form(origin is null ? "Write it once more" : "Send it back", "copy-record", ("topic", record.Partition.Topic), () => html.Write(
+                $"""
+                <input type="hidden" name="partition" value="{record.Partition.Partition}"><input type="hidden" name="offset" value="{record.Offset}">
+                <p class="hint">With the same key, value and headers{exception}.</p>
+                <label class="wide">To topic <input name="target" required value="{origin
+                    ?? record.Partition.Topic}"></label><button>Write</button>
+                """
+            ));
     }
 }

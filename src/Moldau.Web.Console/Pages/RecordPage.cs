@@ -3,6 +3,7 @@ using Moldau.Client.Consuming;
 using Moldau.Http;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Records;
 using Moldau.Operations.Registries;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
@@ -22,9 +23,9 @@ internal static class RecordPage
         TopicPartition partition = record.Partition;
         string topic = Uri.EscapeDataString(partition.Topic),
             file = $"value?topic={topic}&partition={partition.Partition}&offset={record.Offset}";
-        ConsoleSchemas schemas = page.Schemas;
-        schemas.OnFetched();
-        PageFrame.Begin(html, $"Record {record.Offset} of {partition}", "records");
+        RecordDeserializer deserializer = await RecordDeserializer.OfAsync(page, partition.Topic);
+        deserializer.OnFetched();
+        PageFrame.Begin(html, $"Record {record.Offset} of {partition}", "records", actions: bar => RecordCopyForm.Write(html, bar, record));
         if (transaction is not null)
             html.Write(
                 $"<p class=\"warning\"><span class=\"mark {transaction}\">{transaction} transaction</span> {RecordTable.MeaningOf(transaction)}</p>"
@@ -37,16 +38,18 @@ internal static class RecordPage
         );
         if (DeadLetter.Of(record) is { } letter)
             DeadLetterNotice.Write(html, letter);
+        if (DeadLetter.RefusalOf(record) is { } refusal)
+            html.Write($"<p class=\"bad\">{refusal}</p>");
+        WriteChoice(html, page, record);
         html.Write($"<h2>Key</h2>");
-        await WriteAsync(html, schemas, record, record.Key, isKey: true);
+        await WriteAsync(html, page.Schemas, deserializer, record, isKey: true);
         if (record.Key.Length > 0)
             html.Write($"<p><a href=\"{file}&amp;part=key\">Save the key as a file</a></p>");
         html.Write($"<h2>Value</h2>");
-        await WriteAsync(html, schemas, record, record.Value, isKey: false);
+        await WriteAsync(html, page.Schemas, deserializer, record, isKey: false);
         if (record.Value.Length > 0)
             html.Write($"<p><a href=\"{file}\">Save the value as a file</a></p>");
         WriteHeaders(html, record, file);
-        RecordCopyForm.Write(html, record);
         PageFrame.End(html);
     }
 
@@ -88,7 +91,11 @@ internal static class RecordPage
     {
         html.Write($"<h2>Headers</h2>");
         if (record.Headers.Count == 0)
+        {
             html.Write($"<p class=\"empty\">It has none.</p>");
+            return;
+        }
+
         html.Write($"<dl>");
         int index = 0;
         foreach (RecordHeader header in record.Headers)
@@ -104,14 +111,36 @@ internal static class RecordPage
         html.Write($"</dl>");
     }
 
-    private static async Task WriteAsync(Html html, ConsoleSchemas schemas, ConsumedRecord record, NullableBytes data, bool isKey)
+    private static void WriteChoice(Html html, PageRequest page, ConsumedRecord record)
     {
-        DecodedPart decoded = await schemas.DecodeAsync(record.Partition.Topic, data, record.Headers, isKey);
+        html.Write(
+            $"""
+            <form action="record"><input type="hidden" name="topic" value="{record.Partition.Topic}">
+            <input type="hidden" name="partition" value="{record.Partition.Partition}"><input type="hidden" name="offset" value="{record.Offset}">
+            """
+        );
+        RecordDeserializer.WriteFields(html, page);
+        html.Write($"<button>Show</button></form>");
+    }
+
+    private static async Task WriteAsync(
+        Html html,
+        ConsoleSchemas schemas,
+        RecordDeserializer deserializer,
+        ConsumedRecord record,
+        bool isKey
+    )
+    {
+        NullableBytes data = isKey ? record.Key : record.Value;
+        DecodedPart decoded = await deserializer.DecodeAsync(PrintedRecord.Of(record), isKey, RecordDeserializer.ShownBytesMax);
+        bool isChosen = deserializer.IsChosen(isKey);
         if (decoded.Problem is not null)
-            html.Write($"<p class=\"bad\">It looks like data with a schema, but {decoded.Problem}</p>");
+            html.Write(
+                $"<p class=\"bad\">{(isChosen ? "It is not decoded, because" : "It looks like data with a schema, but")} {decoded.Problem}</p>"
+            );
         if (decoded.Schema is not { } schema)
         {
-            Write(html, RecordText.Indent(data));
+            Write(html, RecordText.Indent(decoded.Text) with { Bytes = data.Length });
             return;
         }
 
@@ -172,7 +201,10 @@ internal static class RecordPage
         var partition = new TopicPartition(page.Required("topic"), page.Number("partition") ?? 0);
         if (!long.TryParse(page.Required("offset"), NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
             throw new PageException(400, $"offset has to be a number, not '{page["offset"]}'.");
-        return await RecordScan.FindAsync(new ScanOptions(page.Cluster, page.Schemas) { Reader = reader }, partition, offset)
-            ?? throw new PageException(404, $"{partition} has no record at offset {offset}. It may have been deleted.");
+        return await RecordScan.FindAsync(
+            new ScanOptions(page.Cluster, new RecordDeserializer(page.Schemas)) { Reader = reader },
+            partition,
+            offset
+        ) ?? throw new PageException(404, $"{partition} has no record at offset {offset}. It may have been deleted.");
     }
 }

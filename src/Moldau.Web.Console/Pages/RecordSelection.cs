@@ -19,18 +19,29 @@ internal sealed class RecordSelection(PageRequest page)
     // A broker that waits for the object store answers before the page takes it for silent.
     private const double SearchShare = 0.65;
 
-    private static readonly string[] Fields = ["topic", "q", "key", "partition", Uncommitted];
+    private static readonly string[] Fields =
+    [
+        "topic",
+        "q",
+        "key",
+        "where",
+        "partition",
+        Uncommitted,
+        RecordDeserializer.KeyField,
+        RecordDeserializer.ValueField,
+    ];
 
     /// <summary>Gets the filter for the content.</summary>
-    public ContentFilter Filter { get; } = new(page["q"], page["key"]);
+    public ContentFilter Filter { get; } = new(page["q"], page["key"], page["where"]);
 
     /// <summary>
     /// Gets the offset at which each partition continues, which is null if it has not answered yet; null on the first page.
     /// </summary>
     public Dictionary<int, long?>? Positions { get; } = ParsePositions(page["at"]);
 
-    /// <summary>Gets how to read the records.</summary>
-    public ScanOptions Options => new(page.Cluster, page.Schemas) { ShowsUncommitted = page[Uncommitted].Length > 0 };
+    /// <summary>Returns how to read the records of a topic.</summary>
+    public async Task<ScanOptions> OptionsAsync(TopicMetadata topic) =>
+        new(page.Cluster, await RecordDeserializer.OfAsync(page, topic.Name)) { ShowsUncommitted = page[Uncommitted].Length > 0 };
 
     /// <summary>Finds the topic of a request.</summary>
     public static async Task<TopicMetadata> FindTopicAsync(IClusterAccess cluster, string name)
@@ -121,17 +132,27 @@ internal sealed class RecordSelection(PageRequest page)
         $"at={string.Join('.', positions.Select(static each => $"{each.Partition}-{each.Offset}"))}";
 
     /// <summary>Writes the fields for a form.</summary>
-    public void WriteFields(Html html) =>
+    public void WriteFields(Html html)
+    {
         html.Write(
             $"""
             <label>Topic <input name="topic" required value="{page["topic"]}"></label>
-            <label>Contains <input name="q" value="{page["q"]}" placeholder="in key, value or headers"></label>
-            <label>Key is <input name="key" value="{page["key"]}" size="14"></label>
-            <label>Partition <input name="partition" value="{page["partition"]}" size="4" inputmode="numeric"></label>
+            <label>Contains <input name="q" value="{page["q"]}" placeholder="key, value, headers"></label>
+            <label>Key is <input name="key" value="{page["key"]}"></label>
+            <label class="broad">JSON fields <input name="where" value="{page[
+                "where"
+            ]}" placeholder="{FieldCondition.Example}" spellcheck="false"></label>
+            <label>Partition <input name="partition" value="{page["partition"]}" inputmode="numeric" placeholder="all"></label>
+            """
+        );
+        RecordDeserializer.WriteFields(html, page);
+        html.Write(
+            $"""
             <label>Uncommitted <select name="{Uncommitted}"><option value="">hidden</option>
             <option value="1"{new Flag("selected", page[Uncommitted].Length > 0)}>shown</option></select></label>
             """
         );
+    }
 
     /// <summary>Writes a link to the same page with the records of open and aborted transactions.</summary>
     public static void WriteLinkToUncommitted(Html html) =>

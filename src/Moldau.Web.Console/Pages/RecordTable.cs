@@ -27,6 +27,13 @@ internal static class RecordTable
         html.Write($"</tbody></table></div>");
     }
 
+    /// <summary>Writes that a chosen deserializer could not read some records, if so.</summary>
+    public static void WriteFailure(Html html, RecordDeserializer deserializer)
+    {
+        if (deserializer.Failure is { } failure)
+            html.Write($"<p class=\"warning\">{failure} Such data is shown and searched as it is.</p>");
+    }
+
     /// <summary>Returns what the state of a transaction means for its records.</summary>
     public static string MeaningOf(string state) =>
         state switch
@@ -39,7 +46,8 @@ internal static class RecordTable
     private static void WriteRow(Html html, FoundRecord record)
     {
         string address =
-            $"record?topic={Uri.EscapeDataString(record.Partition.Topic)}&partition={record.Partition.Partition}&offset={record.Offset}";
+            $"record?topic={Uri.EscapeDataString(record.Partition.Topic)}&partition={record.Partition.Partition}&offset={record.Offset}"
+            + RecordDeserializer.ChoicesIn(html.Query);
         html.Write($"<tr><td class=\"time\"><a href=\"{address}\">{Numbers.Time(record.TimestampMs)}</a>");
         if (record.Transaction is { } state)
             html.Write($"<span class=\"mark {state}\">{state} transaction</span>");

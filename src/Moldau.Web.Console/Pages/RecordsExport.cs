@@ -46,7 +46,13 @@ internal static class RecordsExport
     {
         var selection = new RecordSelection(page);
         TopicMetadata topic = await RecordSelection.FindTopicAsync(page.Cluster, page.Required("topic"));
-        await using RecordScan scan = await selection.BeginAsync(topic, selection.Options with { Reader = page.PatientCluster });
+        await using RecordScan scan = await selection.BeginAsync(
+            topic,
+            (await selection.OptionsAsync(topic)) with
+            {
+                Reader = page.PatientCluster,
+            }
+        );
         if (scan.Unread.Count > 0)
             throw new PageException(503, $"{scan.DescribeUnread()}: the file would lack records. Choose a partition, or wait.");
         var printer = new RecordPrinter("json", [], []);

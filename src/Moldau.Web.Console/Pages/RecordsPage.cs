@@ -19,8 +19,13 @@ internal static class RecordsPage
         string name = page["topic"];
         var selection = new RecordSelection(page);
         TopicMetadata? topic = name.Length == 0 ? null : await RecordSelection.FindTopicAsync(page.Cluster, name);
-        await using RecordScan? scan = topic is null ? null : await selection.BeginAsync(topic, selection.Options);
-        PageFrame.Begin(html, topic is null ? "Records" : $"Records of {name}", "records");
+        await using RecordScan? scan = topic is null ? null : await selection.BeginAsync(topic, await selection.OptionsAsync(topic));
+        PageFrame.Begin(
+            html,
+            topic is null ? "Records" : $"Records of {name}",
+            "records",
+            actions: topic is null ? null : bar => WriteActions(bar, selection, topic)
+        );
         WriteForm(html, page, selection);
         if (scan is null)
             await html.TryAsync(() => TopicChoice.WriteAsync(page, html));
@@ -28,6 +33,12 @@ internal static class RecordsPage
             await TryWriteRecordsAsync(page, html, stream, selection, scan);
         PageFrame.End(html);
         await stream.EndAsync();
+    }
+
+    private static void WriteActions(ActionBar bar, RecordSelection selection, TopicMetadata topic)
+    {
+        bar.Link("Live tail", selection.AddressOf("tail"));
+        bar.Link("About the topic", Cell.Topic(topic.Name).Link!);
     }
 
     // The page may be half sent when a broker fails: the reader keeps what was found, and learns the reason.
@@ -39,8 +50,6 @@ internal static class RecordsPage
         RecordScan scan
     )
     {
-        html.Write($"<p class=\"links\"><a href=\"{selection.AddressOf("tail")}\">Live tail</a>");
-        html.Write($"<a href=\"topic?name={Uri.EscapeDataString(page["topic"])}\">About the topic</a></p>");
         try
         {
             long all = scan.Left;
@@ -86,6 +95,7 @@ internal static class RecordsPage
 
     private static void WriteLinks(Html html, PageRequest page, RecordSelection selection, RecordScan scan, int count)
     {
+        html.WriteAtTop(() => RecordTable.WriteFailure(html, scan.Deserializer));
         if (scan.Hidden.Count > 0)
         {
             html.WriteAtTop(() =>
@@ -96,6 +106,7 @@ internal static class RecordsPage
             });
         }
 
+        html.Write($"<p class=\"more\">");
         if (scan.Positions.Any())
         {
             // A partition that has not answered stays where it was. Without an offset it begins where the search does.
@@ -103,11 +114,12 @@ internal static class RecordsPage
                     scan.Positions.Select(each => (each.Partition, each.Offset ?? selection.Positions?[each.Partition]))
                 ),
                 text = page["order"] == "oldest" ? "Newer records" : "Older records";
-            html.Write($"<p><a href=\"{selection.AddressOf("records", "from", "order")}&amp;{at}\">{text}</a></p>");
+            html.Write($"<a href=\"{selection.AddressOf("records", "from", "order")}&amp;{at}\">{text}</a>");
         }
 
         if (count > 0)
-            html.Write($"<p><a href=\"{selection.AddressOf("export", "from", "order")}\">Save all of them as a file</a></p>");
+            html.Write($"<a href=\"{selection.AddressOf("export", "from", "order")}\">Save all of them as a file</a>");
+        html.Write($"</p>");
     }
 
     // Names the unread partitions after those that the page has named already. Returns the number of all.
@@ -125,14 +137,14 @@ internal static class RecordsPage
 
     private static void WriteForm(Html html, PageRequest page, RecordSelection selection)
     {
-        html.Write($"<form action=\"records\">");
+        html.Write($"<form action=\"records\" class=\"search\">");
         selection.WriteFields(html);
         html.Write(
             $"""
-            <label>Start at <input name="from" value="{page["from"]}" placeholder="offset, -1h30m or a time"></label>
+            <label>Start at <input name="from" value="{page["from"]}" placeholder="offset, time or -1h"></label>
             <label>Order <select name="order"><option value="">newest first</option>
             <option value="oldest"{new Flag("selected", page["order"] == "oldest")}>oldest first</option></select></label>
-            <button>Show</button></form>
+            <button class="primary">Show</button></form>
             """
         );
     }

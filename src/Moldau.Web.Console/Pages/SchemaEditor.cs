@@ -107,7 +107,7 @@ internal static class SchemaEditor
             $"""
             </select></label><label class="wide">Schema <textarea name="schema" required rows="{rows}" spellcheck="false">{text}</textarea></label>
             <label class="wide">Uses <textarea name="references" rows="2" placeholder="NAME=SUBJECT:VERSION on each line">{references}</textarea></label>
-            <button formaction="check-schema">Check</button><button>Register</button></form>
+            <button formaction="check-schema">Check</button><button class="primary">Register</button></form>
             """
         );
     }

@@ -37,7 +37,13 @@ internal static class SchemaPage
             ?? versions.Where(version => version < shown.Version).Select(static version => (int?)version).Max();
         SubjectVersion? compared = earlier is null ? null : await registry.FindAsync(shown.Subject, $"{earlier}");
         string text = SchemaText.Indent(shown.Schema.Type, shown.Schema.Text);
-        PageFrame.Begin(html, $"Schema {shown.Subject}", "schemas");
+        bool canChange = page.Schemas.CanChange && shown.Subject.Length > 0;
+        PageFrame.Begin(
+            html,
+            $"Schema {shown.Subject}",
+            "schemas",
+            actions: canChange ? bar => WriteActions(html, bar, shown, isOwn ? level : null) : null
+        );
         html.Write(
             $"""
             <dl><dt>Version</dt><dd>{shown.Version}</dd><dt>Id</dt><dd>{shown.Schema.Id ?? 0}</dd>
@@ -46,10 +52,6 @@ internal static class SchemaPage
             """
         );
         WriteForm(html, shown, versions, earlier);
-        if (page.Schemas.CanChange && shown.Subject.Length > 0)
-            html.Write(
-                $"<p><a href=\"edit-schema?subject={Uri.EscapeDataString(shown.Subject)}&amp;version={shown.Version}\">Edit it as the next version</a></p>"
-            );
         // Only JSON that could be indented has lines.
         if (shown.Schema.Type != SchemaType.Protobuf && text != shown.Schema.Text)
             JsonMarkup.WriteFoldable(html, text);
@@ -60,28 +62,37 @@ internal static class SchemaPage
             WriteChanges(html, compared, text);
         if (!page.Schemas.CanChange)
             html.Write($"<p class=\"hint\">{ConsoleSchemas.WhyUnchangeable}</p>");
-        else if (shown.Subject.Length > 0)
-            WriteChangeForms(html, shown, isOwn ? level : null);
         PageFrame.End(html);
     }
 
-    private static void WriteChangeForms(Html html, SubjectVersion shown, string? level)
+    private static void WriteActions(Html html, ActionBar bar, SubjectVersion shown, string? level)
     {
-        html.Write($"<h2>Changes</h2><details><summary>Change the compatibility</summary>");
-        html.BeginForm("set-compatibility");
-        html.Write($"<input type=\"hidden\" name=\"subject\" value=\"{shown.Subject}\"><label>Compatibility <select name=\"level\">");
-        html.Write($"<option value=\"\">as for all subjects</option>");
-        foreach (string name in CompatibilityNames.All)
-            html.Write($"<option{new Flag("selected", name.Equals(level, StringComparison.OrdinalIgnoreCase))}>{name}</option>");
-        html.Write($"</select></label><button>Set</button></form></details><details><summary>Delete</summary>");
-        html.BeginForm("delete-schema");
-        html.Write(
-            $"""
-            <input type="hidden" name="subject" value="{shown.Subject}"><label>What <select name="version">
-            <option value="{shown.Version}">version {shown.Version}</option><option value="">all versions</option></select></label>
-            <label>The subject, to confirm <input name="confirmed" required autocomplete="off"></label><button class="danger">Delete</button>
-            <p class="hint">Producers cannot use it any more. Records that were written with it can still be read.</p></form></details>
-            """
+        bar.Link(
+            "Edit it as the next version",
+            $"edit-schema?subject={Uri.EscapeDataString(shown.Subject)}&version={shown.Version}",
+            Emphasis.Primary
+        );
+        bar.Form("Change the compatibility", "set-compatibility", ("subject", shown.Subject), () =>
+        {
+            html.Write($"<label>Compatibility <select name=\"level\"><option value=\"\">as for all subjects</option>");
+            foreach (string name in CompatibilityNames.All)
+                html.Write($"<option{new Flag("selected", name.Equals(level, StringComparison.OrdinalIgnoreCase))}>{name}</option>");
+            html.Write($"</select></label><button>Set</button>");
+        });
+        bar.Form(
+            "Delete",
+            "delete-schema",
+            ("subject", shown.Subject),
+            () =>
+                html.Write(
+                    $"""
+                    <p class="hint">Producers cannot use it any more. Records that were written with it can still be read.</p>
+                    <label>What <select name="version">
+                    <option value="{shown.Version}">version {shown.Version}</option><option value="">all versions</option></select></label>
+                    <label>The subject, to confirm <input name="confirmed" required autocomplete="off"></label><button class="danger">Delete</button>
+                    """
+                ),
+            Emphasis.Danger
         );
     }
 

@@ -22,7 +22,12 @@ internal static class SchemasPage
             table.Add(subject, Cell.Id(each.Version), Cell.Id(each.Schema.Id), Cell.Of(SubjectVersion.NameOf(each.Schema.Type)));
         }
 
-        PageFrame.Begin(html, "Schemas", "schemas");
+        PageFrame.Begin(
+            html,
+            "Schemas",
+            "schemas",
+            actions: page.Schemas.CanChange ? static bar => bar.Link("Register a schema", "edit-schema", Emphasis.Primary) : null
+        );
         html.Write($"<form action=\"schemas\">");
         list.WriteField(html, "Subject", "orders-*");
         html.Write($"<button>Show</button></form>");
@@ -33,8 +38,6 @@ internal static class SchemasPage
             "subject",
             "There are no schemas. Serializers register them with a registry: 'moldau start --registry 8081'."
         );
-        if (page.Schemas.CanChange)
-            html.Write($"<p><a href=\"edit-schema\">Register a schema</a></p>");
         PageFrame.End(html);
     }
 

@@ -1,3 +1,4 @@
+using Moldau.Operations.Formats;
 using Moldau.Operations.Tables;
 using Moldau.Tables;
 using Moldau.Web.Markup;
@@ -32,13 +33,47 @@ internal static class TablesPage
     {
         string name = page.Required("name");
         TableDescription table = await FindAsync(page, name);
-        PageFrame.Begin(html, $"Table {name}", "tables", RefreshSeconds);
-        html.Write($"<p class=\"links\"><a href=\"{Cell.Topic(table.Definition.Topic).Link}\">Its topic</a></p><dl>");
-        foreach ((string title, string text) in TableFacts.Of(table).Concat(TableFacts.Of(table.Definition)))
+        TableStatus status = table.Status;
+        PageFrame.Begin(html, $"Table {name}", "tables", RefreshSeconds, bar => WriteActions(html, bar, table));
+        html.Write($"<p class=\"links\"><a href=\"{Cell.Topic(table.Definition.Topic).Link}\">Its topic</a></p>");
+        Figure.Write(
+            html,
+            new Figure("State", StateOf(status)),
+            new("Rows", Cell.Count(status.Rows)),
+            new("Error rows", Cell.Count(status.ErrorRows)),
+            new("Lag", Cell.Seconds((long)status.Lag.TotalSeconds), Numbers.Of(status.LagRecords, "record"))
+        );
+        html.Write($"<dl>");
+        foreach (
+            (string title, string text) in TableFacts
+                .Of(table)
+                .Concat(TableFacts.Of(table.Definition))
+                .Where(static fact => fact.Title is not ("State" or "Rows" or "Lag"))
+        )
             html.Write($"<dt>{title}</dt><dd>{text}</dd>");
         html.Write($"</dl><h2>Columns</h2>");
         HtmlTable.Write(html, TableFacts.Of(table.Status.Columns), "No worker has written the table yet.");
         PageFrame.End(html);
+    }
+
+    private static void WriteActions(Html html, ActionBar bar, TableDescription table)
+    {
+        bool isPaused = table.Definition.IsPaused;
+        if (isPaused || table.Status.State == TableState.Failing)
+            Offer(
+                "Resume",
+                "resume-table",
+                "The worker continues where it has stopped, or at the start of a topic that was created again."
+            );
+        if (isPaused)
+            return;
+        Offer("Pause", "pause-table", "The worker stops writing the table. Its topic must keep the records until it is resumed.");
+        Offer("Retry error rows", "retry-table", "The worker replays the error rows in the background. Those that fit by now become rows.");
+
+        void Offer(string label, string action, string effect) =>
+            bar.Form(label, action, ("name", table.Definition.Name), () =>
+                html.Write($"<p class=\"hint\">{effect}</p><button>{label}</button>")
+            );
     }
 
     private static async Task<TableDescription> FindAsync(PageRequest page, string name)
@@ -71,7 +106,7 @@ internal static class TablesPage
             rows.Add(
                 new Cell(table.Name) { Link = $"table?name={Uri.EscapeDataString(table.Name)}" },
                 Cell.Topic(table.Topic),
-                new Cell(TableFacts.Word(status.State)) { Tone = ToneOf(status) },
+                StateOf(status),
                 new Cell(table.Owner ?? "none"),
                 Cell.Count(status.Rows),
                 Cell.Count(status.ErrorRows),
@@ -83,6 +118,8 @@ internal static class TablesPage
 
         return rows;
     }
+
+    private static Cell StateOf(TableStatus status) => new(TableFacts.Word(status.State)) { Tone = ToneOf(status) };
 
     private static Tone ToneOf(TableStatus status) =>
         status.State switch

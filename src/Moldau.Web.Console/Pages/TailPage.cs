@@ -23,11 +23,12 @@ internal static class TailPage
         var selection = new RecordSelection(page);
         TopicMetadata topic = await RecordSelection.FindTopicAsync(page.Cluster, page.Required("topic"));
         // Behind an open transaction, the tail would pass records that are committed later.
-        ScanOptions options = selection.Options with
+        ScanOptions options = await selection.OptionsAsync(topic);
+        options = options with
         {
             IsBackwards = true,
             Connections = page.Tails,
-            Ends = selection.Options.ShowsUncommitted ? IsolationLevel.ReadUncommitted : IsolationLevel.ReadCommitted,
+            Ends = options.ShowsUncommitted ? IsolationLevel.ReadUncommitted : IsolationLevel.ReadCommitted,
         };
         Dictionary<TopicPartition, ErrorCode> partitions = selection.PartitionsOf(topic, static _ => true);
         Dictionary<TopicPartition, long> highest = options.ShowsUncommitted ? [] : await HighWatermarksAsync(page, partitions),
@@ -38,8 +39,11 @@ internal static class TailPage
         List<FoundRecord> found = [];
         await foreach (IReadOnlyList<FoundRecord> range in scan.SearchAsync(selection.Filter, Shown, LongestSearch))
             found.AddRange(range);
-        PageFrame.Begin(html, $"Live tail of {topic.Name}", "records");
-        WriteControls(html, selection, NextAddress(selection, scan, partitions.Keys, ends));
+        string next = NextAddress(selection, scan, partitions.Keys, ends);
+        PageFrame.Begin(html, $"Live tail of {topic.Name}", "records", actions: bar => WriteActions(html, bar, selection, next));
+        html.Write($"<form action=\"tail\" class=\"search\">");
+        selection.WriteFields(html);
+        html.Write($"<button class=\"primary\">Follow</button></form>");
         WriteNotices(
             html,
             scan,
@@ -77,16 +81,10 @@ internal static class TailPage
         return $"{selection.AddressOf("tail")}&{RecordSelection.FieldOf(positions)}";
     }
 
-    private static void WriteControls(Html html, RecordSelection selection, string next)
+    private static void WriteActions(Html html, ActionBar bar, RecordSelection selection, string next)
     {
-        html.Write($"<form action=\"tail\">");
-        selection.WriteFields(html);
-        html.Write(
-            $"""
-            <button>Follow</button></form><p class="links"><button id="pause" hidden>Pause</button><a id="next" href="{next}">Newer records</a>
-            <a href="{selection.AddressOf("records")}">Search older records</a></p>
-            """
-        );
+        html.Write($"<button id=\"pause\" hidden>Pause</button><a class=\"button\" id=\"next\" href=\"{next}\">Newer records</a>");
+        bar.Link("Search older records", selection.AddressOf("records"));
     }
 
     private static void WriteNotices(Html html, RecordScan scan, int[] waiting)
@@ -94,6 +92,7 @@ internal static class TailPage
         html.Write($"<div id=\"notices\">");
         if (scan.Unread.Count > 0)
             html.Write($"<p class=\"bad\" role=\"alert\">{scan.DescribeUnread()}: records are missing here until that changes.</p>");
+        RecordTable.WriteFailure(html, scan.Deserializer);
         if (waiting.Length > 0)
         {
             html.Write(

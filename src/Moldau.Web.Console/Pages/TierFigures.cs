@@ -63,13 +63,15 @@ internal static class TierFigures
             return;
         long? remote = logs.Aggregate((long?)0, static (sum, log) => sum + log.RemoteBytes),
             dueSeconds = logs.Max(static log => log.DueSeconds);
-        html.Write(
-            $"""
-            <div class="figures"><div>In object storage <b>{Cell.Bytes(remote).Text}</b></div>
-            <div>On the disks <b>{ByteSize.Text(logs.Sum(static log => log.LocalBytes))}</b><span class="empty">of the leaders</span></div>
-            <div>Backlog <b>{ByteSize.Text(logs.Sum(static log => log.BacklogBytes))}</b>
-            <span class="empty">{(dueSeconds is null ? "nothing is due" : $"due for {Numbers.Duration(dueSeconds)}")}</span></div></div>
-            """
+        Figure.Write(
+            html,
+            new Figure("In object storage", Cell.Bytes(remote)),
+            new("On the disks", Cell.Bytes(logs.Sum(static log => log.LocalBytes)), "of the leaders"),
+            new(
+                "Backlog",
+                Cell.Bytes(logs.Sum(static log => log.BacklogBytes)),
+                dueSeconds is null ? "nothing is due" : $"due for {Numbers.Duration(dueSeconds)}"
+            )
         );
         if (logs.FirstOrDefault(static log => log.Failure is not null) is { } failing)
             html.Write($"<p class=\"bad\" role=\"alert\">Copies fail: {failing.Failure}</p>");

@@ -14,10 +14,10 @@ internal static class TopicChoice
         string[] topics =
         [
             .. (await page.Cluster.Admin.Topics.ListNamesAsync(page.Cluster.Cancellation))
-                .Where(static topic => !topic.IsInternal)
+                .Where(static topic => !InternalNames.HasTopic(topic.Name, topic.IsInternal))
                 .Select(static topic => topic.Name),
         ];
-        html.Write($"<h2>Which topic?</h2><ul>");
+        html.Write($"<h2>Which topic?</h2><ul class=\"choices\">");
         foreach (string topic in topics.Take(Shown))
             html.Write($"<li><a href=\"records?topic={Uri.EscapeDataString(topic)}\">{topic}</a></li>");
         html.Write($"</ul>");

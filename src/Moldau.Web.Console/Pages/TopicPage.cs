@@ -1,11 +1,8 @@
-using System.Globalization;
-using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Schemas;
 using Moldau.Operations;
 using Moldau.Operations.Clusters;
-using Moldau.Operations.Formats;
 using Moldau.Operations.Registries;
 using Moldau.Web.Markup;
 
@@ -28,16 +25,19 @@ internal static class TopicPage
         Task<string[]> tables = page.Tables.FindAsync(topic.Name);
         var resource = new ConfigResource(ConfigResourceType.Topic, topic.Name);
         Task<IReadOnlyList<ConfigEntry>> reading = cluster.Admin.Configs.DescribeAsync(resource, documentation: true, cluster.Cancellation);
-        Task<TopicTier?> tier = TierFigures.ReadAsync(cluster, topic, OrNullAsync(reading));
+        Task<TopicTier?> tier = TierFigures.ReadAsync(cluster, topic, Html.OrNullAsync(reading));
         TopicPartitionTable partitions = await TopicPartitionTable.ReadAsync(cluster, topic);
-        IReadOnlyList<ConfigEntry> settings = await OrNullAsync(reading) ?? [];
-        var health = new TopicHealth(MinIsrOf(settings), page.SilentBrokers);
-        PageFrame.Begin(html, $"Topic {topic.Name}", "topics", RefreshSeconds);
+        IReadOnlyList<ConfigEntry> settings = await Html.OrNullAsync(reading) ?? [];
+        var policy = new TopicPolicy(settings);
+        var health = new TopicHealth(policy.MinIsr ?? 1, page.SilentBrokers);
+        string encoding = EncodingOf(await Html.OrNullAsync(schemas));
+        PageFrame.Begin(html, $"Topic {topic.Name}", "topics", RefreshSeconds, bar => WriteActions(html, bar, topic, settings, encoding));
         WriteLinks(html, topic, await tables);
-        WriteFigures(html, topic, health.CellOf(topic), partitions.Records, await sizes);
+        WriteFigures(html, topic, health.CellOf(topic), partitions.Records, await sizes, policy);
         if ((await sizes).Count == 0)
             ShownSizes.WriteWhyUnknown(html, silent);
-        WriteRate(html, page, topic);
+        if (!topic.IsInternal)
+            TrafficCharts.Write(html, page, topic.Name);
         html.Write($"<h2>Groups</h2>");
         await html.TryAsync(async () => (await groups).WriteOfTopic(html));
         html.Write($"<h2>Schemas</h2>");
@@ -47,69 +47,39 @@ internal static class TopicPage
         TierFigures.Write(html, await tier);
         html.Write($"<h2>Settings of this topic</h2>");
         await html.TryAsync(async () => WriteSettings(html, await reading));
-        WriteForms(html, topic, settings, EncodingOf(await OrNullAsync(schemas)));
         PageFrame.End(html);
     }
-
-    // The part of the page that shows the result also shows the failure.
-    private static async Task<T?> OrNullAsync<T>(Task<T> reading)
-        where T : class
-    {
-        try
-        {
-            return await reading;
-        }
-        catch (KafkaException)
-        {
-            return null;
-        }
-    }
-
-    private static int MinIsrOf(IReadOnlyList<ConfigEntry> settings) =>
-        int.TryParse(
-            settings.FirstOrDefault(static each => each.Name == "min.insync.replicas")?.Value,
-            CultureInfo.InvariantCulture,
-            out int minimum
-        )
-            ? minimum
-            : 1;
 
     private static void WriteLinks(Html html, TopicMetadata topic, string[] tables)
     {
         string name = Uri.EscapeDataString(topic.Name);
-        html.Write(
-            $"""
-            <p class="links"><a href="records?topic={name}">Show its records</a><a href="tail?topic={name}">Live tail</a>
-            <a href="clients?topic={name}">Its clients</a><a href="events?q={name}">Its events</a>
-            """
-        );
+        html.Write($"<p class=\"links\"><a href=\"clients?topic={name}\">Its clients</a><a href=\"events?q={name}\">Its events</a>");
         foreach (string table in tables)
             html.Write($"<a href=\"table?name={Uri.EscapeDataString(table)}\">Its table {table}</a>");
         html.Write($"</p>");
     }
 
-    private static void WriteFigures(Html html, TopicMetadata topic, Cell health, long? records, Dictionary<string, long> sizes)
-    {
-        html.Write(
-            $"""
-            <div class="figures"><div>Health <b class="{health.ToneClass}">{health.Text}</b></div>
-            <div>Records <b>{Numbers.Of(records)}</b><span class="empty">at most, by its offsets</span></div>
-            <div>Size <b>{(
-                sizes.TryGetValue(topic.Name, out long bytes) ? ByteSize.Text(bytes) : "–"
-            )}</b><span class="empty">on the disks, with replicas</span></div>
-            <div>Partitions <b>{topic.Partitions.Count}</b></div></div>
-            """
+    private static void WriteFigures(
+        Html html,
+        TopicMetadata topic,
+        Cell health,
+        long? records,
+        Dictionary<string, long> sizes,
+        TopicPolicy policy
+    ) =>
+        Figure.Write(
+            html,
+            new Figure("Health", health),
+            new("Records", Cell.Count(records), "at most, by its offsets"),
+            new("Size", Cell.Bytes(sizes.TryGetValue(topic.Name, out long bytes) ? bytes : null), "on the disks, with replicas"),
+            new(
+                "Partitions",
+                Cell.Count(topic.Partitions.Count),
+                topic.Partitions is [var first, ..] ? $"replication factor {first.Replicas.Count}" : ""
+            ),
+            new("Retention", policy.Retention, policy.LimitsSize ? "size of each partition" : ""),
+            new("Cleanup policy", policy.Cleanup)
         );
-    }
-
-    private static void WriteRate(Html html, PageRequest page, TopicMetadata topic)
-    {
-        if (topic.IsInternal)
-            return;
-        var chart = new Chart(html, page.Cluster.Time.GetUtcNow());
-        chart.WriteCounts("Records written per second", page.Trends.RatesOf(topic.Name));
-        chart.WriteSpans();
-    }
 
     private static void WriteSchemas(Html html, PageRequest page, string topic, RegisteredSchema?[] schemas)
     {
@@ -150,34 +120,36 @@ internal static class TopicPage
         html.Write($"</details>");
     }
 
-    private static void WriteForms(Html html, TopicMetadata topic, IReadOnlyList<ConfigEntry> settings, string encoding)
+    private static void WriteActions(Html html, ActionBar bar, TopicMetadata topic, IReadOnlyList<ConfigEntry> settings, string encoding)
     {
-        html.Write($"<h2>Changes</h2><details><summary>Write a record</summary>");
-        RecordForm.Write(html, topic.Name, encoding);
-        html.Write($"</details><details><summary>Change a setting</summary>");
-        Begin("set-topic");
-        SettingsList.WriteFields(html, settings);
-        html.Write($"<button>Set</button></form></details><details><summary>Add partitions</summary>");
-        Begin("add-partitions");
-        html.Write(
-            $"""
-            <label>Partitions in all <input name="partitions" required inputmode="numeric" size="6" value="{topic.Partitions.Count}"></label>
-            <button>Add</button><p class="hint">New records of a key can go to another partition than its earlier ones.</p></form></details>
-            <details><summary>Delete the topic</summary>
-            """
-        );
-        Begin("delete-topic");
-        html.Write(
-            $"""
-            <label>Its name, to confirm <input name="confirmed" required autocomplete="off"></label>
-            <button class="danger">Delete it with all records</button></form></details>
-            """
-        );
-
-        void Begin(string action)
+        (string, string) subject = ("topic", topic.Name);
+        bar.Link("Show its records", $"records?topic={Uri.EscapeDataString(topic.Name)}", Emphasis.Primary);
+        bar.Link("Live tail", $"tail?topic={Uri.EscapeDataString(topic.Name)}");
+        bar.Dialog("Write a record", () => RecordForm.Write(html, topic.Name, encoding));
+        bar.Form("Change a setting", "set-topic", subject, () =>
         {
-            html.BeginForm(action);
-            html.Write($"<input type=\"hidden\" name=\"topic\" value=\"{topic.Name}\">");
-        }
+            SettingsList.WriteFields(html, settings);
+            html.Write($"<button>Set</button>");
+        });
+        bar.Form("Add partitions", "add-partitions", subject, () => html.Write(
+                $"""
+                <p class="hint">New records of a key can go to another partition than its earlier ones.</p>
+                <label>Partitions in all <input name="partitions" required inputmode="numeric" size="6" value="{topic.Partitions.Count}"></label>
+                <button>Add</button>
+                """
+            ));
+        bar.Form(
+            "Delete the topic",
+            "delete-topic",
+            subject,
+            () =>
+                html.Write(
+                    $"""
+                    <label class="wide">Type {topic.Name} to confirm <input name="confirmed" required autocomplete="off"></label>
+                    <button class="danger">Delete it with all records</button>
+                    """
+                ),
+            Emphasis.Danger
+        );
     }
 }

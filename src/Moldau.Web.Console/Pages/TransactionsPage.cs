@@ -29,7 +29,15 @@ internal static class TransactionsPage
         );
         TransactionListing[] ids = list.Select(all.DistinctBy(static each => each.Id), static each => each.Id);
         Dictionary<string, TransactionDescription> open = await DescribeAsync(cluster, Array.FindAll(ids, IsUnfinished), gaps);
-        PageFrame.Begin(html, "Transactions", "transactions", RefreshSeconds);
+        PageFrame.Begin(
+            html,
+            "Transactions",
+            "transactions",
+            RefreshSeconds,
+            open.Count == 0
+                ? null
+                : bar => bar.Form("Abort a transaction", "terminate-transaction", null, () => WriteFields(html, open.Keys), Emphasis.Danger)
+        );
         html.Write($"<form action=\"transactions\">");
         list.WriteField(html, "Transactional id", "pay-*");
         html.Write($"<button>Show</button></form>");
@@ -44,7 +52,6 @@ internal static class TransactionsPage
         html.Write(
             $"<p class=\"hint\">Consumers with read_committed wait for an open transaction. <code>moldau transaction find-hanging</code> finds those that no coordinator knows.</p>"
         );
-        WriteForm(html, open.Keys);
         PageFrame.End(html);
     }
 
@@ -116,19 +123,16 @@ internal static class TransactionsPage
         return table;
     }
 
-    private static void WriteForm(Html html, IReadOnlyCollection<string> open)
+    private static void WriteFields(Html html, IEnumerable<string> open)
     {
-        if (open.Count == 0)
-            return;
-        html.Write($"<details><summary>Abort a transaction</summary>");
-        html.BeginForm("terminate-transaction");
+        html.Write($"<p class=\"hint\">Its producer is fenced, and has to be started again.</p>");
         html.Write($"<label>Transactional id <select name=\"id\">");
         foreach (string id in open.Order(StringComparer.Ordinal))
             html.Write($"<option value=\"{id}\">{id}</option>");
         html.Write(
             $"""
             </select></label><label>The id again, to confirm <input name="confirmed" required autocomplete="off"></label>
-            <button class="danger">Abort it</button><p class="hint">Its producer is fenced, and has to be started again.</p></form></details>
+            <button class="danger">Abort it</button>
             """
         );
     }

@@ -17,13 +17,16 @@ internal static class UsersPage
     /// <summary>Writes the page.</summary>
     public static async Task WriteAsync(PageRequest page, Html html)
     {
-        PageFrame.Begin(html, "Users", "users");
-        html.Write($"<h2>Check access</h2>");
+        Task<IReadOnlyList<AclEntry>> entries = page.Cluster.Admin.Acls.DescribeAsync(new AclFilter(), page.Cluster.Cancellation);
+        Task<IReadOnlyList<ScramUser>> users = page.Cluster.Admin.ScramUsers.ListAsync(page.Cluster.Cancellation);
+        bool hasAcls = await Html.OrNullAsync(entries) is not null;
+        PageFrame.Begin(html, "Users", "users", actions: bar => WriteActions(html, bar, hasAcls));
+        html.Write($"<p class=\"links\"><a href=\"quotas\">Quotas</a></p><h2>Check access</h2>");
         WriteQuestion(html, "", "write", "");
-        html.Write($"<p><a href=\"quotas\">Quotas</a></p><h2>Authentication (SCRAM users)</h2>");
-        await html.TryAsync(() => WriteUsersAsync(page, html));
+        html.Write($"<h2>Authentication (SCRAM users)</h2>");
+        await html.TryAsync(async () => WriteUsers(html, await users));
         html.Write($"<h2>Authorization (ACLs)</h2>");
-        await html.TryAsync(() => WritePermissionsAsync(page, html));
+        await html.TryAsync(() => WritePermissionsAsync(html, entries));
         if (await FindAuditTopicAsync(page.Cluster) is { Length: > 0 } topic)
             html.Write($"<p><a href=\"records?topic={Uri.EscapeDataString(topic)}\">Audit log</a>: the requests that were denied</p>");
         PageFrame.End(html);
@@ -58,41 +61,57 @@ internal static class UsersPage
         }
     }
 
-    private static async Task WriteUsersAsync(PageRequest page, Html html)
+    private static void WriteActions(Html html, ActionBar bar, bool hasAcls)
+    {
+        bar.Form(
+            "Add a user, or change a password",
+            "add-user",
+            null,
+            () =>
+                html.Write(
+                    $"""
+                    <label>User <input name="user" required autocomplete="off" autocapitalize="none"></label>
+                    <label>Password <input name="password" type="password" required autocomplete="new-password"></label><button>Save</button>
+                    """
+                ),
+            Emphasis.Primary
+        );
+        if (hasAcls)
+            bar.Dialog("Add an ACL", () => WriteNew(html, "", "", ""));
+        bar.Form(
+            "Delete a user",
+            "delete-user",
+            null,
+            () =>
+                html.Write(
+                    $"""
+                    <label>User <input name="user" required autocomplete="off"></label>
+                    <label>The name again, to confirm <input name="confirmed" required autocomplete="off"></label>
+                    <button class="danger">Delete the user with all ACLs and quotas</button>
+                    """
+                ),
+            Emphasis.Danger
+        );
+    }
+
+    private static void WriteUsers(Html html, IEnumerable<ScramUser> users)
     {
         var listing = new Listing(new("User", "user"), new("Mechanisms", "mechanisms"));
         foreach (
-            IGrouping<string, ScramUser> user in (await page.Cluster.Admin.ScramUsers.ListAsync(page.Cluster.Cancellation))
+            IGrouping<string, ScramUser> user in users
                 .GroupBy(static each => each.User, StringComparer.Ordinal)
                 .OrderBy(static user => user.Key, StringComparer.Ordinal)
         )
             listing.Add(user.Key, string.Join(", ", user.Select(static each => each.Mechanism)));
         HtmlTable.Write(html, listing, "There are none.");
-        html.Write($"<details><summary>Add a user, or change a password</summary>");
-        html.BeginForm("add-user");
-        html.Write(
-            $"""
-            <label>User <input name="user" required autocomplete="off" autocapitalize="none"></label>
-            <label>Password <input name="password" type="password" required autocomplete="new-password"></label><button>Save</button></form></details>
-            <details><summary>Delete a user</summary>
-            """
-        );
-        html.BeginForm("delete-user");
-        html.Write(
-            $"""
-            <label>User <input name="user" required autocomplete="off"></label>
-            <label>The name again, to confirm <input name="confirmed" required autocomplete="off"></label>
-            <button class="danger">Delete the user with all ACLs and quotas</button></form></details>
-            """
-        );
     }
 
-    private static async Task WritePermissionsAsync(PageRequest page, Html html)
+    private static async Task WritePermissionsAsync(Html html, Task<IReadOnlyList<AclEntry>> reading)
     {
         IReadOnlyList<AclEntry> entries;
         try
         {
-            entries = await page.Cluster.Admin.Acls.DescribeAsync(new AclFilter(), page.Cluster.Cancellation);
+            entries = await reading;
         }
         catch (KafkaException e) when (e.Code == ErrorCode.SecurityDisabled)
         {
@@ -108,9 +127,6 @@ internal static class UsersPage
                 .ThenBy(static entry => entry.Operation),
         ];
         WriteEntries(html, sorted);
-        html.Write($"<details><summary>Add an ACL</summary>");
-        WriteNew(html, "", "", "");
-        html.Write($"</details>");
     }
 
     /// <summary>Writes permissions, each with a button that removes it.</summary>

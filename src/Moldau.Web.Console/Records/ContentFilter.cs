@@ -6,9 +6,12 @@ using Moldau.Protocol.Batches;
 
 namespace Moldau.Web.Records;
 
-/// <summary>Selects records by a text in their key, value or headers. Letters match in both cases.</summary>
-internal sealed class ContentFilter(string text, string key)
+/// <summary>Selects records by a text in their key, value or headers, whose letters match in both cases; by their key; and by JSON fields.</summary>
+/// <exception cref="PageException">The conditions on fields are invalid.</exception>
+internal sealed class ContentFilter(string text, string key, string fields = "")
 {
+    private readonly FieldCondition[] conditions = FieldCondition.Parse(fields);
+
     private readonly byte[] wanted = Encoding.UTF8.GetBytes(text),
         wantedKey = Encoding.UTF8.GetBytes(key);
 
@@ -16,11 +19,11 @@ internal sealed class ContentFilter(string text, string key)
     private readonly Rune[]? upperCase = Ascii.IsValid(text) ? null : text.EnumerateRunes().Select(Rune.ToUpperInvariant).ToArray();
 
     /// <summary>Gets whether all records are selected.</summary>
-    public bool TakesAll => wanted.Length + wantedKey.Length == 0;
+    public bool TakesAll => wanted.Length + wantedKey.Length + conditions.Length == 0;
 
     /// <summary>Returns whether a record is selected.</summary>
     public bool Matches(in PrintedRecord record) =>
-        (wantedKey.Length == 0 || record.Key.Span.SequenceEqual(wantedKey)) && HasText(record.Key, record.Value, record.Headers);
+        (wantedKey.Length == 0 || record.Key.Span.SequenceEqual(wantedKey)) && HasContent(record.Key, record.Value, record.Headers);
 
     /// <summary>Returns whether no record of a batch can be selected, also after decoding. Reads the records in place.</summary>
     /// <exception cref="RecordFormatException">The batch is damaged.</exception>
@@ -43,11 +46,24 @@ internal sealed class ContentFilter(string text, string key)
         if (NamesSchema(record.Key, record.Headers, isKey: true))
             return true;
         return (wantedKey.Length == 0 || record.Key.Span.SequenceEqual(wantedKey))
-            && (NamesSchema(record.Value, record.Headers, isKey: false) || HasText(record.Key, record.Value, record.Headers));
+            && (NamesSchema(record.Value, record.Headers, isKey: false) || HasContent(record.Key, record.Value, record.Headers));
     }
 
     private static bool NamesSchema(NullableBytes data, RecordHeaders headers, bool isKey) =>
         SchemaIdReader.TryRead(data, headers, isKey, out _, out _, out _);
+
+    private bool HasContent(NullableBytes keyBytes, NullableBytes value, RecordHeaders headers)
+    {
+        if (!HasText(keyBytes, value, headers))
+            return false;
+        foreach (FieldCondition condition in conditions)
+        {
+            if (!condition.IsMetBy(condition.IsOfKey ? keyBytes.Span : value.Span))
+                return false;
+        }
+
+        return true;
+    }
 
     private bool HasText(NullableBytes keyBytes, NullableBytes value, RecordHeaders headers) =>
         wanted.Length == 0 || Contains(value.Span) || Contains(keyBytes.Span) || Contains(headers);

@@ -5,7 +5,6 @@ using Moldau.Operations;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Records;
 using Moldau.Protocol;
-using Moldau.Web.Schemas;
 
 namespace Moldau.Web.Records;
 
@@ -22,7 +21,6 @@ internal sealed class RecordScan : IAsyncDisposable
     private static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(100);
 
     private readonly IClusterAccess cluster;
-    private readonly ConsoleSchemas schemas;
     private readonly IClusterAccess lookups;
     private readonly SearchPace pace;
     private readonly Consumer consumer;
@@ -44,7 +42,7 @@ internal sealed class RecordScan : IAsyncDisposable
     private RecordScan(ScanOptions options, ColdRanges cold)
     {
         this.cold = cold;
-        (cluster, lookups, schemas) = (options.Reader, options.Cluster, options.Schemas);
+        (cluster, lookups, Deserializer) = (options.Reader, options.Cluster, options.Deserializer);
         (isBackwards, showsUncommitted) = (options.IsBackwards, options.ShowsUncommitted);
         pace = new SearchPace(cluster);
         transactions = new TransactionLookup(cluster);
@@ -67,6 +65,9 @@ internal sealed class RecordScan : IAsyncDisposable
             }
         );
     }
+
+    /// <summary>Gets what decodes the records.</summary>
+    public RecordDeserializer Deserializer { get; }
 
     /// <summary>Gets the offsets that are left to read, also in partitions that have stopped answering. Not each has a record.</summary>
     public long Left => left.Values.Sum(static range => range.To - range.From);
@@ -309,8 +310,8 @@ internal sealed class RecordScan : IAsyncDisposable
     private async Task ReadAsync(Dictionary<TopicPartition, long> ends, ContentFilter filter, Func<PrintedRecord, Task> take)
     {
         // Once is enough: the records before the ends were written before the scan began, and their schemas before them.
-        schemas.OnFetched();
-        skipper.Filter = filter;
+        Deserializer.OnFetched();
+        skipper.Filter = Deserializer.IsAutomatic ? filter : null;
         HashSet<TopicPartition> open = [.. ends.Keys];
         long progressAt = cluster.Time.GetTimestamp();
         // A partition that has lost its leader meanwhile must not hold up the others for ever.
@@ -347,7 +348,7 @@ internal sealed class RecordScan : IAsyncDisposable
 
     private async ValueTask<PrintedRecord?> SelectAsync(ConsumedRecord record, ContentFilter filter)
     {
-        PrintedRecord decoded = await schemas.DecodeAsync(PrintedRecord.Of(record));
+        PrintedRecord decoded = await Deserializer.DecodeAsync(PrintedRecord.Of(record));
         if (!filter.Matches(decoded))
             return null;
         string? state = await TransactionOfAsync(record);

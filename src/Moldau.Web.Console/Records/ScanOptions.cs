@@ -1,13 +1,12 @@
 using Moldau.Client.Admin;
 using Moldau.Operations;
-using Moldau.Web.Schemas;
 
 namespace Moldau.Web.Records;
 
 /// <summary>Represents how a <see cref="RecordScan"/> reads.</summary>
 /// <param name="Cluster">The access with which it looks up the bounds of the partitions.</param>
-/// <param name="Schemas">Decodes the records.</param>
-internal sealed record ScanOptions(IClusterAccess Cluster, ConsoleSchemas Schemas)
+/// <param name="Deserializer">Decodes the records.</param>
+internal sealed record ScanOptions(IClusterAccess Cluster, RecordDeserializer Deserializer)
 {
     /// <summary>Gets the access with which it reads. Its timeout is how long a partition may be silent.</summary>
     public IClusterAccess Reader { get; init; } = Cluster;

@@ -1,12 +1,12 @@
 using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Operations;
-using Moldau.Operations.Records;
 using Moldau.Operations.Registries;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Schemas;
 using Moldau.Security;
+using Moldau.Web.Records;
 
 namespace Moldau.Web.Schemas;
 
@@ -16,10 +16,7 @@ namespace Moldau.Web.Schemas;
 /// </summary>
 internal sealed class ConsoleSchemas
 {
-    /// <summary>How much a list decodes of each key or value. The page of a record decodes more.</summary>
-    private const int ListedBytesMax = 1024 * 1024,
-        ShownBytesMax = 8 * 1024 * 1024,
-        JsonBytesMax = 2 * ShownBytesMax;
+    private const int JsonBytesMax = 2 * RecordDeserializer.ShownBytesMax;
 
     /// <summary>The explanation for a console without a registry.</summary>
     public const string WhyUnchangeable =
@@ -85,17 +82,28 @@ internal sealed class ConsoleSchemas
     /// <summary>To call when records have arrived.</summary>
     public void OnFetched() => decoder.OnFetched();
 
-    /// <summary>Returns a record for a list. What cannot be decoded stays as it is.</summary>
-    public async ValueTask<PrintedRecord> DecodeAsync(PrintedRecord record)
-    {
-        DecodedPart key = await DecodeAsync(record.Partition.Topic, record.Key, record.Headers, isKey: true, ListedBytesMax),
-            value = await DecodeAsync(record.Partition.Topic, record.Value, record.Headers, isKey: false, ListedBytesMax);
-        return record with { Key = key.Text, HasJsonKey = key.IsJson, Value = value.Text, HasJsonValue = value.IsJson };
-    }
+    /// <inheritdoc cref="RecordDecoder.Decode(RegisteredSchema, NullableBytes)"/>
+    public DecodedPart Decode(RegisteredSchema schema, NullableBytes data) => decoder.Decode(schema, data);
 
-    /// <summary>Decodes a key or value for the page of its record.</summary>
-    public ValueTask<DecodedPart> DecodeAsync(string topic, NullableBytes data, RecordHeaders headers, bool isKey) =>
-        DecodeAsync(topic, data, headers, isKey, ShownBytesMax);
+    /// <summary>Decodes a key or value with the schema that it names, unless it has more bytes than a limit.</summary>
+    public async ValueTask<DecodedPart> DecodeAsync(string topic, NullableBytes data, RecordHeaders headers, bool isKey, int bytesMax)
+    {
+        if (!SchemaIdReader.TryRead(data, headers, isKey, out _, out _, out _))
+            return new DecodedPart(data);
+        if (data.Length > bytesMax)
+            return new DecodedPart(data, Problem: "it is too large");
+        if (outage is { } last && cluster.Time.GetElapsedTime(last.At) < PauseAfterFailure)
+            return new DecodedPart(data, Problem: last.Reason);
+        try
+        {
+            return await decoder.DecodeAsync(topic, data, headers, isKey, cluster.Cancellation);
+        }
+        catch (KafkaException e)
+        {
+            outage = new Outage(cluster.Time.GetTimestamp(), e.Message);
+            return new DecodedPart(data, Problem: e.Message);
+        }
+    }
 
     /// <summary>Returns a name for a schema that was found: its id, and a version that has it.</summary>
     /// <param name="id">The id.</param>
@@ -146,25 +154,6 @@ internal sealed class ConsoleSchemas
         catch (SchemaException e)
         {
             throw new KafkaException(ErrorCode.InvalidRecord, $"the schema of '{subject}' cannot be used: {e.Message}", e);
-        }
-    }
-
-    private async ValueTask<DecodedPart> DecodeAsync(string topic, NullableBytes data, RecordHeaders headers, bool isKey, int bytesMax)
-    {
-        if (!SchemaIdReader.TryRead(data, headers, isKey, out _, out _, out _))
-            return new DecodedPart(data);
-        if (data.Length > bytesMax)
-            return new DecodedPart(data, Problem: "it is too large");
-        if (outage is { } last && cluster.Time.GetElapsedTime(last.At) < PauseAfterFailure)
-            return new DecodedPart(data, Problem: last.Reason);
-        try
-        {
-            return await decoder.DecodeAsync(topic, data, headers, isKey, cluster.Cancellation);
-        }
-        catch (KafkaException e)
-        {
-            outage = new Outage(cluster.Time.GetTimestamp(), e.Message);
-            return new DecodedPart(data, Problem: e.Message);
         }
     }
 

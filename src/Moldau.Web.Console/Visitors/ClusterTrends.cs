@@ -1,9 +1,11 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Insight;
 using Moldau.Operations;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Groups;
+using Moldau.Operations.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
@@ -17,9 +19,10 @@ internal sealed class ClusterTrends(IScheduler scheduler)
     // Trends need no ages: a sample reads records only this close to the end, where markers of transactions may be all that is left.
     private const int MarkersMax = 100;
 
-    private const int GroupsMax = 1000,
-        BusyTopicsMax = 500,
-        SamplesMax = 180;
+    private const int GroupsMax = 1000;
+
+    /// <summary>The number of samples that a chart has at most.</summary>
+    public const int SamplesMax = 180;
 
     /// <summary>The time between two samples.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
@@ -29,23 +32,23 @@ internal sealed class ClusterTrends(IScheduler scheduler)
         LongestIdleTime = TimeSpan.FromMinutes(30);
 
     private readonly Lock gate = new();
-    private readonly Queue<Traffic> traffic = new();
     private readonly Queue<Sample> sizes = new();
     private readonly Dictionary<string, Queue<Sample>> lags = new(StringComparer.Ordinal);
-    private Traffic? latest;
     private long usedAt;
     private bool isMeasuring;
     private (long At, Dictionary<TopicPartition, long> Ends)? last;
 
-    /// <summary>Gets the records written in a second, the latest last.</summary>
-    public IReadOnlyList<Sample> RecordRates
-    {
-        get
-        {
-            lock (gate)
-                return [.. traffic.Select(static each => new Sample(each.TimeMs, each.All))];
-        }
-    }
+    /// <summary>Gets the records written in a second. Kafka's internal topics are not measured.</summary>
+    public TopicRates Records { get; } = new();
+
+    /// <summary>Gets the bytes that clients write in a second, as the brokers have averaged them over 30 to 60 seconds.</summary>
+    public TopicRates BytesIn { get; } = new();
+
+    /// <summary>Gets the same for the bytes that clients read.</summary>
+    public TopicRates BytesOut { get; } = new();
+
+    /// <summary>Gets a sentence about why the brokers do not tell these bytes to the reader; null if they do.</summary>
+    public string? WhyNoBytes { get; private set; }
 
     /// <summary>Gets the bytes in the log directories of all brokers, the latest last.</summary>
     public IReadOnlyList<Sample> DiskBytes
@@ -58,20 +61,6 @@ internal sealed class ClusterTrends(IScheduler scheduler)
     }
 
     private long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
-
-    /// <summary>Returns the records written to a topic in a second, the latest last. Internal topics are not measured.</summary>
-    public IReadOnlyList<Sample> RatesOf(string topic)
-    {
-        lock (gate)
-            return [.. traffic.SelectMany(each => each.Of(topic))];
-    }
-
-    /// <summary>Returns the records that are written to a topic in a second now; null if that is unknown.</summary>
-    public double? RateOf(string topic)
-    {
-        lock (gate)
-            return Sample.Latest(latest?.Of(topic) ?? [], scheduler.Time.GetUtcNow());
-    }
 
     /// <summary>Returns the lag of a group in records, the latest last.</summary>
     public IReadOnlyList<Sample> LagsOf(string group)
@@ -105,6 +94,7 @@ internal sealed class ClusterTrends(IScheduler scheduler)
                 try
                 {
                     await MeasureRecordsAsync(cluster);
+                    await MeasureBytesAsync(cluster);
                     await MeasureGroupsAsync(cluster);
                     await MeasureDisksAsync(cluster);
                 }
@@ -148,12 +138,31 @@ internal sealed class ClusterTrends(IScheduler scheduler)
         if (last is { } before)
         {
             double seconds = Math.Max(scheduler.Time.GetElapsedTime(before.At, now).TotalSeconds, 1e-3);
-            Traffic measured = TrafficOf(before.Ends, ends, seconds);
-            lock (gate)
-                Add(traffic, latest = measured);
+            Records.Add(NowMs, RatesOf(before.Ends, ends, seconds));
         }
 
         last = (now, ends);
+    }
+
+    private async Task MeasureBytesAsync(IClusterAccess cluster)
+    {
+        ClusterDescription described = await cluster.Admin.Cluster.DescribeAsync(cluster.Cancellation);
+        ClusterInsight insight = await InsightReader.ReadAsync(cluster, described, InsightParts.Partitions, cluster.Timeout);
+        WhyNoBytes = new ClusterInsight([], [.. insight.Silent.Where(static each => each.Cause != SilenceCause.NoAnswer)]).Gaps
+            is [var why, ..]
+            ? why
+            : null;
+        // Without one of the brokers, the lines would fall.
+        if (insight.Reports.Count < described.Brokers.Count)
+            return;
+        BytesIn.Add(
+            NowMs,
+            insight.Partitions.AggregateBy(static each => each.Topic, 0.0, static (sum, each) => sum + each.PerSecond.BytesIn)
+        );
+        BytesOut.Add(
+            NowMs,
+            insight.Partitions.AggregateBy(static each => each.Topic, 0.0, static (sum, each) => sum + each.PerSecond.BytesOut)
+        );
     }
 
     private async Task MeasureGroupsAsync(IClusterAccess cluster)
@@ -198,29 +207,19 @@ internal sealed class ClusterTrends(IScheduler scheduler)
     }
 
     // A topic that was created or deleted meanwhile does not count: its records are not of this interval only.
-    private Traffic TrafficOf(Dictionary<TopicPartition, long> before, Dictionary<TopicPartition, long> after, double seconds)
-    {
-        KeyValuePair<string, double>[] rates =
-        [
-            .. after
-                .Where(end => end.Value > before.GetValueOrDefault(end.Key, long.MaxValue))
-                .AggregateBy(static end => end.Key.Topic, 0.0, (sum, end) => sum + (end.Value - before[end.Key]) / seconds)
-                .OrderByDescending(static topic => topic.Value),
-        ];
-        return new Traffic(NowMs, rates.Sum(static topic => topic.Value), rates.Take(BusyTopicsMax).ToDictionary());
-    }
+    private static IEnumerable<KeyValuePair<string, double>> RatesOf(
+        Dictionary<TopicPartition, long> before,
+        Dictionary<TopicPartition, long> after,
+        double seconds
+    ) =>
+        after
+            .Where(end => end.Value > before.GetValueOrDefault(end.Key, long.MaxValue))
+            .AggregateBy(static end => end.Key.Topic, 0.0, (sum, end) => sum + (end.Value - before[end.Key]) / seconds);
 
-    private static void Add<T>(Queue<T> samples, T sample)
+    private static void Add(Queue<Sample> samples, Sample sample)
     {
         if (samples.Count == SamplesMax)
             samples.Dequeue();
         samples.Enqueue(sample);
-    }
-
-    private sealed record Traffic(long TimeMs, double All, Dictionary<string, double> Busiest)
-    {
-        // A topic that is not among the busiest was idle, unless there were too many.
-        public Sample[] Of(string topic) =>
-            Busiest.TryGetValue(topic, out double rate) || Busiest.Count < BusyTopicsMax ? [new Sample(TimeMs, rate)] : [];
     }
 }

@@ -239,6 +239,29 @@ public sealed class TableCommandTests(TablesNode node) : IClassFixture<TablesNod
         Assert.Equal(HttpStatusCode.Forbidden, (await eve.OpenAsync($"table?name={topic}")).Status);
     }
 
+    [Fact]
+    public async Task The_console_pauses_resumes_and_retries_a_table_for_those_who_may_change_it()
+    {
+        string topic = await node.TopicWithAsync("""{"id":1}""");
+        (await node.CreateAsync(topic)).Succeeded();
+        (await node.RunAsync("acl", "add", "bob", "read", "topic:_moldau_table*")).Succeeded();
+        using Browser admin = new(node.ConsoleUrl, "admin"),
+            bob = new(node.ConsoleUrl, "bob");
+        await admin.LogInAsync(TablesNode.Password);
+        await bob.LogInAsync(TablesNode.Password);
+        Assert.Contains("action=\"pause-table\"", await bob.PageAsync($"table?name={topic}"), StringComparison.Ordinal);
+        foreach (string action in new[] { "pause-table", "resume-table", "retry-table" })
+            Assert.Equal(HttpStatusCode.Forbidden, (await bob.ActAsync(action, ("name", topic))).Status);
+
+        Assert.Matches("(?s)Resume.*State paused.*pause by User:admin", await ActAsync("pause-table"));
+        Assert.Equal(HttpStatusCode.Conflict, (await admin.ActAsync("retry-table", ("name", topic))).Status);
+        Assert.Contains("resume by User:admin", await ActAsync("resume-table"), StringComparison.Ordinal);
+        Assert.Contains("retry by User:admin", await ActAsync("retry-table"), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.NotFound, (await admin.ActAsync("pause-table", ("name", "none"))).Status);
+
+        async Task<string> ActAsync(string action) => PageText.Of((await admin.ActAsync(action, ("name", topic))).Page);
+    }
+
     private static IEnumerable<string?> ColumnsOf(JsonElement table) =>
         table.GetProperty("columns").EnumerateArray().Select(static column => column.GetProperty("name").GetString());
 

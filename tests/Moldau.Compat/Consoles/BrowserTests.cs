@@ -64,6 +64,7 @@ public sealed class BrowserTests
                     ["brokers"] = "Log directories",
                     ["broker?id=1"] = "From its configuration",
                     ["reassignments"] = "No partition is being moved",
+                    ["backup"] = "keeps a backup",
                     ["groups"] = "billing",
                     ["group?id=billing"] = "Reset its offsets",
                     ["offsets?id=billing&to=beginning"] = "Reset them",

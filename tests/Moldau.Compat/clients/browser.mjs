@@ -60,8 +60,7 @@ for (const look of [{ name: 'light', size: [1280, 800] }, { name: 'dark', size: 
     place = action.form
     await page.goto(url + action.page)
     const form = page.locator(`form[action="${action.form}"]`).first()
-    const summary = page.locator('details', { has: form }).locator('summary').first()
-    if (await summary.count()) await summary.click()
+    await page.locator(`[popovertarget="${await page.locator('[popover]', { has: form }).getAttribute('id')}"]`).first().click()
     for (const [name, value] of Object.entries(action.fields)) await form.locator(`[name="${name}"]`).fill(value)
     await form.locator('button').click()
     await check(action.shows)

@@ -1,0 +1,64 @@
+using System.Text;
+using Moldau.Web.Records;
+
+namespace Moldau.Web.Tests;
+
+public sealed class FieldConditionTests
+{
+    private const string Order = """
+        {"note":{"id":1},"id":9223372036854775807,"total":12.50,"paid":true,"coupon":null,"count":"42","at":"2026-01-31T09:55",
+         "customer":{"city":"Plze\u0148","name":"Salt and Pepper"},"a.b":1,"key":"own","items":[{"tags":[]},{"sku":"x","tags":["new",7]}]}
+        """;
+
+    [Theory]
+    [InlineData("total")]
+    [InlineData("total = 12.5 and total == 1.25e1 AND value.total>=12.5 and $.total<13")]
+    [InlineData("id = 9223372036854775807 and id > 9223372036854775806")]
+    [InlineData("paid = true and coupon = null and coupon and customer != null")]
+    [InlineData("count = 42 and count = \"42\" and count > 9")]
+    [InlineData("at >= 2026-01-31 and at < '2026-02'")]
+    [InlineData("customer.city = Plzeň and customer.city ~ LZE")]
+    [InlineData("customer.name = \"Salt and Pepper\"")]
+    [InlineData("[\"a.b\"] = 1 and value.key = own")]
+    [InlineData("items[1].sku = x and items[*].tags[*] = 7")]
+    public void A_value_meets_conditions_on_its_fields(string conditions) =>
+        Assert.All(FieldCondition.Parse(conditions), static each => Assert.True(each.IsMetBy(Encoding.UTF8.GetBytes(Order))));
+
+    [Theory]
+    [InlineData("id = 9223372036854775806")]
+    [InlineData("id = 1")]
+    [InlineData("city")]
+    [InlineData("missing != 1")]
+    [InlineData("total = \"12.50\"")]
+    [InlineData("paid = 'true'")]
+    [InlineData("total.cents")]
+    [InlineData("customer.city = plzeň")]
+    [InlineData("customer.city > 1")]
+    [InlineData("items[0].sku")]
+    [InlineData("items.sku")]
+    public void A_value_fails_a_condition_on_another_field_type_or_content(string condition) =>
+        Assert.False(Assert.Single(FieldCondition.Parse(condition)).IsMetBy(Encoding.UTF8.GetBytes(Order)));
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("a=1")]
+    [InlineData("{\"b\":[1,")]
+    [InlineData("{a:1}")]
+    [InlineData("{\"a\":\"\\ud800\"}")]
+    public void Data_that_is_no_JSON_has_no_fields(string data) =>
+        Assert.False(FieldCondition.Parse("a != 2")[0].IsMetBy(Encoding.UTF8.GetBytes(data)));
+
+    [Theory]
+    [InlineData("total >")]
+    [InlineData("total = 1 and")]
+    [InlineData("total = 1 or paid")]
+    [InlineData("total === 1")]
+    [InlineData("name = Salt Pepper")]
+    [InlineData("name = \"open")]
+    [InlineData("name = \"\\x\"")]
+    [InlineData("items[-1]")]
+    [InlineData("items[99999999999]")]
+    [InlineData("= 1")]
+    public void An_invalid_condition_is_refused(string conditions) =>
+        Assert.Equal(400, Assert.Throws<PageException>(() => FieldCondition.Parse(conditions)).Status);
+}
