@@ -11,28 +11,60 @@ internal sealed class BlockingThreads(int threadsMax, Action<ThreadStart>? start
 {
     private const int IdleMs = 10_000;
 
-    private readonly object gate = new();
+    [ThreadStatic]
+    private static BlockingThreads? current;
+
+    private readonly Lock gate = new();
     private readonly Queue<WorkItem> queue = new();
+
+    // The thread that has slept least is woken first: its caches are warm, and the others end.
+    private readonly List<AutoResetEvent> idle = new(threadsMax);
     private int threads;
-    private int idle;
 
     /// <summary>Queues work. The task completes on the thread pool.</summary>
     public Task Run(Action work)
     {
         WorkItem item = new(work);
+        AutoResetEvent? sleeper = null;
+        bool needsThread = false;
         lock (gate)
         {
             Invariant.That(queue.Count < TransportLimits.BlockingQueue);
             queue.Enqueue(item);
-            if (idle >= queue.Count || threads == threadsMax)
+            if (idle.Count > 0)
             {
-                Monitor.Pulse(gate);
-                return item.Done.Task;
+                sleeper = idle[^1];
+                idle.RemoveAt(idle.Count - 1);
             }
-
-            threads++;
+            else if (threads < threadsMax)
+                (needsThread, threads) = (true, threads + 1);
         }
 
+        // Not with the lock, which the thread needs at once.
+        sleeper?.Set();
+        if (needsThread)
+            AddThread();
+        return item.Done.Task;
+    }
+
+    /// <summary>Runs work at once if the caller is on one of these threads, and otherwise queues it.</summary>
+    public Task RunInPlace(Action work)
+    {
+        if (current != this)
+            return Run(work);
+        try
+        {
+            work();
+            return Task.CompletedTask;
+        }
+        catch (Exception failure)
+        {
+            return Task.FromException(failure);
+        }
+    }
+
+    private void AddThread()
+    {
         try
         {
             (start ?? Start)(() => Work(mayIdle: true));
@@ -45,15 +77,15 @@ internal sealed class BlockingThreads(int threadsMax, Action<ThreadStart>? start
             ThreadPool.UnsafeQueueUserWorkItem(static self => self.Work(mayIdle: false), this, preferLocal: false);
 #pragma warning restore RS0030
         }
-
-        return item.Done.Task;
     }
 
     private static void Start(ThreadStart work) => new Thread(work) { IsBackground = true, Name = "moldau-blocking" }.UnsafeStart();
 
     private void Work(bool mayIdle)
     {
-        while (Take(mayIdle) is { } item)
+        using AutoResetEvent? alarm = mayIdle ? new AutoResetEvent(false) : null;
+        current = mayIdle ? this : null;
+        while (Take(alarm) is { } item)
         {
             try
             {
@@ -68,28 +100,39 @@ internal sealed class BlockingThreads(int threadsMax, Action<ThreadStart>? start
         }
     }
 
-    // A thread of the pool does not wait for more work.
-    private WorkItem? Take(bool mayIdle)
+    // A thread of the pool has no alarm, and does not wait for more work.
+    private WorkItem? Take(AutoResetEvent? alarm)
     {
-        lock (gate)
+        while (true)
         {
-            while (true)
+            lock (gate)
             {
                 if (queue.TryDequeue(out WorkItem? item))
                     return item;
-                if (mayIdle)
+                if (alarm is null)
                 {
-                    idle++;
-                    bool woken = Monitor.Wait(gate, IdleMs);
-                    idle--;
-                    if (woken || queue.Count > 0)
-                        continue;
+                    threads--;
+                    return null;
                 }
 
-                threads--;
-                return null;
+                idle.Add(alarm);
             }
+
+            if (!alarm.WaitOne(IdleMs) && !WasChosen(alarm))
+                alarm = null;
         }
+    }
+
+    // Called after a timeout. If the thread has been chosen meanwhile, its alarm is about to be set, and must not be disposed before.
+    private bool WasChosen(AutoResetEvent alarm)
+    {
+        lock (gate)
+        {
+            if (idle.Remove(alarm))
+                return false;
+        }
+
+        return alarm.WaitOne();
     }
 
     private sealed record WorkItem(Action Work)

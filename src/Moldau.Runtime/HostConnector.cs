@@ -11,22 +11,28 @@ namespace Moldau.Protocol.Transport;
 /// <param name="resolve">Returns the addresses of a host.</param>
 internal sealed class HostConnector(Func<string, CancellationToken, Task<IPAddress[]>> resolve)
 {
+    private readonly BlockingThreads connecting = new(TransportLimits.ConnectingThreads);
     private readonly ConcurrentDictionary<string, IPAddress> silent = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, int> severalAddresses = new(StringComparer.Ordinal);
 
+    /// <summary>Opens a connection.</summary>
+    /// <param name="host">The name or address.</param>
+    /// <param name="port">The port.</param>
+    /// <param name="cancellation">Ends the attempts.</param>
+    /// <param name="isPolled">Whether the socket is for a <see cref="PollLoop"/>.</param>
     /// <exception cref="SocketException">The host is unknown, or refuses the connection at all addresses.</exception>
-    public async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellation)
+    public async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellation, bool isPolled = false)
     {
         IPAddress[] addresses = IPAddress.TryParse(host, out IPAddress? single) ? [single] : await resolve(host, cancellation);
         if (addresses.Length == 0)
             throw new SocketException((int)SocketError.HostNotFound);
         if (addresses.Length == 1)
-            return await ConnectAsync(addresses[0], port, cancellation);
+            return await ConnectAsync(addresses[0], port, isPolled, cancellation);
         if (severalAddresses.Count >= TransportLimits.SilentHosts)
             severalAddresses.Clear();
         severalAddresses[host] = addresses.Length;
         int first = silent.TryGetValue(host, out IPAddress? last) ? Array.IndexOf(addresses, last) + 1 : 0;
-        return await ConnectFirstAsync(host, [.. addresses[first..], .. addresses[..first]], port, cancellation);
+        return await ConnectFirstAsync(host, [.. addresses[first..], .. addresses[..first]], port, isPolled, cancellation);
     }
 
     /// <summary>
@@ -40,7 +46,13 @@ internal sealed class HostConnector(Func<string, CancellationToken, Task<IPAddre
         return () => Remember(host, address);
     }
 
-    private async Task<Socket> ConnectFirstAsync(string host, IPAddress[] addresses, int port, CancellationToken cancellation)
+    private async Task<Socket> ConnectFirstAsync(
+        string host,
+        IPAddress[] addresses,
+        int port,
+        bool isPolled,
+        CancellationToken cancellation
+    )
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         List<Task<Socket>> attempts = [];
@@ -49,7 +61,7 @@ internal sealed class HostConnector(Func<string, CancellationToken, Task<IPAddre
             for (int next = 0; ; )
             {
                 if (next < addresses.Length)
-                    attempts.Add(ConnectAsync(addresses[next++], port, ended.Token));
+                    attempts.Add(ConnectAsync(addresses[next++], port, isPolled, ended.Token));
                 TimeSpan patience = next < addresses.Length ? TransportLimits.SilentAddressTime : Timeout.InfiniteTimeSpan;
                 Task<Socket> done;
                 try
@@ -95,13 +107,16 @@ internal sealed class HostConnector(Func<string, CancellationToken, Task<IPAddre
         }
     }
 
-    private static async Task<Socket> ConnectAsync(IPAddress address, int port, CancellationToken cancellation)
+    private async Task<Socket> ConnectAsync(IPAddress address, int port, bool isPolled, CancellationToken cancellation)
     {
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             KeepAlive(socket);
-            await socket.ConnectAsync(address, port, cancellation);
+            if (isPolled)
+                await ConnectUnwatchedAsync(socket, new IPEndPoint(address, port), cancellation);
+            else
+                await socket.ConnectAsync(address, port, cancellation);
             return socket;
         }
         catch
@@ -109,6 +124,22 @@ internal sealed class HostConnector(Func<string, CancellationToken, Task<IPAddre
             socket.Dispose();
             throw;
         }
+    }
+
+    // After an asynchronous call the runtime watches a socket for good, and its thread would be woken beside the loop for each response.
+    private async Task ConnectUnwatchedAsync(Socket socket, IPEndPoint address, CancellationToken cancellation)
+    {
+        try
+        {
+            await using (cancellation.UnsafeRegister(static socket => ((Socket)socket!).Dispose(), socket))
+                await connecting.Run(() => socket.Connect(address));
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException && cancellation.IsCancellationRequested)
+        {
+            // Closing the socket has ended the call.
+        }
+
+        cancellation.ThrowIfCancellationRequested();
     }
 
     /// <summary>

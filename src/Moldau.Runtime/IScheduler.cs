@@ -34,6 +34,15 @@ public interface IScheduler
     Task RunBlockingOn(string device, Action work) => RunBlocking(work);
 
     /// <summary>
+    /// Runs a loop as <see cref="Start"/> does, but begins it on a thread of a device. It stays there while it only waits in
+    /// <see cref="RunInPlaceOn"/>, so that one wake-up serves many rounds of work.
+    /// </summary>
+    internal Task StartOn(string device, string name, Func<Task> loop) => Start(name, loop);
+
+    /// <summary>Runs blocking work as <see cref="RunBlockingOn"/> does, or at once if the caller is on a thread of the device.</summary>
+    internal Task RunInPlaceOn(string device, Action work) => RunBlockingOn(device, work);
+
+    /// <summary>
     /// Runs blocking work as <see cref="RunBlockingOn"/> does, and blocks the caller until it has ended, but not for longer than a time.
     /// Returns false if the work continues. Simulation runs the work in place, since it has one thread.
     /// </summary>

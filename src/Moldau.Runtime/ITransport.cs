@@ -8,6 +8,12 @@ public interface ITransport
     /// <summary>Opens a connection. Throws <see cref="IOException"/> if the connection cannot be established.</summary>
     ValueTask<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation);
 
+    /// <summary>
+    /// Gets the same network with outgoing connections that the threads of accepted connections serve, where there are such threads. They
+    /// are for the data path: a disk that hangs can delay and close them.
+    /// </summary>
+    internal ITransport OnLoops => this;
+
     /// <summary>Returns the IP addresses of a host, given by name or address; empty when the name cannot be resolved. Blocking.</summary>
     IReadOnlyList<IPAddress> AddressesOf(string host) => IPAddress.TryParse(host, out IPAddress? address) ? [address] : [];
 

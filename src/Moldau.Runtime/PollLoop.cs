@@ -7,7 +7,8 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// An event loop on its own thread: waits for many connections (epoll) and serves those that are ready one after the other, on its own
-/// stack. There is one per processor, for the life of the process. Code that runs on it must not block.
+/// stack, and then the code that was posted to it. There is one per processor, for the life of the process. Code that runs on it must not
+/// block.
 /// </summary>
 internal sealed partial class PollLoop
 {
@@ -15,6 +16,7 @@ internal sealed partial class PollLoop
         Add = 1,
         Interrupted = 4;
     private const uint OnChange = 1u << 31;
+    private const long AlarmId = 0;
 
     // A wait that takes longer has waited for events. The others have found them.
     private static readonly long LongestLook = Stopwatch.Frequency / 20_000;
@@ -35,8 +37,8 @@ internal sealed partial class PollLoop
     private readonly CallBatch receives,
         sends;
     private readonly SafeFileHandle handle;
+    private readonly LoopQueue posted = new();
     private long lastId;
-    private readonly Queue<(Readiness Turn, long DataSince)> yielded = new();
     private long putOffSince,
         turnSince,
         roundSince,
@@ -57,10 +59,21 @@ internal sealed partial class PollLoop
         handle = new SafeFileHandle(Create(CloseOnExec), ownsHandle: true);
         if (handle.IsInvalid)
             throw new IOException($"epoll_create1 failed: {Marshal.GetLastPInvokeErrorMessage()}");
+        Subscribe(posted.Alarm, SocketEvents.Readable, AlarmId);
+        Context = new LoopContext(this);
         receives = new CallBatch(ring, SocketOperation.Receive);
         sends = new CallBatch(ring, SocketOperation.Send);
         new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
     }
+
+    /// <summary>Gets the loop of the calling thread; null if it runs none.</summary>
+    public static PollLoop? Current => current;
+
+    /// <summary>Gets what ends the waits that begin on this loop.</summary>
+    public LoopContext Context { get; }
+
+    /// <summary>Gets whether the loop takes code that has waited on another one.</summary>
+    public bool HasRoomForOthers => posted.Count < TransportLimits.PostedForOthers && !isAbandoned;
 
     /// <summary>Gets whether small receives and sends may go through io_uring.</summary>
     public bool UsesIoUring { get; }
@@ -72,7 +85,7 @@ internal sealed partial class PollLoop
     public static TimeSpan WaitTime => current is { } loop ? Stopwatch.GetElapsedTime(loop.dataSince) : TimeSpan.Zero;
 
     /// <summary>Gets the number of connections that wait for the thread, as far as it knows them. Any thread.</summary>
-    public int Waiting => Volatile.Read(ref eventsLeft) + receives.Left + yielded.Count;
+    public int Waiting => Volatile.Read(ref eventsLeft) + receives.Left + posted.Count;
 
     /// <summary>
     /// Sets <paramref name="turn"/> after the calling thread has served its other connections. Returns false if the thread runs no loop.
@@ -81,18 +94,27 @@ internal sealed partial class PollLoop
     {
         if (current is not { } loop)
             return false;
-        loop.yielded.Enqueue((turn, loop.dataSince));
+        loop.Post(new PostedWork(static turn => ((Readiness)turn!).Set(), turn, loop.dataSince));
         return true;
     }
 
     /// <summary>Implements <see cref="IConnection.TryPutOff"/>.</summary>
-    public static bool TryPutOff(IPutOff work)
+    public static bool TryPutOff(IPutOff work) => current is { servesMany: true } && TryDefer(work);
+
+    /// <summary>
+    /// Defers work until the calling thread has served what is ready, but not for long. Returns false if the thread runs no loop.
+    /// </summary>
+    public static bool TryDefer(IPutOff work)
     {
-        if (current is not { servesMany: true } loop)
+        if (current is not { } loop)
             return false;
-        if (loop.putOff.Count == 0)
-            loop.putOffSince = Stopwatch.GetTimestamp();
-        loop.putOff.Enqueue(work);
+        lock (loop.putOff)
+        {
+            if (loop.putOff.Count == 0)
+                loop.putOffSince = Stopwatch.GetTimestamp();
+            loop.putOff.Enqueue(work);
+        }
+
         return true;
     }
 
@@ -137,14 +159,23 @@ internal sealed partial class PollLoop
     {
         long id = Interlocked.Increment(ref lastId);
         watched[id] = connection;
-        Span<byte> wanted = stackalloc byte[EventBytes];
-        wanted.Clear();
-        MemoryMarshal.Write(wanted, (uint)(SocketEvents.Readable | SocketEvents.Writable | SocketEvents.PeerClosed) | OnChange);
-        MemoryMarshal.Write(wanted[(EventBytes - sizeof(long))..], id);
-        if (Control(handle, Add, socket, ref MemoryMarshal.GetReference(wanted)) == 0)
+        try
+        {
+            Subscribe(socket, SocketEvents.Readable | SocketEvents.Writable | SocketEvents.PeerClosed, id);
             return id;
-        watched.TryRemove(id, out _);
-        throw new IOException($"epoll_ctl failed: {Marshal.GetLastPInvokeErrorMessage()}");
+        }
+        catch (IOException)
+        {
+            Forget(id);
+            throw;
+        }
+    }
+
+    /// <summary>Runs code on the loop, or on the thread pool if the loop has been abandoned. Any thread.</summary>
+    public void Post(PostedWork work)
+    {
+        if (!posted.TryAdd(work))
+            work.RunOnPool();
     }
 
     /// <summary>Removes a closed connection. Events that are still on their way are ignored.</summary>
@@ -163,13 +194,17 @@ internal sealed partial class PollLoop
 
     /// <summary>
     /// Closes all connections, because the thread is blocked. It ends when it is free again. Requests that have been received, and are not
-    /// answered, are only known to the thread, so that the connections cannot continue on another one.
+    /// answered, are only known to the thread, so that the connections cannot continue on another one. The thread pool takes
+    /// what else waits for the thread, which may belong to the connections of other loops.
     /// </summary>
     public void Abandon()
     {
         isAbandoned = true;
         foreach (PolledConnection connection in watched.Values)
             connection.Abort();
+        posted.Close();
+        while (TakePutOff() is { } work)
+            Post(new PostedWork(static work => ((IPutOff)work!).Run(), work));
     }
 
     /// <summary>Starts the clock for <see cref="TurnTime"/> when the thread turns to another connection.</summary>
@@ -179,6 +214,16 @@ internal sealed partial class PollLoop
         dataSince = arrivedAt;
     }
 
+    private void Subscribe(SafeHandle source, SocketEvents kinds, long id)
+    {
+        Span<byte> wanted = stackalloc byte[EventBytes];
+        wanted.Clear();
+        MemoryMarshal.Write(wanted, (uint)kinds | OnChange);
+        MemoryMarshal.Write(wanted[(EventBytes - sizeof(long))..], id);
+        if (Control(handle, Add, source, ref MemoryMarshal.GetReference(wanted)) != 0)
+            throw new IOException($"epoll_ctl failed: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
     private void Run()
     {
         current = this;
@@ -186,53 +231,76 @@ internal sealed partial class PollLoop
         roundSince = Stopwatch.GetTimestamp();
         while (!isAbandoned)
         {
-            long waitSince = Stopwatch.GetTimestamp();
-            isWaiting = true;
-            int ready = Wait(handle, ref events[0], TransportLimits.EventsPerWait, yielded.Count > 0 ? 0 : -1);
-            isWaiting = false;
-            Invariant.That(ready >= 0 || Marshal.GetLastPInvokeError() == Interrupted);
-            BeginRound(waitSince);
-            int next = yielded.Count;
-            servesMany = ready + next > 1;
-            if (servesMany)
-                receives.Open();
-            for (int i = 0; i < ready; i++)
-            {
-                eventsLeft = ready - i - 1;
-                Span<byte> occurred = events.AsSpan(i * EventBytes, EventBytes);
-                if (
-                    watched.TryGetValue(MemoryMarshal.Read<long>(occurred[(EventBytes - sizeof(long))..]), out PolledConnection? connection)
-                )
-                    connection.OnEvents((SocketEvents)MemoryMarshal.Read<uint>(occurred));
-            }
-
-            receives.Run();
-            for (; next > 0; next--)
-            {
-                (Readiness turn, long since) = yielded.Dequeue();
-                BeginTurn();
-                dataSince = since;
-                turn.Set();
-            }
-
+            int ready = WaitForEvents();
+            int earlier = posted.Count;
+            servesMany = ready + earlier > 1;
+            ServeConnections(ready);
+            RunPosted(earlier);
             RunPutOff();
 
             // Gives clients that were woken on this processor time to send their next requests, so that those are served together.
             // Otherwise the first request takes the processor from the other clients.
-            if (servesMany)
+            if (ready > 1)
                 Thread.Yield();
         }
 
-        EndAbandoned();
+        current = null;
+        RunPutOff();
     }
 
-    // What still waits for the thread finds its connection closed, and ends. It must not wait for the thread again.
-    private void EndAbandoned()
+    // Returns the number of connections that are ready, whose events are the first ones.
+    private int WaitForEvents()
     {
-        current = null;
-        while (yielded.TryDequeue(out (Readiness Turn, long DataSince) waiting))
-            waiting.Turn.Set();
-        RunPutOff();
+        long waitSince = Stopwatch.GetTimestamp();
+        isWaiting = true;
+        int ready = Wait(handle, ref events[0], TransportLimits.EventsPerWait, posted.BeginSleep() ? -1 : 0);
+        posted.EndSleep();
+        isWaiting = false;
+        Invariant.That(ready >= 0 || Marshal.GetLastPInvokeError() == Interrupted);
+        BeginRound(waitSince);
+        for (int i = 0; i < ready; i++)
+        {
+            if (IdOf(i) == AlarmId)
+                EventAt(--ready).CopyTo(EventAt(i));
+        }
+
+        return Math.Max(0, ready);
+    }
+
+    private Span<byte> EventAt(int index) => events.AsSpan(index * EventBytes, EventBytes);
+
+    private long IdOf(int index) => MemoryMarshal.Read<long>(EventAt(index)[(EventBytes - sizeof(long))..]);
+
+    private void ServeConnections(int ready)
+    {
+        if (ready > 1)
+            receives.Open();
+        for (int i = 0; i < ready; i++)
+        {
+            eventsLeft = ready - i - 1;
+            if (watched.TryGetValue(IdOf(i), out PolledConnection? connection))
+                connection.OnEvents((SocketEvents)MemoryMarshal.Read<uint>(EventAt(i)));
+        }
+
+        receives.Run();
+    }
+
+    // What this round has posted runs in it only while the round is short, so that code which posts itself does not starve connections.
+    private void RunPosted(int earlier)
+    {
+        while (
+            posted.Count > 0
+            && (earlier-- > 0 || Stopwatch.GetElapsedTime(roundSince) <= TransportLimits.LongestTurn)
+            && posted.TryTake(out PostedWork work)
+        )
+        {
+            servesMany |= posted.Count > 0;
+            BeginTurn();
+            if (work.DataSince != 0)
+                dataSince = work.DataSince;
+            work.Callback(work.State);
+            RunDue();
+        }
     }
 
     // What a wait finds at once has arrived while the thread served others: on average in the middle of that time.
@@ -254,10 +322,16 @@ internal sealed partial class PollLoop
         {
             if (putOff.Count > 1)
                 sends.Open();
-            while (putOff.TryDequeue(out IPutOff? work))
+            while (TakePutOff() is { } work)
                 work.Run();
             sends.Run();
         }
+    }
+
+    private IPutOff? TakePutOff()
+    {
+        lock (putOff)
+            return putOff.TryDequeue(out IPutOff? work) ? work : null;
     }
 
     [LibraryImport("libc", EntryPoint = "epoll_create1", SetLastError = true)]

@@ -7,7 +7,9 @@ namespace Moldau.Protocol.Transport;
 /// <remarks>
 /// One timer serves all waits. A delay that is cancelled whenever the loop is woken earlier would throw an exception each time.
 /// </remarks>
-internal sealed class Signal(TimeProvider time) : IDisposable
+/// <param name="time">The clock.</param>
+/// <param name="isOnLoops">Whether the loop never blocks, and so continues on socket threads (<see cref="LoopWaits.OnLoop(Task)"/>).</param>
+internal sealed class Signal(TimeProvider time, bool isOnLoops = false) : IDisposable
 {
     private static readonly TimeSpan LongestTimer = TimeSpan.FromMilliseconds(int.MaxValue);
 
@@ -60,7 +62,7 @@ internal sealed class Signal(TimeProvider time) : IDisposable
             SetTimer(timeout);
         }
 
-        await woken;
+        await (isOnLoops ? woken.OnLoop() : woken);
         lock (gate)
             return Take();
     }

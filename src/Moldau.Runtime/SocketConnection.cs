@@ -17,13 +17,6 @@ internal sealed class SocketConnection : TcpConnection
         send = new SocketSend(socket, bytes, buffers, disk);
     }
 
-    /// <summary>Gets what is called if the server does not answer; null if the host has no other address.</summary>
-    public Action? Silent { get; init; }
-
-    public override bool HasOtherAddresses => Silent is not null;
-
-    public override void MarkSilent() => Silent?.Invoke();
-
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public override async ValueTask WaitReadableAsync(CancellationToken cancellation)
     {

@@ -4,9 +4,9 @@ using System.Net.Sockets;
 namespace Moldau.Protocol.Transport;
 
 /// <summary>
-/// TCP over sockets. On Linux, accepted connections are served by a <see cref="PollLoop"/>. All other connections use the runtime's
-/// asynchronous sockets. With <see cref="InlineCompletions"/> their continuations run on a socket thread too. Code that runs there must not
-/// block.
+/// TCP over sockets. On Linux, accepted connections and those of followers are served by a <see cref="PollLoop"/>. All other
+/// connections use the runtime's asynchronous sockets. With <see cref="InlineCompletions"/> their continuations run on a socket thread too.
+/// Code that runs there must not block.
 /// </summary>
 public sealed class SocketTransport : ITransport
 {
@@ -54,20 +54,11 @@ public sealed class SocketTransport : ITransport
     /// <inheritdoc/>
     public int WaitingConnections => Loops.Waiting;
 
+    ITransport ITransport.OnLoops => OperatingSystem.IsLinux() ? new PolledTransport(this) : this;
+
     /// <inheritdoc/>
-    public async ValueTask<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation)
-    {
-        try
-        {
-            Socket socket = await hosts.ConnectAsync(host, port, cancellation);
-            return new SocketConnection(socket, buffers) { Silent = hosts.MarkerOf(host, socket) };
-        }
-        catch (Exception e) when (e is SocketException or ArgumentException)
-        {
-            // Metadata from a server that is not a broker can contain invalid host names and ports.
-            throw new IOException($"cannot connect to {host}:{port}: {e.Message.TrimEnd('.')}", e);
-        }
-    }
+    public ValueTask<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation) =>
+        ConnectAsync(host, port, isPolled: false, cancellation);
 
     /// <inheritdoc/>
     public IListener Listen(string host, int port)
@@ -109,6 +100,24 @@ public sealed class SocketTransport : ITransport
         catch (Exception e) when (e is SocketException or ArgumentException)
         {
             return [];
+        }
+    }
+
+    private async ValueTask<IConnection> ConnectAsync(string host, int port, bool isPolled, CancellationToken cancellation)
+    {
+        Socket? socket = null;
+        try
+        {
+            socket = await hosts.ConnectAsync(host, port, cancellation, isPolled);
+            return isPolled
+                ? new PolledConnection(socket, buffers, Loops.Next(), disk: null) { Silent = hosts.MarkerOf(host, socket) }
+                : new SocketConnection(socket, buffers) { Silent = hosts.MarkerOf(host, socket) };
+        }
+        catch (Exception e) when (e is SocketException or ArgumentException or IOException)
+        {
+            socket?.Dispose();
+            // Metadata from a server that is not a broker can contain invalid host names and ports.
+            throw new IOException($"cannot connect to {host}:{port}: {e.Message.TrimEnd('.')}", e);
         }
     }
 
@@ -160,5 +169,13 @@ public sealed class SocketTransport : ITransport
             return address;
         IPAddress[] found = Dns.GetHostAddresses(host);
         return Array.Find(found, candidate => candidate.AddressFamily == AddressFamily.InterNetwork) ?? found[0];
+    }
+
+    private sealed class PolledTransport(SocketTransport sockets) : ITransport
+    {
+        public ValueTask<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation) =>
+            sockets.ConnectAsync(host, port, isPolled: true, cancellation);
+
+        public IListener Listen(string host, int port) => sockets.Listen(host, port);
     }
 }

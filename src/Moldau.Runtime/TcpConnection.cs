@@ -15,7 +15,10 @@ internal abstract class TcpConnection(Socket socket) : IConnection
 
     public long SentBytes => Volatile.Read(ref sentBytes);
 
-    public virtual bool HasOtherAddresses => false;
+    /// <summary>Gets what is called if the server does not answer; null if the host has no other address.</summary>
+    public Action? Silent { get; init; }
+
+    public bool HasOtherAddresses => Silent is not null;
 
     protected internal Socket Socket => socket;
 
@@ -28,7 +31,7 @@ internal abstract class TcpConnection(Socket socket) : IConnection
     public virtual ValueTask<int> ReceiveIfAnyAsync(PooledBuffer target, CancellationToken cancellation) =>
         ReceiveAsync(target.Memory, cancellation);
 
-    public virtual void MarkSilent() { }
+    public void MarkSilent() => Silent?.Invoke();
 
     public virtual bool TryPutOff(IPutOff work) => false;
 

@@ -29,13 +29,18 @@ public sealed class ThreadPoolScheduler(TimeProvider time, Action<string, Except
     public Task RunBlocking(Action work) => blocking.Run(work);
 
     /// <inheritdoc/>
-    public Task RunBlockingOn(string device, Action work)
+    public Task RunBlockingOn(string device, Action work) => ThreadsOf(device).Run(work);
+
+    // A socket thread first serves what else is ready, so that the first round of the loop covers that too.
+    Task IScheduler.StartOn(string device, string name, Func<Task> loop)
     {
-        if (devices.TryGetValue(device, out BlockingThreads? own))
-            return own.Run(work);
-        Invariant.That(devices.Count < TransportLimits.BlockingDevices);
-        return devices.GetOrAdd(device, static _ => new BlockingThreads(TransportLimits.DeviceThreads)).Run(work);
+        var started = new DeviceLoop(ThreadsOf(device), () => RunAsync(name, loop));
+        if (!PollLoop.TryDefer(started))
+            started.Run();
+        return started.Ended;
     }
+
+    Task IScheduler.RunInPlaceOn(string device, Action work) => ThreadsOf(device).RunInPlace(work);
 
     /// <inheritdoc/>
     public bool RunWithin(string device, TimeSpan time, Action work)
@@ -55,6 +60,14 @@ public sealed class ThreadPoolScheduler(TimeProvider time, Action<string, Except
     /// <inheritdoc/>
     public Task Delay(TimeSpan delay, CancellationToken cancellation = default) => Task.Delay(delay, time, cancellation);
 
+    private BlockingThreads ThreadsOf(string device)
+    {
+        if (devices.TryGetValue(device, out BlockingThreads? own))
+            return own;
+        Invariant.That(devices.Count < TransportLimits.BlockingDevices);
+        return devices.GetOrAdd(device, static _ => new BlockingThreads(TransportLimits.DeviceThreads));
+    }
+
     private async Task RunAsync(string name, Func<Task> loop)
     {
         try
@@ -65,6 +78,23 @@ public sealed class ThreadPoolScheduler(TimeProvider time, Action<string, Except
         {
             escaped(name, failure);
             throw;
+        }
+    }
+
+    // Only the end of the loop is awaited, and only by a stop: a wait for its beginning would wake the thread pool each time.
+    private sealed class DeviceLoop(BlockingThreads threads, Func<Task> loop) : IPutOff
+    {
+        private readonly TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task Ended => ended.Task;
+
+        public void Run() => _ = threads.Run(() => _ = RunAsync());
+
+        private async Task RunAsync()
+        {
+            Task running = loop();
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ended.SetFromTask(running);
         }
     }
 }

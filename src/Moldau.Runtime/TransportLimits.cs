@@ -70,6 +70,9 @@ public static class TransportLimits
     /// <inheritdoc cref="PutOffAtOnce"/>
     public static readonly TimeSpan PutOffLongest = TimeSpan.FromMicroseconds(200);
 
+    /// <summary>Number of continuations that wait for a socket thread from which those of other threads return there.</summary>
+    internal const int PostedForOthers = 16;
+
     /// <summary>How long a socket thread serves one connection while others wait. A request of 1 MiB takes about half as long.</summary>
     public static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(1);
 
@@ -106,6 +109,9 @@ public static class TransportLimits
 
     /// <summary>Maximum number of threads for blocking work that names no device.</summary>
     public const int BlockingThreads = 8;
+
+    /// <summary>Maximum number of connections of followers that are opened at a time. Each has a thread until its leader answers.</summary>
+    internal const int ConnectingThreads = 256;
 
     /// <summary>Maximum number of threads for one device. Most users of a device have lower limits of their own.</summary>
     public const int DeviceThreads = 64;

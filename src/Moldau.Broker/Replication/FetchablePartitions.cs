@@ -23,6 +23,7 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
 
     private readonly Lock gate = new();
     private readonly Dictionary<ReplicaKey, FollowedPartition> partitions = [];
+    private long lastFlushMs;
     private int unflushed;
     private long bytesAhead;
 
@@ -38,6 +39,9 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
 
     /// <summary>Gets whether a partition waits for a flush.</summary>
     public bool AreFlushing => Volatile.Read(ref unflushed) > 0;
+
+    /// <summary>Gets how long the last partition has waited for its flush, in milliseconds.</summary>
+    public long LastFlushMs => Volatile.Read(ref lastFlushMs);
 
     /// <summary>
     /// Adds a partition. What recovery has found in its log is flushed first, and what this node has appended as the leader.
@@ -135,7 +139,13 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
     }
 
     /// <summary>Called after the flush of a partition. Returns whether no other partition waits for one.</summary>
-    public bool Flushed(FollowedPartition partition) => partition.TryEndWait(nowMs()) && Interlocked.Decrement(ref unflushed) == 0;
+    public bool Flushed(FollowedPartition partition)
+    {
+        if (!partition.TryEndWait(nowMs()))
+            return false;
+        Volatile.Write(ref lastFlushMs, partition.FlushMs);
+        return Interlocked.Decrement(ref unflushed) == 0;
+    }
 
     /// <summary>
     /// Called when the connection to the leader has ended. After a restart the leader may report a lower high watermark, and until it does

@@ -64,7 +64,7 @@ internal sealed class LeaderConnection(
         else
             request.ReplicaId = options.NodeId;
 
-        return await connection.FetchAsync(request, buffer, version);
+        return await connection.FetchAsync(request, buffer, version).OnLoop();
     }
 
     /// <summary>Returns the end of the leader's log, or the error of the leader.</summary>

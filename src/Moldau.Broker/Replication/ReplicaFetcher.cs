@@ -12,23 +12,33 @@ namespace Moldau.Broker.Replication;
 
 /// <summary>
 /// Copies partitions from one leader: a loop that sends one fetch after the other, with all partitions that are ready. Partitions are added
-/// and removed by the metadata publisher; everything else belongs to the loop.
+/// and removed by the metadata publisher; everything else belongs to the loop. It runs on the socket thread of its connection, and must not
+/// block.
 /// </summary>
 /// <remarks>
 /// With <c>moldau.durability=fsync</c> a fetch offset tells the leader what is durable here. A partition with new records is therefore left
-/// out until they are flushed, unless it is behind the leader's high watermark (docs/adr/0013). Meanwhile the other partitions are fetched
-/// without waiting at the leader, so that the next request can leave as soon as the flush is done.
+/// out until they are flushed, unless it is behind the leader's high watermark (docs/adr/0013). While a slow flush runs, the other
+/// partitions are fetched without waiting at the leader, so that the next request can leave as soon as the flush is done.
 /// </remarks>
 internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices services)
 {
     /// <summary>How long a fetcher waits for flushes of its partitions before it fetches the others again.</summary>
     private const int ReplicaFlushWaitMs = 10;
 
+    /// <summary>Duration of a flush below which a fetch of the other partitions would cost more than it saves.</summary>
+    private const int QuickFlushMs = 3;
+
+    /// <summary>How long a fetcher waits for a flush that it expects to be quick. A shorter timer would keep the thread pool awake.</summary>
+    private const int QuickFlushWaitMs = 50;
+
     /// <summary>
     /// Minimum interval at which a fetcher closes its connection for new partitions, so that the creation of many topics does not cause as
     /// many connections.
     /// </summary>
     private const int ReplicaExpediteIntervalMs = 1000;
+
+    /// <summary>How long a fetch waits at the leader within that interval, and so how long a new partition waits for the next one.</summary>
+    private const int ExpeditedWaitMs = 50;
 
     /// <summary>
     /// Pause before a follower first asks a leader again that has not applied the latest metadata. Doubles with each further attempt.
@@ -43,7 +53,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
 
     private readonly ReplicaFetcherOptions options = services.Options;
     private readonly FetchablePartitions partitions = new(services.Options.CountsFlushedOnly, services.Throttle, () => services.NowMs);
-    private readonly Signal changed = new(services.Scheduler.Time);
+    private readonly Signal changed = new(services.Scheduler.Time, isOnLoops: true);
     private readonly ReplicaFetchSession session = new(services.Options.PartitionMaxBytes, services.Options.ResponseMaxBytes);
     private readonly List<NextFetch> ready = [];
     private readonly ResponseBuffer buffer = new();
@@ -63,6 +73,10 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     /// <summary>Gets the connection to the leader.</summary>
     public LeaderConnection Leader => leader;
 
+    private bool WasExpeditedLately => services.NowMs - expeditedMs < ReplicaExpediteIntervalMs;
+
+    private int MaxWaitMs => WasExpeditedLately ? Math.Min(options.MaxWaitMs, ExpeditedWaitMs) : options.MaxWaitMs;
+
     /// <summary>Starts the loop.</summary>
     public void Start() => running = services.Scheduler.Start("replica fetcher", RunAsync);
 
@@ -81,7 +95,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     /// </summary>
     public void Expedite()
     {
-        if (!isPolling || services.NowMs - expeditedMs < ReplicaExpediteIntervalMs)
+        if (!isPolling || WasExpeditedLately)
             return;
         expeditedMs = services.NowMs;
         isExpedited = true;
@@ -117,6 +131,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     private async Task RunAsync()
     {
         bool hasReceived = true;
+        long quickUntilMs = long.MinValue;
         while (!isStopping)
         {
             // Also before: a flush that ends during the call has excluded its partition, which must not wait at the leader for records of
@@ -124,16 +139,18 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
             bool areFlushing = partitions.AreFlushing;
             long nextMs = partitions.CollectReady(ready);
             areFlushing |= partitions.AreFlushing;
-            if (ready.Count > 0 && (hasReceived || !areFlushing))
+            bool isQuick = services.NowMs < quickUntilMs;
+            if (ready.Count > 0 && (!areFlushing || (hasReceived && !isQuick)))
             {
-                hasReceived = await FetchAsync(areFlushing ? 0 : (int)Math.Clamp(nextMs - services.NowMs, 0, options.MaxWaitMs));
+                hasReceived = await FetchAsync(areFlushing ? 0 : (int)Math.Clamp(nextMs - services.NowMs, 0, MaxWaitMs));
+                quickUntilMs = !areFlushing && partitions.LastFlushMs < QuickFlushMs ? services.NowMs + QuickFlushWaitMs : long.MinValue;
                 continue;
             }
 
             hasReceived = true;
             // The others continue before all flushes are done if a disk hangs.
             if (areFlushing)
-                nextMs = Math.Min(nextMs, services.NowMs + ReplicaFlushWaitMs);
+                nextMs = Math.Min(nextMs, isQuick ? quickUntilMs : services.NowMs + ReplicaFlushWaitMs);
             await changed.WaitUntilAsync(nextMs, services.NowMs);
         }
     }
@@ -206,6 +223,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
                     Continue(followed, data);
                 else
                     Delay(followed, outcome, (ErrorCode)data.ErrorCode);
+                await LoopWaits.ShareLoopAsync();
             }
         }
 

@@ -1,3 +1,5 @@
+using Moldau.Protocol.Transport;
+
 namespace Moldau.Broker.Scheduling;
 
 /// <summary>
@@ -10,7 +12,7 @@ internal sealed class ActionQueue
 {
     /// <summary>
     /// Maximum number of waiting requests and read loops that resume on the network thread of the request that completed them. Further ones
-    /// resume on the thread pool, so that 100 consumers of a partition do not delay the producer's next request.
+    /// resume on their own threads, so that 100 consumers of a partition do not delay the producer's next request.
     /// </summary>
     internal const int ActionsPerRequest = 8;
 
@@ -35,6 +37,20 @@ internal sealed class ActionQueue
     }
 
     /// <summary>
+    /// Runs an action from the queue of the calling thread, or else on a socket thread. False if neither is possible: the caller then
+    /// leaves it to the scheduler.
+    /// </summary>
+    /// <param name="action">The action.</param>
+    /// <param name="home">The socket thread on which its wait began; null for another thread.</param>
+    public static bool TryRun(IQueuedAction action, LoopContext? home)
+    {
+        if (TryAdd(action))
+            return true;
+        home?.Post(RunPosted, action);
+        return home is not null;
+    }
+
+    /// <summary>
     /// Opens the queue of the calling thread for one request; disposing of the result runs the actions. A request that begins while actions
     /// run can add none: they would wait for a connection that may have many more requests.
     /// </summary>
@@ -45,6 +61,12 @@ internal sealed class ActionQueue
         queue.room = queue.isOpen ? 0 : ActionsPerRequest;
         queue.isOpen = true;
         return scope;
+    }
+
+    private static void RunPosted(object? action)
+    {
+        using (Open())
+            ((IQueuedAction)action!).Run();
     }
 
     private void Run()

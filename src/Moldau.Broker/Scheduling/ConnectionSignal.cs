@@ -1,4 +1,5 @@
 using System.Threading.Tasks.Sources;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Scheduling;
 
@@ -6,22 +7,26 @@ namespace Moldau.Broker.Scheduling;
 internal sealed class ConnectionSignal : IValueTaskSource, IQueuedAction
 {
     private ManualResetValueTaskSourceCore<bool> source = new() { RunContinuationsAsynchronously = true };
+
+    // Known only while the loop waits. A signal that nobody awaits is set at once, since it may be reset before posted work runs.
+    private volatile LoopContext? home;
     private int isSet;
 
     public void Reset()
     {
         source.Reset();
         source.RunContinuationsAsynchronously = true;
+        home = null;
         Volatile.Write(ref isSet, 0);
     }
 
     /// <summary>
-    /// Lets the loop continue from the <see cref="ActionQueue"/> or the scheduler. Not on the caller's stack, where a chain of pipelined
-    /// requests would recurse.
+    /// Lets the loop continue from the <see cref="ActionQueue"/>, on a socket thread or on the scheduler. Not on the caller's stack, where a
+    /// chain of pipelined requests would recurse.
     /// </summary>
     public void Set()
     {
-        if (Interlocked.Exchange(ref isSet, 1) == 0 && !ActionQueue.TryAdd(this))
+        if (Interlocked.Exchange(ref isSet, 1) == 0 && !ActionQueue.TryRun(this, home))
             source.SetResult(true);
     }
 
@@ -40,6 +45,9 @@ internal sealed class ConnectionSignal : IValueTaskSource, IQueuedAction
 
     ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => source.GetStatus(token);
 
-    void IValueTaskSource.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+    void IValueTaskSource.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
+    {
+        home = LoopContext.OfThread;
         source.OnCompleted(continuation, state, token, flags);
+    }
 }

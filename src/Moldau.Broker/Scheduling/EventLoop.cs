@@ -159,7 +159,8 @@ internal sealed class EventLoop
             if (isThere)
                 return true;
             isDone = isStopping;
-            idle = wait = new Waiter();
+            // Only requests lend their thread. Timers and metadata may cause long work, and must not wait for a disk that hangs.
+            idle = wait = new Waiter { Home = null };
             return false;
         }
     }

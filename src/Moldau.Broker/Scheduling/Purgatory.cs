@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Scheduling;
 
@@ -91,19 +92,20 @@ internal sealed class Purgatory : IDisposable
 
     private void Expire()
     {
-        lock (gate)
-        {
-            armedFor = long.MaxValue;
-            long now = time.GetTimestamp();
-            while (count > 0 && heap[0]!.Deadline <= now)
+        using (LoopQueue.Gather())
+            lock (gate)
             {
-                Waiter first = heap[0]!;
-                RemoveAt(0);
-                first.TryEnd(false);
-            }
+                armedFor = long.MaxValue;
+                long now = time.GetTimestamp();
+                while (count > 0 && heap[0]!.Deadline <= now)
+                {
+                    Waiter first = heap[0]!;
+                    RemoveAt(0);
+                    first.TryEnd(false);
+                }
 
-            Arm();
-        }
+                Arm();
+            }
     }
 
     // The timer may fire too early if its request has ended before the deadline. That costs less than to set it again for each such

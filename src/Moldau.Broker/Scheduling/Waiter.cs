@@ -1,11 +1,12 @@
 using System.Threading.Tasks.Sources;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Scheduling;
 
 /// <summary>
 /// Represents the wait of a request, like Kafka's DelayedOperation: it ends when a partition wakes the request, or at the deadline. The
-/// request continues from the <see cref="ActionQueue"/> or on the scheduler, never on the stack of the append that has woken it. Each wait
-/// needs a new instance.
+/// request continues from the <see cref="ActionQueue"/>, on a socket thread or on the scheduler, never on the stack of the append that has
+/// woken it. Each wait needs a new instance.
 /// </summary>
 internal sealed class Waiter : IValueTaskSource<bool>, IQueuedAction
 {
@@ -15,6 +16,9 @@ internal sealed class Waiter : IValueTaskSource<bool>, IQueuedAction
 
     /// <summary>Gets what waits.</summary>
     public DelayedOperation Operation { get; init; }
+
+    /// <summary>Gets the socket thread to which the wait returns, by default that of the caller; null for the scheduler.</summary>
+    public LoopContext? Home { get; init; } = LoopContext.OfThread;
 
     /// <summary>Gets whether the wait has ended.</summary>
     public bool IsDone => Volatile.Read(ref isDone) != 0;
@@ -34,7 +38,7 @@ internal sealed class Waiter : IValueTaskSource<bool>, IQueuedAction
         if (Interlocked.Exchange(ref isDone, 1) != 0)
             return false;
         isWoken = woken;
-        if (!ActionQueue.TryAdd(this))
+        if (!ActionQueue.TryRun(this, Home))
             source.SetResult(woken);
         return true;
     }

@@ -66,6 +66,16 @@ public sealed class GuardedScheduler(IScheduler inner, Action<Exception>? stop =
     /// <inheritdoc/>
     public Task RunBlockingOn(string device, Action work) => inner.RunBlockingOn(device, Guard(work));
 
+    /// <inheritdoc cref="IScheduler.StartOn"/>
+    internal Task StartOn(string device, string name, Func<Task> loop) => inner.StartOn(device, name, loop);
+
+    /// <inheritdoc cref="IScheduler.RunInPlaceOn"/>
+    internal Task RunInPlaceOn(string device, Action work) => inner.RunInPlaceOn(device, Guard(work));
+
+    Task IScheduler.StartOn(string device, string name, Func<Task> loop) => StartOn(device, name, loop);
+
+    Task IScheduler.RunInPlaceOn(string device, Action work) => RunInPlaceOn(device, work);
+
     /// <inheritdoc/>
     public bool RunWithin(string device, TimeSpan time, Action work) => inner.RunWithin(device, time, Guard(work));
 

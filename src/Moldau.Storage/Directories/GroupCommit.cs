@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Storage.Logs;
 
 namespace Moldau.Storage.Directories;
@@ -40,7 +41,7 @@ internal sealed class GroupCommit(LogDirectory directory)
             if (isRunning)
                 return;
             isRunning = true;
-            running = directory.Scheduler.Start("group-commit", DrainAsync);
+            running = directory.Scheduler.StartOn(directory.Path, "group-commit", DrainAsync);
         }
     }
 
@@ -62,13 +63,13 @@ internal sealed class GroupCommit(LogDirectory directory)
     {
         while (TakeRound())
         {
-            int next = -1;
             if (round.Count == 1)
             {
-                await WorkerAsync();
+                await FlushAsync(round[0]);
                 continue;
             }
 
+            int next = -1;
             var workers = new Task[Math.Min(round.Count, ConcurrencyOf(round))];
             for (int i = 0; i < workers.Length; i++)
                 workers[i] = WorkerAsync();
@@ -118,7 +119,7 @@ internal sealed class GroupCommit(LogDirectory directory)
         log.BegunAt = Math.Max(1, begun);
         try
         {
-            await directory.RunBlocking(log.Run);
+            await (round.Count == 1 ? directory.Scheduler.RunInPlaceOn(directory.Path, log.Run) : directory.RunBlocking(log.Run));
         }
         catch (IOException failure)
         {
@@ -135,6 +136,7 @@ internal sealed class GroupCommit(LogDirectory directory)
 
         directory.FlushTook(directory.Scheduler.Time.GetElapsedTime(begun));
         // Notify even if a checkpoint has flushed the log first: appends are waiting for this call.
-        directory.Listener.Flushed(log.Owner);
+        using (LoopQueue.Gather())
+            directory.Listener.Flushed(log.Owner);
     }
 }

@@ -1,3 +1,4 @@
+using Moldau.Protocol.Transport;
 using Moldau.Storage.Logs;
 
 namespace Moldau.Storage.Journaling;
@@ -110,7 +111,7 @@ internal sealed class JournalRounds
         if (isRunning)
             return;
         isRunning = true;
-        running = directory.Scheduler.Start("journal", DrainAsync);
+        running = directory.Scheduler.StartOn(thread, "journal", DrainAsync);
     }
 
     private async Task DrainAsync()
@@ -124,7 +125,7 @@ internal sealed class JournalRounds
             Volatile.Write(ref begunAt, Math.Max(1, begun));
             try
             {
-                await directory.Scheduler.RunBlockingOn(thread, commit);
+                await directory.Scheduler.RunInPlaceOn(thread, commit);
                 directory.FlushTook(directory.Scheduler.Time.GetElapsedTime(begun));
             }
             // The only place that handles a failed round. Without space or descriptors, the logs are flushed in place.
@@ -136,8 +137,8 @@ internal sealed class JournalRounds
             }
 
             Volatile.Write(ref begunAt, 0);
-            foreach (FlushTicket ticket in round)
-                Conclude(ticket);
+            using (LoopQueue.Gather())
+                round.ForEach(Conclude);
         }
     }
 
@@ -151,7 +152,7 @@ internal sealed class JournalRounds
         if (wait == TimeSpan.Zero)
             return;
         // Not a timer, which fires up to 4 ms late.
-        await directory.Scheduler.RunBlockingOn(thread, () => directory.Scheduler.Pause(wait));
+        await directory.Scheduler.RunInPlaceOn(thread, () => directory.Scheduler.Pause(wait));
         lock (gate)
             pace.Waited(from, wait, Now);
     }

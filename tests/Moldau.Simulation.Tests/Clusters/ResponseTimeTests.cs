@@ -74,16 +74,13 @@ public sealed class ResponseTimeTests : IDisposable
         Run(async client =>
         {
             await using var producer = new Producer(client, new ProducerOptions { Linger = TimeSpan.Zero });
-            double ms = await MedianMsAsync(
-                async round =>
-                {
-                    (await client.Admin.Topics.CreateAsync([new NewTopic($"new-{round}", 1, 3)]))[0].ThrowIfFailed();
-                    await producer.ProduceAsync(new ProducerRecord($"new-{round}", new byte[10]));
-                },
-                // A follower interrupts its waiting fetch for new partitions at most once a second.
-                pauseMs: 1000
-            );
-            Assert.InRange(ms, 0, 50);
+            double ms = await MedianMsAsync(async round =>
+            {
+                (await client.Admin.Topics.CreateAsync([new NewTopic($"new-{round}", 1, 3)]))[0].ThrowIfFailed();
+                await producer.ProduceAsync(new ProducerRecord($"new-{round}", new byte[10]));
+            });
+            // A follower interrupts its waiting fetch for new partitions once a second, and waits for 50 ms in between.
+            Assert.InRange(ms, 0, 100);
         });
 
     [Fact]
@@ -118,12 +115,11 @@ public sealed class ResponseTimeTests : IDisposable
         });
 
     // The first round creates internal topics and opens connections.
-    private async Task<double> MedianMsAsync(Func<int, Task> operation, int pauseMs = 0)
+    private async Task<double> MedianMsAsync(Func<int, Task> operation)
     {
         List<double> times = [];
         for (int round = 0; round <= Rounds; round++)
         {
-            await world.Driver.Scheduler.Delay(TimeSpan.FromMilliseconds(pauseMs));
             long began = world.NowTicks;
             await operation(round);
             times.Add(TimeSpan.FromTicks(world.NowTicks - began).TotalMilliseconds);

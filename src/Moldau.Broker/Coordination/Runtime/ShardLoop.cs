@@ -166,7 +166,7 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
         var request = new PendingRequest<T>(onError);
         if (!loop.TryPost(() => Execute(operation, request), Report))
             request.Fail(ErrorCode.NotCoordinator);
-        return request.Task;
+        return request.Task.StayOnLoop();
     }
 
     /// <summary>Runs an operation that answers no request, if the shard is loaded.</summary>

@@ -3,6 +3,7 @@ using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Replication;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Node.Parts;
 
@@ -22,7 +23,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
     public ReplicaFetcherPool Fetchers => fetchers!;
 
     /// <summary>Creates a connection to another broker, for requests that no fetcher sends.</summary>
-    public LeaderConnection ConnectTo(BrokerId broker) => ConnectionTo(broker, 0, Options);
+    public LeaderConnection ConnectTo(BrokerId broker) => ConnectionTo(broker, 0, Options, node.Transport);
 
     /// <summary>Creates the sources for one loop of repairs. A source is used by one caller at a time.</summary>
     public RepairSources NewRepairSources() => new(node.Options.NodeId, node.Metadata, ConnectTo, node.RepairSources, node.Scheduler);
@@ -51,7 +52,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
             options.NodeId,
             node.IncarnationId,
             () => node.DynamicConfig.Current.Values.Get(ReplicationKeys.NumReplicaFetchers),
-            (leader, number) => new ReplicaFetcher(ConnectionTo(leader, number, options), services)
+            (leader, number) => new ReplicaFetcher(ConnectionTo(leader, number, options, node.Transport.OnLoops), services)
         );
         storage.Events.PartitionFlushed += fetchers.LogFlushed;
         storage.DirectoryBlocked += fetchers.DirectoryBlocked;
@@ -65,6 +66,6 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
         metrics.Dispose();
     }
 
-    private LeaderConnection ConnectionTo(BrokerId leader, int number, ReplicaFetcherOptions options) =>
-        new(leader, number, options, () => fetchers!.Image, () => node.BrokerEpoch, node.Transport, node.Scheduler);
+    private LeaderConnection ConnectionTo(BrokerId leader, int number, ReplicaFetcherOptions options, ITransport transport) =>
+        new(leader, number, options, () => fetchers!.Image, () => node.BrokerEpoch, transport, node.Scheduler);
 }
