@@ -36,7 +36,7 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings, IReadOnlyList<
     /// <summary>Returns the findings about one topic, group, broker, transaction or client.</summary>
     public IEnumerable<Finding> About(Subject subject) => Findings.Where(finding => finding.Subject == subject);
 
-    /// <summary>Returns this diagnosis with an option added to each command.</summary>
+    /// <summary>Returns this diagnosis with an option added to each command that connects to the cluster.</summary>
     public Diagnosis WithOption(string option, string value) =>
         this with
         {
@@ -45,7 +45,17 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings, IReadOnlyList<
                 .. Findings.Select(finding =>
                     finding with
                     {
-                        Remedies = [.. finding.Remedies.Select(remedy => remedy with { Command = remedy.Command?.With(option, value) })],
+                        Remedies =
+                        [
+                            .. finding.Remedies.Select(remedy =>
+                                remedy.Command is { IsOffline: false } command
+                                    ? remedy with
+                                    {
+                                        Command = command.With(option, value),
+                                    }
+                                    : remedy
+                            ),
+                        ],
                     }
                 ),
             ],
