@@ -95,7 +95,7 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
             [
                 .. from blob in page.Values
                 where blob.Metadata?.ContainsKey("hdi_isfolder") != true
-                select new ObjectInfo(blob.Name, blob.Properties.ContentLength ?? 0, blob.Properties.LastModified ?? default),
+                select new ObjectInfo(blob.Name, blob.Properties.ContentLength ?? 0, blob.Properties.LastModified ?? default) { IsArchived = blob.Properties.AccessTier == AccessTier.Archive },
             ];
         };
     }
@@ -134,6 +134,10 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
         (answer.ErrorCode, answer.Status) switch
         {
             ("BlobNotFound", _) => new(ObjectStoreFailure.NoSuchObject, "there is no such blob"),
+            ("BlobArchived" or "BlobBeingRehydrated", _) => new(
+                ObjectStoreFailure.Archived,
+                $"it is in the archive tier. Rehydrate it, and remove the rule that archives the blobs of the container {container.Name}"
+            ),
             ("InvalidResourceName" or "OutOfRangeInput", _) or (_, 404) => new(
                 ObjectStoreFailure.NoSuchStore,
                 $"{said}. Correct the container {container.Name}, or create it"

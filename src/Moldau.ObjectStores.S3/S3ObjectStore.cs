@@ -96,7 +96,7 @@ internal sealed class S3ObjectStore : BoundedObjectStore
             return
             [
                 .. from found in page.S3Objects ?? []
-                select new ObjectInfo(found.Key, found.Size ?? 0, (found.LastModified ?? DateTime.UnixEpoch).ToUniversalTime()),
+                select new ObjectInfo(found.Key, found.Size ?? 0, (found.LastModified ?? DateTime.UnixEpoch).ToUniversalTime()) { IsArchived = found.StorageClass?.Value is "GLACIER" or "DEEP_ARCHIVE" },
             ];
         };
     }
@@ -192,6 +192,11 @@ internal sealed class S3ObjectStore : BoundedObjectStore
         (answer.ErrorCode, (int)answer.StatusCode) switch
         {
             ("NoSuchKey", _) => new(ObjectStoreFailure.NoSuchObject, "there is no such object"),
+            ("InvalidObjectState", _) => new(
+                ObjectStoreFailure.Archived,
+                "it is in an archive storage class, such as Glacier. Restore it (RestoreObject), copy it to another class, and remove the "
+                    + $"rule of the bucket {bucket} that archives objects"
+            ),
             ("NoSuchUpload" or "RequestTimeout" or "IncompleteBody", _) or (_, 408 or 409) => new(ObjectStoreFailure.Unavailable, said),
             ("InvalidBucketName", _) or (_, 404) => new(
                 ObjectStoreFailure.NoSuchStore,

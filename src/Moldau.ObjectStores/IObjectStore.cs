@@ -54,4 +54,8 @@ public interface IObjectUpload : IAsyncDisposable
 /// <param name="Key">The key, relative to the prefix of the store.</param>
 /// <param name="SizeBytes">The size.</param>
 /// <param name="Modified">When it was written, by the clock of the store.</param>
-public readonly record struct ObjectInfo(string Key, long SizeBytes, DateTimeOffset Modified);
+public readonly record struct ObjectInfo(string Key, long SizeBytes, DateTimeOffset Modified)
+{
+    /// <summary>Gets whether the object is in an archive storage class. It cannot be read then, unless it has been restored for a time.</summary>
+    public bool IsArchived { get; init; }
+}

@@ -27,4 +27,7 @@ public enum ObjectStoreFailure
 
     /// <summary>The request or the object is not valid, and repeating the request does not help.</summary>
     Invalid,
+
+    /// <summary>The object is in an archive storage class, and cannot be read until it has been restored from there.</summary>
+    Archived,
 }

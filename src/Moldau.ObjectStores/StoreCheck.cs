@@ -17,6 +17,8 @@ public static class StoreCheck
     // More than one part of an upload, unless parts are configured larger.
     private const int LargeBytes = 9 * 1024 * 1024;
 
+    private const int RacingWriters = 4;
+
     /// <summary>Finds a wrong bucket, folder or credential. Writes nothing.</summary>
     /// <exception cref="ObjectStoreException">The store cannot be used.</exception>
     public static async Task ProbeAsync(IObjectStore store, CancellationToken cancellation)
@@ -97,10 +99,26 @@ public static class StoreCheck
             );
         }
 
+        // Each writer has other bytes, so that the object shows who has won, whatever the answers say.
         private async Task PutOnceAsync()
         {
-            Expect(await store.PutIfAbsentAsync(Once, content, cancellation), "refuses a conditional write of a new object");
-            Expect(!await store.PutIfAbsentAsync(Once, content, cancellation), "ignores the condition, and replaces the object");
+            const string Harm = "Two clusters that start at once could both claim it, and two writers of a table could lose commits";
+            Task<bool>[] race = [.. Enumerable.Range(0, RacingWriters).Select(PutAsync)];
+            await ((Task)Task.WhenAll(race)).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+            );
+            int[] winners = [.. race.Index().Where(static each => each.Item is { IsCompletedSuccessfully: true, Result: true }).Select(static each => each.Index)];
+            // A service may fail the losers of a race, as S3 does with 409.
+            if (winners.Length == 0)
+                await Task.WhenAll(race);
+            Expect(winners.Length > 0, "refuses a conditional write of a new object");
+            Expect(winners.Length == 1, $"ignores the condition of a write: {winners.Length} of {RacingWriters} writers have created one object. {Harm}");
+            Expect(
+                !await PutAsync(RacingWriters) && await store.GetAsync(Once, 1, cancellation) is [var kept] && kept == winners[0],
+                $"ignores the condition of a write, and replaces the object. {Harm}"
+            );
+
+            async Task<bool> PutAsync(int writer) => await store.PutIfAbsentAsync(Once, new[] { (byte)writer }, cancellation);
         }
 
         private async Task UploadAsync()

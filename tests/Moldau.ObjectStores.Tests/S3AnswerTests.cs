@@ -45,6 +45,22 @@ public sealed class S3AnswerTests
     }
 
     [Fact]
+    public async Task An_object_in_Glacier_is_listed_as_archived_and_its_read_does_not_blame_the_access_key()
+    {
+        string[] classes = ["STANDARD", "GLACIER_IR", "GLACIER", "DEEP_ARCHIVE"];
+        string contents = string.Concat(
+            classes.Select(static each => $"<Contents><Key>prod/{each}</Key><Size>1</Size><StorageClass>{each}</StorageClass></Contents>")
+        );
+        await using FakeService listing = new(FakeService.Answer("200 OK", $"<ListBucketResult>{contents}</ListBucketResult>")),
+            reading = new(FakeService.Answer("403 Forbidden", "<Error><Code>InvalidObjectState</Code></Error>"));
+        using IObjectStore listed = Open(listing),
+            read = Open(reading);
+        Assert.Equal([false, false, true, true], await listed.ListAsync("", Token).Select(static each => each.IsArchived).ToListAsync(Token));
+        string message = await FailsAsync(ObjectStoreFailure.Archived, () => read.ReadAsync("a", 0, new byte[1], Token));
+        Assert.DoesNotContain("access key", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_silent_server_fails_the_call_in_its_time()
     {
         await using var service = new FakeService(null);

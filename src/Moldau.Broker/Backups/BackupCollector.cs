@@ -114,7 +114,7 @@ internal sealed class BackupCollector(BackupServices services)
         await kept.FindAsync(cancellation);
         (damaged, damagedPoints) = ([.. kept.Unreadable], [.. kept.DamagedPoints]);
         if (kept.DamagedPoints is [var newest, ..] all)
-            services.FoundDamage($"{all.Count} restore points up to {newest} lack an object", "'moldau backup verify' names the offsets");
+            services.FoundDamage($"{all.Count} restore points up to {newest} lack a readable object", "'moldau backup verify' names the offsets");
         return kept.UnknownUntil;
     }
 

@@ -29,17 +29,17 @@ internal sealed class HdfsObjectStore(StoreSettings settings, IScheduler schedul
 
     protected override async Task<bool> WriteAsync(string name, ReadOnlyMemory<byte> content, bool replaces, CancellationToken cancellation)
     {
-        var file = new FileParts(this, name);
+        string temporary = UploadNames.Create(name, Scheduler);
         bool isPublished = false;
         try
         {
-            await file.AddAsync(content, cancellation);
-            return isPublished = await file.PublishAsync(replaces, cancellation);
+            await CreateAsync(temporary, new ReadOnlyMemoryContent(content), cancellation);
+            return isPublished = await RenameAsync(temporary, name, replaces, cancellation);
         }
         finally
         {
             if (!isPublished)
-                await IgnoreFailureAsync(file.DiscardAsync(cancellation));
+                await IgnoreFailureAsync(RemoveAsync([temporary], cancellation));
         }
     }
 
@@ -178,6 +178,12 @@ internal sealed class HdfsObjectStore(StoreSettings settings, IScheduler schedul
         hasSeenRoot = true;
     }
 
+    private async Task CreateAsync(string name, HttpContent content, CancellationToken cancellation)
+    {
+        await CheckRootAsync(cancellation);
+        (await client.TransferAsync(HttpMethod.Put, root + name, "CREATE&overwrite=false", content, cancellation)).Dispose();
+    }
+
     private async Task<HttpResponseMessage> OpenAsync(string name, string operation, CancellationToken cancellation)
     {
         await CheckRootAsync(cancellation);
@@ -259,24 +265,40 @@ internal sealed class HdfsObjectStore(StoreSettings settings, IScheduler schedul
             : throw new StoreRefusal(ObjectStoreFailure.Unavailable, $"the server did not rename {from}");
     }
 
+    // All parts go into one request. APPEND fails in erasure-coded folders, and with fewer DataNodes than replicas.
+#pragma warning disable CA1001 // The request disposes the body, and a source without a timer holds nothing.
     private sealed class FileParts(HdfsObjectStore store, string name) : IUploadParts
+#pragma warning restore CA1001
     {
         private readonly string temporary = UploadNames.Create(name, store.Scheduler);
-        private bool exists;
+        private readonly OpenBody body = new();
+        private readonly CancellationTokenSource discarded = new();
+        private Task? request;
 
         public async Task AddAsync(ReadOnlyMemory<byte> part, CancellationToken cancellation)
         {
-            await store.CheckRootAsync(cancellation);
-            (HttpMethod method, string operation) = exists ? (HttpMethod.Post, "APPEND") : (HttpMethod.Put, "CREATE&overwrite=false");
-            (await store.client.TransferAsync(method, store.root + temporary, operation, part, cancellation)).Dispose();
-            exists = true;
+            request ??= store.CreateAsync(temporary, body, discarded.Token);
+            await Task.WhenAny(request, body.Opened).WaitAsync(cancellation);
+            // Only a failure ends the request before its body.
+            if (request.IsCompleted)
+                await request;
+            Stream stream = await body.Opened;
+            await stream.WriteAsync(part, cancellation);
+            await stream.FlushAsync(cancellation);
         }
 
-        public Task<bool> PublishAsync(bool replaces, CancellationToken cancellation) =>
-            store.RenameAsync(temporary, name, replaces, cancellation);
+        public async Task CommitAsync(CancellationToken cancellation)
+        {
+            body.End();
+            await request!.WaitAsync(cancellation);
+            await store.RenameAsync(temporary, name, replaces: true, cancellation);
+        }
 
-        public Task CommitAsync(CancellationToken cancellation) => PublishAsync(replaces: true, cancellation);
-
-        public Task DiscardAsync(CancellationToken cancellation) => store.RemoveAsync([temporary], cancellation);
+        public async Task DiscardAsync(CancellationToken cancellation)
+        {
+            await discarded.CancelAsync();
+            await IgnoreFailureAsync(request ?? Task.CompletedTask);
+            await store.RemoveAsync([temporary], cancellation);
+        }
     }
 }

@@ -56,7 +56,7 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
         HttpMethod method,
         string path,
         string operation,
-        ReadOnlyMemory<byte>? content,
+        HttpContent? content,
         CancellationToken cancellation
     )
     {
@@ -145,18 +145,14 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
     private async Task<HttpResponseMessage> SendAsync(
         HttpMethod method,
         Uri url,
-        ReadOnlyMemory<byte>? content,
+        HttpContent? content,
         CancellationToken cancellation
     )
     {
-        using var request = new HttpRequestMessage(method, url);
+        using var request = new HttpRequestMessage(method, url) { Content = content };
         // Needed where dfs.webhdfs.rest-csrf.enabled is set.
         request.Headers.Add("X-XSRF-HEADER", "moldau");
-        if (content is { } bytes)
-            request.Content = new ReadOnlyMemoryContent(bytes)
-            {
-                Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") },
-            };
+        content?.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
         HttpResponseMessage response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
         if (response.StatusCode < HttpStatusCode.BadRequest)
             return response;

@@ -7,7 +7,7 @@ using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups.Verifying;
 
-/// <summary>Represents an object of a description that is missing or damaged.</summary>
+/// <summary>Represents an object of a description that is missing, damaged or archived.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="Reason">Names the object and what is wrong with it.</param>
 /// <param name="From">The first offset that it costs.</param>
@@ -23,7 +23,7 @@ internal sealed record BackupFault(RemotePartition Partition, string Reason, lon
     /// <summary>Gets the segment to which the object belongs; null for other objects.</summary>
     public SavedSegment? Segment { get; init; }
 
-    /// <summary>Gets the failure with which a segment was read.</summary>
+    /// <summary>Gets the damage that the read of a segment has met; null if the segment is only archived.</summary>
     public TierException? Cause { get; init; }
 }
 

@@ -142,7 +142,9 @@ internal sealed class BackupVerifier(BackupServices services, RoundWriter writer
         if (faults is [var first, ..])
             services.FoundDamage(
                 first.Reason,
-                $"the leader of {first.Partition} saves the offsets {first.From} to {first.To - 1} again, if it has them"
+                first is { Segment.IsTiered: true, Cause: null }
+                    ? $"until then, the offsets {first.From} to {first.To - 1} of {first.Partition} cannot be read from there"
+                    : $"the leader of {first.Partition} saves the offsets {first.From} to {first.To - 1} again, if it has them"
             );
     }
 }

@@ -55,7 +55,7 @@ internal sealed class LogAudit(BackupReader reader, SegmentObjects objects, Stor
         {
             catalog = await ReadCatalogAsync(log, cancellation);
         }
-        catch (BackupException failure)
+        catch (Exception failure) when (IsFault(failure))
         {
             faults.Add(
                 FaultOf(failure, 0, log.Tail is [var first, ..] ? first.StartOffset : log.EndOffset) with
@@ -68,7 +68,7 @@ internal sealed class LogAudit(BackupReader reader, SegmentObjects objects, Stor
         foreach (SavedSegment each in catalog.Where(each => each.StartOffset < log.EndOffset && each.EndOffset > log.StartOffset))
         {
             if (await CheckAsync(each.Segment, cancellation) is { } failure)
-                faults.Add(FaultOf(failure, each.StartOffset, each.EndOffset) with { Segment = each, Cause = failure as TierException });
+                faults.Add(FaultOf(failure, each.StartOffset, each.EndOffset) with { Segment = each, Cause = AsDamage(failure) });
         }
 
         foreach (TailPiece piece in log.Tail)
@@ -79,6 +79,14 @@ internal sealed class LogAudit(BackupReader reader, SegmentObjects objects, Stor
 
         return faults;
     }
+
+    private static TierException? AsDamage(Exception failure) => failure is TierException tier && SegmentObjects.IsDamage(tier) ? tier : null;
+
+    // An archived object is intact, so nothing may give up its records. A restore fails with it all the same.
+    private static bool IsFault(Exception failure) =>
+        failure is BackupException
+        || AsDamage(failure) is not null
+        || (failure.InnerException ?? failure) is ObjectStoreException { Failure: ObjectStoreFailure.Archived };
 
     private Task<ImmutableArray<SavedSegment>> ReadCatalogAsync(SavedLog log, CancellationToken cancellation) =>
         catalogs.TryGetValue(log.Key, out var last) && last.Key == log.Catalog
@@ -118,7 +126,7 @@ internal sealed class LogAudit(BackupReader reader, SegmentObjects objects, Stor
             await read();
             return outcomes[name] = null;
         }
-        catch (Exception failure) when (failure is BackupException || (failure is TierException tier && SegmentObjects.IsDamage(tier)))
+        catch (Exception failure) when (IsFault(failure))
         {
             return outcomes[name] = failure;
         }

@@ -7,12 +7,16 @@ using Moldau.Tiering.Objects;
 namespace Moldau.Broker.Backups.Verifying;
 
 /// <summary>
-/// Represents what listings have shown of bundles and segments, in a few bytes for each. Thread-safe while nothing is added.
+/// Represents what listings have shown of bundles and segments, in a few bytes for each. An archived object counts as absent,
+/// so that only a read can verify it. Thread-safe while nothing is added.
 /// </summary>
 internal sealed class StoreInventory
 {
     private const int ObjectsOfSegment = 3;
 
+    private static long listings;
+
+    private readonly long listing = Interlocked.Increment(ref listings);
     private readonly Dictionary<string, ObjectInfo> bundles = new(StringComparer.Ordinal);
     private readonly Dictionary<Uuid, (int Objects, long LogBytes, long Stamp)> segments = [];
 
@@ -37,13 +41,13 @@ internal sealed class StoreInventory
             {
                 (int objects, long logBytes, long stamp) = segments.GetValueOrDefault(key.Id);
                 bool isLog = each.Key.EndsWith(SegmentKey.LogSuffix, StringComparison.Ordinal);
-                segments[key.Id] = (objects + 1, isLog ? each.SizeBytes : logBytes, stamp + StampOf(each));
+                segments[key.Id] = (objects + (each.IsArchived ? 0 : 1), isLog ? each.SizeBytes : logBytes, stamp + StampOf(each));
             }
         }
     }
 
     /// <summary>Returns whether the bundle of a piece exists, and is long enough.</summary>
-    public bool Has(TailPiece piece) => Find(piece).SizeBytes >= (long)piece.Position + piece.SizeBytes;
+    public bool Has(TailPiece piece) => Find(piece) is { IsArchived: false } bundle && bundle.SizeBytes >= (long)piece.Position + piece.SizeBytes;
 
     /// <summary>Returns whether all objects of a segment exist.</summary>
     public bool Has(RemoteSegment segment) => segments.GetValueOrDefault(segment.Id).Objects >= ObjectsOfSegment;
@@ -57,7 +61,8 @@ internal sealed class StoreInventory
     /// <summary>Returns a name for a segment that changes when one of its objects is replaced or deleted.</summary>
     public string NameOf(RemoteSegment segment) => $"{segment.Id} {segments.GetValueOrDefault(segment.Id).Stamp}";
 
-    private static long StampOf(ObjectInfo each) => each.SizeBytes + each.Modified.ToUnixTimeMilliseconds();
+    // An archived object that could be read was restored only for a time.
+    private long StampOf(ObjectInfo each) => each.SizeBytes + each.Modified.ToUnixTimeMilliseconds() + (each.IsArchived ? listing : 0);
 
     private ObjectInfo Find(TailPiece piece) => bundles.GetValueOrDefault(BackupKeys.Bundle(piece.Bundle));
 }

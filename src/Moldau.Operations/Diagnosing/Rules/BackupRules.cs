@@ -138,11 +138,11 @@ internal static class BackupRules
                 RuleNames.BackupDamaged,
                 Severity.Critical,
                 Subject.Cluster,
-                $"The backup lacks an intact object of {Phrases.List(partitions)}. A restore would need --salvage.",
+                $"An object of {Phrases.List(partitions)} in the backup is missing, damaged or archived, so that a restore would fail.",
                 [
                     new Remedy(
                         "Their leaders save again what they still have. The finding stays until their next verification; 'moldau backup verify' "
-                            + "names what is missing now. Check that no rule of the bucket deletes objects.",
+                            + "names what is missing now. Check that no rule of the bucket deletes or archives objects.",
                         ShellCommand.Of("event list").With("--kind", EventCatalog.BackupDamaged.Name)
                     ),
                 ]
@@ -155,7 +155,7 @@ internal static class BackupRules
                 RuleNames.BackupDamaged,
                 Severity.Warning,
                 Subject.Cluster,
-                $"The last sweep of the backup has found an object of {Numbers.Of(found.DamagedPoints, "restore point")} missing or unreadable.",
+                $"The last sweep of the backup has found an object of {Numbers.Of(found.DamagedPoints, "restore point")} missing, damaged or archived.",
                 [
                     new Remedy(
                         "This names the times and offsets. Put the objects back if the bucket keeps versions.",

@@ -21,7 +21,7 @@ internal static class BackupVerifyCommand
     {
         var command = new Command(
             "verify",
-            "Read a backup with all its restore points, and name what is missing or damaged. Exits with 1 if anything is."
+            "Read a backup with all its restore points, and name what is missing, damaged or archived. Exits with 1 if anything is."
         )
         {
             BackupStores.From,
