@@ -95,7 +95,10 @@ internal sealed class AzureObjectStore(StoreSettings settings, IScheduler schedu
             [
                 .. from blob in page.Values
                 where blob.Metadata?.ContainsKey("hdi_isfolder") != true
-                select new ObjectInfo(blob.Name, blob.Properties.ContentLength ?? 0, blob.Properties.LastModified ?? default) { IsArchived = blob.Properties.AccessTier == AccessTier.Archive },
+                select new ObjectInfo(blob.Name, blob.Properties.ContentLength ?? 0, blob.Properties.LastModified ?? default)
+                {
+                    IsArchived = blob.Properties.AccessTier == AccessTier.Archive,
+                },
             ];
         };
     }

@@ -96,7 +96,10 @@ internal sealed class S3ObjectStore : BoundedObjectStore
             return
             [
                 .. from found in page.S3Objects ?? []
-                select new ObjectInfo(found.Key, found.Size ?? 0, (found.LastModified ?? DateTime.UnixEpoch).ToUniversalTime()) { IsArchived = found.StorageClass?.Value is "GLACIER" or "DEEP_ARCHIVE" },
+                select new ObjectInfo(found.Key, found.Size ?? 0, (found.LastModified ?? DateTime.UnixEpoch).ToUniversalTime())
+                {
+                    IsArchived = found.StorageClass?.Value is "GLACIER" or "DEEP_ARCHIVE",
+                },
             ];
         };
     }

@@ -107,12 +107,20 @@ public static class StoreCheck
             await ((Task)Task.WhenAll(race)).ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
             );
-            int[] winners = [.. race.Index().Where(static each => each.Item is { IsCompletedSuccessfully: true, Result: true }).Select(static each => each.Index)];
+            int[] winners =
+            [
+                .. race.Index()
+                    .Where(static each => each.Item is { IsCompletedSuccessfully: true, Result: true })
+                    .Select(static each => each.Index),
+            ];
             // A service may fail the losers of a race, as S3 does with 409.
             if (winners.Length == 0)
                 await Task.WhenAll(race);
             Expect(winners.Length > 0, "refuses a conditional write of a new object");
-            Expect(winners.Length == 1, $"ignores the condition of a write: {winners.Length} of {RacingWriters} writers have created one object. {Harm}");
+            Expect(
+                winners.Length == 1,
+                $"ignores the condition of a write: {winners.Length} of {RacingWriters} writers have created one object. {Harm}"
+            );
             Expect(
                 !await PutAsync(RacingWriters) && await store.GetAsync(Once, 1, cancellation) is [var kept] && kept == winners[0],
                 $"ignores the condition of a write, and replaces the object. {Harm}"

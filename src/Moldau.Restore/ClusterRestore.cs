@@ -175,7 +175,7 @@ internal sealed class ClusterRestore
     private async Task<RestoreReport> RunAsync(CancellationToken cancellation)
     {
         if (takeOver is not null && !options.IsForced)
-            await takeOver.WatchAsync(options.Progress, cancellation);
+            await takeOver.Writers.WatchAsync(options.Progress, cancellation);
         if (topics.Exists(static each => each.IsTiered) && !topics.Exists(static each => each.Topic.Name == TopicNames.RemoteLogMetadata))
             topics.Add(EmptySource(TierMetadataTopic.Describe(RandomIds.Next(scheduler))));
         int clamped = await FillAsync(cancellation);
@@ -224,7 +224,7 @@ internal sealed class ClusterRestore
         if (takeOver is not null)
         {
             if (!options.IsForced)
-                await takeOver.RequireSilenceAsync(cancellation);
+                await takeOver.Writers.RequireSilenceAsync(cancellation);
             if (options.Salvages && (!damage.IsEmpty || source.Skipped.Count > 0))
                 await takeOver.PreserveAsync(cancellation);
             await takeOver.BranchAsync([.. tier.SelectMany(static segments => segments)], cancellation);

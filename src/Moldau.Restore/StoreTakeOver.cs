@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
-using System.Text;
 using Moldau.Broker.Backups;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
@@ -19,45 +17,19 @@ namespace Moldau.Restore;
 /// <param name="scheduler">The scheduler.</param>
 internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, SegmentObjects objects, IScheduler scheduler)
 {
-    // The rounds of earlier releases do not tell their interval. This is the default.
-    private const int UsualIntervalMs = 100_000;
-
-    private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
-
     private readonly BackupReader reader = new(store);
     private readonly BackupState state = source.Newest;
 
+    /// <summary>Gets what tells whether the old cluster still writes.</summary>
+    public WriterWatch Writers { get; } =
+        new(store, source.Newest, source.Skipped.Keys, scheduler)
+        {
+            Refusal =
+                $"the cluster {(source.Newest.Metadata ?? source.State.Metadata)!.ClusterId} still writes to {store.Address}, so the object store was not taken over. Stop that cluster, or "
+                + "leave out --take-over for a drill. With --force it loses its backup and its tiered storage, and its newer records are not restored",
+        };
+
     private long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
-
-    /// <summary>
-    /// Waits until each node that had not stopped has missed a round. A loss of a moment ago looks like a running cluster until then.
-    /// </summary>
-    /// <exception cref="BackupException">A node has written a round.</exception>
-    public async Task WatchAsync(Action<RestoreProgress>? progress, CancellationToken cancellation)
-    {
-        long waitMs = await SilenceOwedMsAsync(cancellation),
-            begunMs = scheduler.Time.MonotonicMs;
-        for (long waitedMs = 0; waitedMs < waitMs; waitedMs = scheduler.Time.MonotonicMs - begunMs)
-        {
-            progress?.Invoke(new RestoreProgress(RestoreStep.Watching, waitedMs / 1000, (waitMs + 999) / 1000));
-            await scheduler.Delay(Poll, cancellation);
-            await RequireSilenceAsync(cancellation);
-        }
-    }
-
-    /// <summary>Checks that the store has no round besides those that were read.</summary>
-    /// <exception cref="BackupException">It has.</exception>
-    public async Task RequireSilenceAsync(CancellationToken cancellation)
-    {
-        List<string> rounds = await reader.ListAsync(BackupKeys.Rounds, cancellation);
-        if (rounds.Exists(key => !state.Rounds.ContainsKey(key) && !source.Skipped.ContainsKey(key)))
-        {
-            throw new BackupException(
-                $"the cluster {(state.Metadata ?? source.State.Metadata)!.ClusterId} still writes to {store.Address}, so the object store was not taken over. Stop that cluster, or "
-                    + "leave out --take-over for a drill. With --force it loses its backup and its tiered storage, and its newer records are not restored"
-            );
-        }
-    }
 
     /// <summary>
     /// Keeps the new cluster from deleting what a salvage could not read, and lets it continue the backup: it finds no damaged round.
@@ -120,16 +92,16 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
     }
 
     /// <summary>
-    /// Writes the metadata that stop the backup of the old cluster, and the marker that stops its tier. The new one continues both.
+    /// Makes the new cluster the owner of the store, which stops the old one, and writes the first state of its history.
     /// </summary>
     /// <param name="next">The metadata with the id of the new cluster, at the offset before its metadata log.</param>
     /// <param name="logs">The restored partitions.</param>
     /// <param name="cancellation">Ends the writes.</param>
     public async Task CompleteAsync(SavedMetadata next, ImmutableArray<InheritedLog> logs, CancellationToken cancellation)
     {
+        await StoreClaim.WriteOwnerAsync(store, next.ClusterId, cancellation);
         await store.PutAsync(BackupKeys.TakeOver(next.ClusterId), BackupCodec.Encode(logs), cancellation);
         await store.PutAsync(BackupKeys.Metadata(next.Offset, NowMs, nodeId: 0), BackupCodec.Encode(next), cancellation);
-        await store.PutAsync(StoreClaim.Key, Encoding.UTF8.GetBytes(next.ClusterId + "\n"), cancellation);
     }
 
     private static string SalvageKeyOf(string key) => BackupKeys.Salvage + key[BackupKeys.State.Length..];
@@ -140,7 +112,9 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
         new(RoundHeader.NoNode, RandomIds.Next(scheduler), state.LastRounds.Values.Select(static round => round.TimeMs).Append(0).Max() + 1)
         {
             // Another restore must still learn them when the rounds of the brokers are gone.
-            Traits = SavedProtections.Told(state) is { } required ? new WriterTraits(UsualIntervalMs, required, IsStopping: true) : null,
+            Traits = SavedProtections.Told(state) is { } required
+                ? new WriterTraits(WriterWatch.UsualIntervalMs, required, IsStopping: true)
+                : null,
         };
 
     // No tier knows the segments of the old history any more. The backup deletes them when its points have expired.
@@ -170,27 +144,5 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
     {
         foreach (string[] some in keys.Chunk(BackupServices.DeletionsPerRequest))
             await store.DeleteAsync(some, cancellation);
-    }
-
-    // The next round begins within one interval, and is published within another. Both times are the store's: a running cluster would
-    // look silent to a machine whose clock is ahead of its own.
-    private async Task<long> SilenceOwedMsAsync(CancellationToken cancellation)
-    {
-        RoundHeader[] open =
-        [
-            .. state.LastRounds.Values.Where(static last => last.NodeId != RoundHeader.NoNode && last.Traits?.IsStopping != true),
-        ];
-        if (open.Length == 0)
-            return 0;
-        await store.PutAsync(BackupKeys.Clock, "clock\n"u8.ToArray(), cancellation);
-        Dictionary<string, DateTimeOffset> times = (await reader.ListObjectsAsync(BackupKeys.Clock, cancellation))
-            .Concat(await reader.ListObjectsAsync(BackupKeys.Rounds, cancellation))
-            .ToDictionary(static each => each.Key, static each => each.Modified);
-        await store.DeleteAsync([BackupKeys.Clock], cancellation);
-        long AgeMs(RoundHeader last) =>
-            times.TryGetValue(BackupKeys.Clock, out DateTimeOffset now) && times.TryGetValue(last.Key, out DateTimeOffset written)
-                ? Math.Max(0, (long)(now - written).TotalMilliseconds)
-                : 0;
-        return open.Max(last => 2L * (last.Traits?.IntervalMs ?? UsualIntervalMs) - AgeMs(last));
     }
 }

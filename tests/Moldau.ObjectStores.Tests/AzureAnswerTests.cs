@@ -20,7 +20,8 @@ public sealed class AzureAnswerTests
         static string Blob(string tier) =>
             $"<Blob><Name>prod/{tier}</Name><Properties><Last-Modified>Sat, 31 Jan 2026 09:55:00 GMT</Last-Modified><Etag>1</Etag>"
             + $"<Content-Length>1</Content-Length><AccessTier>{tier}</AccessTier></Properties></Blob>";
-        string blobs = $"<EnumerationResults ServiceEndpoint='a' ContainerName='box'><Blobs>{Blob("Cold")}{Blob("Archive")}</Blobs></EnumerationResults>";
+        string blobs =
+            $"<EnumerationResults ServiceEndpoint='a' ContainerName='box'><Blobs>{Blob("Cold")}{Blob("Archive")}</Blobs></EnumerationResults>";
         await using FakeService listing = new(FakeService.Answer("200 OK", blobs)),
             reading = new(FakeService.Answer("409 Conflict", "<Error><Code>BlobArchived</Code></Error>"));
         using IObjectStore listed = Open(listing),

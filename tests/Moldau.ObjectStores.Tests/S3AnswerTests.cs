@@ -55,7 +55,10 @@ public sealed class S3AnswerTests
             reading = new(FakeService.Answer("403 Forbidden", "<Error><Code>InvalidObjectState</Code></Error>"));
         using IObjectStore listed = Open(listing),
             read = Open(reading);
-        Assert.Equal([false, false, true, true], await listed.ListAsync("", Token).Select(static each => each.IsArchived).ToListAsync(Token));
+        Assert.Equal(
+            [false, false, true, true],
+            await listed.ListAsync("", Token).Select(static each => each.IsArchived).ToListAsync(Token)
+        );
         string message = await FailsAsync(ObjectStoreFailure.Archived, () => read.ReadAsync("a", 0, new byte[1], Token));
         Assert.DoesNotContain("access key", message, StringComparison.Ordinal);
     }

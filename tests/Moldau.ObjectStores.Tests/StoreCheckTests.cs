@@ -23,14 +23,17 @@ public sealed class StoreCheckTests
         using var store = new SimulatedObjectStore(RealScheduler);
         int writes = 0;
         store.BeforeRequest = request =>
-            request.Kind != StoreRequestKind.PutIfAbsent ? Task.CompletedTask
-            : (++writes, isRace) switch
-            {
-                (2, true) => store.Inner.DeleteAsync([request.Key], Token),
-                (2, false) => store.Inner.PutAsync(request.Key, new byte[] { 9 }, Token),
-                _ => Task.CompletedTask,
-            };
-        CheckedStep failed = Assert.Single(await StoreCheck.RunAsync(store, RealScheduler, Token).ToListAsync(Token), static step => step.Failure is not null);
+            request.Kind != StoreRequestKind.PutIfAbsent
+                ? Task.CompletedTask
+                : (++writes, isRace) switch
+                {
+                    (2, true) => store.Inner.DeleteAsync([request.Key], Token),
+                    (2, false) => store.Inner.PutAsync(request.Key, new byte[] { 9 }, Token),
+                    _ => Task.CompletedTask,
+                };
+        CheckedStep failed = Assert.Single(await StoreCheck.RunAsync(store, RealScheduler, Token).ToListAsync(Token), static step =>
+            step.Failure is not null
+        );
         Assert.Contains(isRace ? "2 of 4 writers" : "replaces the object", failed.Failure!.Message, StringComparison.Ordinal);
     }
 

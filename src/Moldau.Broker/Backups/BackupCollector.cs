@@ -19,6 +19,9 @@ internal sealed class BackupCollector(BackupServices services)
     private volatile SavedLog[] damaged = [];
     private volatile PointName[] damagedPoints = [];
 
+    /// <summary>Gets what delays a change of the window.</summary>
+    public WindowGuard Window { get; } = new(services);
+
     /// <summary>Gets the descriptions whose catalogs the last sweep could not read.</summary>
     public IReadOnlyList<SavedLog> Damaged => damaged;
 
@@ -53,12 +56,19 @@ internal sealed class BackupCollector(BackupServices services)
     private async Task ThinAsync(CancellationToken cancellation)
     {
         List<PointName> all = await services.Reader.ListRevisionsAsync(cancellation);
-        List<PointName> KeptAt(long nowMs) =>
-            PointRules.Kept(PointRules.Current(all), nowMs, services.Options.WindowMs, services.TakesPoints);
-        List<PointName> kept = KeptAt(services.NowMs);
-        // A clock that has leapt ahead must not end the window: the store's has to agree.
-        if (kept.Count < all.Count && await FindLatestAsync(BackupKeys.State, cancellation) is { } stored)
+        List<PointName> current = PointRules.Current(all);
+        List<PointName> KeptAt(long nowMs) => PointRules.Kept(current, nowMs, services.Options.WindowMs, services.TakesPoints);
+        List<PointName> kept = current;
+        if (
+            (Window.IsUnsettled || KeptAt(services.NowMs).Count < current.Count)
+            && await FindLatestAsync(BackupKeys.State, cancellation) is { } stored
+            && !await Window.HoldsAsync(current, stored, cancellation)
+        )
+        {
+            // A clock that has leapt ahead must not end the window: the store's has to agree.
             kept = KeptAt(Math.Min(services.NowMs, stored.ToUnixTimeMilliseconds() + services.Options.AgeMs));
+        }
+
         await services.DeleteAsync(all.Except(kept).Select(static name => name.Key), cancellation);
         damagedPoints = Array.FindAll(damagedPoints, point => kept.Exists(each => each.TimeMs == point.TimeMs));
     }
@@ -114,7 +124,10 @@ internal sealed class BackupCollector(BackupServices services)
         await kept.FindAsync(cancellation);
         (damaged, damagedPoints) = ([.. kept.Unreadable], [.. kept.DamagedPoints]);
         if (kept.DamagedPoints is [var newest, ..] all)
-            services.FoundDamage($"{all.Count} restore points up to {newest} lack a readable object", "'moldau backup verify' names the offsets");
+            services.FoundDamage(
+                $"{all.Count} restore points up to {newest} lack a readable object",
+                "'moldau backup verify' names the offsets"
+            );
         return kept.UnknownUntil;
     }
 

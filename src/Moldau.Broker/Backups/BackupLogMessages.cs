@@ -73,4 +73,18 @@ internal static partial class BackupLogMessages
         "At its shutdown this broker has not saved all records of {Count} partitions, such as {Partition}. Keep its disks until a leader has saved them"
     )]
     public static partial void LastRoundIncomplete(this ILogger logger, int count, TopicPartition partition);
+
+    [LoggerMessage(
+        9220,
+        LogLevel.Warning,
+        "moldau.backup.window.ms has gone from {BeforeMs} to {WindowMs}. In {Minutes} min the restore points outside the new window are deleted, unless it is set back"
+    )]
+    public static partial void BackupWindowShortened(this ILogger logger, long beforeMs, long windowMs, long minutes);
+
+    [LoggerMessage(
+        9221,
+        LogLevel.Warning,
+        "The object store belongs to this cluster again. The newest state of the cluster {Other} is a restore point now, and all partitions are saved again"
+    )]
+    public static partial void BackupTakenBack(this ILogger logger, string other);
 }

@@ -105,7 +105,9 @@ internal sealed class BackupReader(IObjectStore store)
 
     /// <summary>Returns the sizes of the objects with a prefix, by key. Archived ones are left out, so that a check tries to read them.</summary>
     public async Task<Dictionary<string, long>> ListSizesAsync(string prefix, CancellationToken cancellation) =>
-        (await ListObjectsAsync(prefix, cancellation)).Where(static each => !each.IsArchived).ToDictionary(static each => each.Key, static each => each.SizeBytes);
+        (await ListObjectsAsync(prefix, cancellation))
+            .Where(static each => !each.IsArchived)
+            .ToDictionary(static each => each.Key, static each => each.SizeBytes);
 
     /// <summary>Returns the keys with a prefix, in order.</summary>
     public async Task<List<string>> ListAsync(string prefix, CancellationToken cancellation) =>

@@ -32,6 +32,7 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     private volatile BackupFailure? lastFailure;
     private volatile Inheritance inheritance = new(null, []);
     private volatile bool takesPoints;
+    private volatile bool mayHavePoints = true;
     private volatile LostObjects lost = LostObjects.None;
 
     public required int NodeId { get; init; }
@@ -67,6 +68,13 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         set => Volatile.Write(ref pointsUpToMs, value);
     }
 
+    /// <summary>Gets or sets whether the store may have restore points. They outlast a window of 0 by the delete delay.</summary>
+    public bool MayHavePoints
+    {
+        get => mayHavePoints;
+        set => mayHavePoints = value;
+    }
+
     /// <summary>Gets or sets the objects that the last verification has found missing or damaged, and that leaders replace.</summary>
     public LostObjects Lost
     {
@@ -88,6 +96,9 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     public ILogger Logger => logger;
 
     public long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Gets the time for durations within this run, which no change of the clock falsifies.</summary>
+    public long MonotonicMs => scheduler.Time.MonotonicMs;
 
     /// <summary>
     /// Gets the slots for reading tails. They are apart from those of segments, so that a backlog does not delay small partitions.
@@ -171,7 +182,8 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     public async Task<BackupState> RefreshAsync(BackupState known, CancellationToken cancellation)
     {
         BackupState state = await Reader.RefreshAsync(known, cancellation);
-        if (state.Metadata?.ClusterId is not { } clusterId || clusterId == inheritance.ClusterId)
+        // What another cluster has inherited says nothing about the logs of this one.
+        if (state.Metadata?.ClusterId is not { } clusterId || clusterId == inheritance.ClusterId || IsForeign(state))
             return state;
         string key = BackupKeys.TakeOver(clusterId);
         byte[]? content = await Reader.GetAsync(key, cancellation);
@@ -183,6 +195,9 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         return state;
     }
 
+    /// <summary>Returns whether a state is that of another cluster.</summary>
+    public bool IsForeign(BackupState state) => state.Metadata is { } saved && saved.ClusterId != Claim.ClusterId;
+
     /// <summary>Returns whether the backup of a partition stays as it is, because its leader has lost all records.</summary>
     public bool IsHeld(SavedLog saved, PartitionLog log) => inheritance.Find(saved) is null && EmptyLeaders.Holds(saved, log);
 
@@ -193,7 +208,7 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     public void Failed(string what, Exception failure)
     {
         Interlocked.Increment(ref failures);
-        lastFailure = new BackupFailure($"{what} failed: {failure.Message}", NowMs);
+        lastFailure = new BackupFailure($"{what} failed: {failure.Message}", MonotonicMs);
         int times;
         lock (warnings)
         {
@@ -206,4 +221,4 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
 }
 
 /// <summary>Represents a failure of the backup, and its time.</summary>
-internal sealed record BackupFailure(string Message, long TimeMs);
+internal sealed record BackupFailure(string Message, long MonotonicMs);

@@ -74,7 +74,9 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
     {
         // Another broker may have saved the first topic a moment before this one learns of it.
         bool isLagging =
-            state.Metadata?.Offset > image.Provenance.LastContainedOffset && BackupKeys.TimeOfMetadata(state.MetadataKey!) >= startedMs;
+            !services.IsForeign(state)
+            && state.Metadata?.Offset > image.Provenance.LastContainedOffset
+            && BackupKeys.TimeOfMetadata(state.MetadataKey!) >= startedMs;
         if (!isLagging && !Continues(state, image))
             throw new BackupException(Objection(state));
     }
@@ -99,7 +101,12 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
 
     private string Objection(BackupState state) =>
         $"{services.Store.Address} has a backup of the cluster {state.Metadata!.ClusterId} with {state.Metadata.LiveTopics.Count()} topics, "
-        + "and this cluster has that id but none of them, as after its disks were formatted again. The backup has not been changed. Restore "
+        + (
+            services.IsForeign(state)
+                ? "and this cluster has none of them"
+                : "and this cluster has that id but none of them, as after its disks were formatted again"
+        )
+        + ". The backup has not been changed. Restore "
         + $"it with 'moldau restore --from {services.Store.Address} --data DIR --take-over'. To begin without its data, use another object store or prefix";
 
     // The file matters only in a rare case, so a full disk must not stop the backup.

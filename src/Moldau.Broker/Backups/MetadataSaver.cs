@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Tiering;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
@@ -18,6 +19,7 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
     // The store may never have had these: a topic can come and go between two rounds.
     private readonly SortedDictionary<Uuid, SavedTopic> deleted = [];
     private bool isCarryingLogged;
+    private long? ownedSinceMs;
 
     /// <summary>Gets what keeps a newly formatted cluster from replacing the backup.</summary>
     public required HistoryGuard History { get; init; }
@@ -67,17 +69,12 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
     }
 
     /// <summary>Returns the state with the metadata of an image, unless it has newer ones.</summary>
-    /// <exception cref="BackupException">The backup is that of another cluster, or of another history of this one.</exception>
+    /// <exception cref="BackupException">The backup is that of an unrelated cluster, or of another history of this one.</exception>
     public async Task<BackupState> SaveAsync(BackupState state, MetadataImage image, RoundHeader round, CancellationToken cancellation)
     {
-        if (state.Metadata is { } saved && saved.ClusterId != clusterId)
-        {
-            throw new BackupException(
-                $"{services.Store.Address} has the backup of the cluster {saved.ClusterId}, and this is the cluster {clusterId}. "
-                    + "'moldau restore' brings that cluster back. Give this one another object store or prefix"
-            );
-        }
-
+        if (services.IsForeign(state))
+            state = await TakeBackAsync(state, image, cancellation);
+        ownedSinceMs = null;
         History.Check(state, image);
         if (CarriesSecrets(state) && !isCarryingLogged)
         {
@@ -96,6 +93,23 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
     {
         SavedMetadata all = Describe(state.Metadata, image, services.NowMs);
         return all with { Topics = [.. all.LiveTopics] };
+    }
+
+    // The marker alone says who owns the store. The other cluster may trust an earlier one for a while, and a take-over by an earlier
+    // release writes its metadata just before its marker.
+    private async Task<BackupState> TakeBackAsync(BackupState foreign, MetadataImage image, CancellationToken cancellation)
+    {
+        (long sinceMs, ownedSinceMs, string other) = (ownedSinceMs ?? services.MonotonicMs, null, foreign.Metadata!.ClusterId);
+        await services.Claim.ConfirmAsync(cancellation);
+        History.Check(foreign, image);
+        ownedSinceMs = sinceMs;
+        if (services.MonotonicMs - sinceMs < 2 * StoreClaim.Trust.TotalMilliseconds)
+            throw new BackupException(
+                $"the newest state is that of the cluster {other}. This one owns the object store, and goes on in a minute"
+            );
+        await new ForeignHistory(services.Store, services.Objects, services.Scheduler.Time).EndAsync(clusterId, cancellation);
+        services.Logger.BackupTakenBack(other);
+        return await services.RefreshAsync(BackupState.Empty, cancellation);
     }
 
     // The operator may be changing the secret, so this broker encrypts with its own. Brokers that differ do so in each round.

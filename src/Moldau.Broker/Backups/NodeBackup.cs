@@ -22,6 +22,9 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     // Bounds each list of a report.
     private const int ReportedMax = 10_000;
 
+    // After so many rounds in a row, a node has read the store since its first one, and all that share the store have had rounds too.
+    private const int SettledRounds = 3;
+
     // How long a node that stops takes for its last round.
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(5);
 
@@ -29,16 +32,16 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     private static readonly TimeSpan LastPointTime = TimeSpan.FromSeconds(2);
 
     private readonly BackupCollector collector = new(services);
-    private readonly long startedMs = services.NowMs;
+    private readonly BackupAge age = new(services.Scheduler.Time);
     private Task collecting = Task.CompletedTask;
     private PointCuts? ordered;
-    private volatile Coverage? coverage;
     private volatile bool isWanted = true,
         isLast;
     private volatile int ledByKafka;
     private volatile bool isStarted;
     private volatile MetadataImage observed = MetadataImage.Empty;
-    private volatile int failedRounds;
+    private volatile int failedRounds,
+        writtenRounds;
     private volatile string? roundFailure;
     private bool isBehind,
         hasLostStore;
@@ -56,16 +59,16 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     public BackupState State => writer.State;
 
     /// <summary>Gets the age of the newest complete state; the time since the start while the store has none.</summary>
-    public long AgeMs => Math.Max(0, services.NowMs - (coverage?.CompleteAtMs ?? startedMs));
+    public long AgeMs => age.Ms;
 
     /// <summary>Gets the number of partitions with which the backup has never caught up.</summary>
-    public int UnsavedPartitions => coverage?.UnsavedPartitions ?? 0;
+    public int UnsavedPartitions => age.Coverage?.UnsavedPartitions ?? 0;
 
     /// <summary>Gets the number of partitions whose leader is a broker of Apache Kafka, which saves nothing.</summary>
     public int LedByKafka => ledByKafka;
 
     // After a start the state is as old as the stop was long, until the other nodes have had their rounds too.
-    private bool IsTooOld => Math.Min(AgeMs, services.NowMs - startedMs) > services.Options.AgeMs;
+    private bool IsTooOld => Math.Min(AgeMs, age.UptimeMs) > services.Options.AgeMs;
 
     /// <summary>Starts the rounds, the restore points and the verification.</summary>
     public void Start(IMarkerHolds markers)
@@ -137,12 +140,16 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         return new BackupReport
         {
             Store = services.Store.Address,
-            AgeMs = coverage is null ? null : AgeMs,
+            AgeMs = age.Coverage is null ? null : AgeMs,
             IsBehind = IsTooOld,
-            Oldest = coverage?.Oldest?.ToString(),
+            Oldest = age.Coverage?.Oldest?.ToString(),
             FailedRounds = failedRounds,
             Failure = roundFailure
-                ?? (services.LastFailure is { } last && services.NowMs - last.TimeMs < services.Options.AgeMs ? last.Message : null),
+                ?? (
+                    services.LastFailure is { } last && services.MonotonicMs - last.MonotonicMs < services.Options.AgeMs
+                        ? last.Message
+                        : null
+                ),
             LostStore = services.Claim.Objection,
             CarriesSecrets = topics.CarriesSecrets(state),
             DependentPartitions = writer.Led.Count(services.NeedsOrigin),
@@ -151,10 +158,12 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
             DamagedPoints = collector.DamagedPoints,
             VerifiedAgoMs = Verifier.VerifiedAgoMs,
             IsUnverified =
-                (Verifier.VerifiedAgoMs ?? services.NowMs - startedMs)
-                > 3L * Math.Max(services.Options.VerifyIntervalMs, services.Options.AgeMs),
+                (Verifier.VerifiedAgoMs ?? age.UptimeMs) > 3L * Math.Max(services.Options.VerifyIntervalMs, services.Options.AgeMs),
             PointsWaitFor = services.Options.WindowMs > 0 ? [.. PointTaker.Absent(observed)] : [],
             Points = Points.Report(),
+            ShorterWindow = collector.Window.Report(),
+            Run = writtenRounds >= SettledRounds ? $"{writer.Run}" : null,
+            SeenRuns = [.. state.LastRounds.Keys.Take(ReportedMax).Select(static run => $"{run}")],
         };
     }
 
@@ -243,7 +252,7 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
     {
         bool isWritten = await TryAsync("A round of the backup", () => WriteRoundAsync(isFinal, cuts));
         roundFailure = isWritten ? null : services.LastFailure?.Message;
-        failedRounds = isWritten ? 0 : failedRounds + 1;
+        (failedRounds, writtenRounds) = isWritten ? (0, writtenRounds + 1) : (failedRounds + 1, 0);
         string? objection = services.Claim.Objection;
         if (objection is not null && !hasLostStore)
             services.Logger.StoreLost(objection);
@@ -256,7 +265,7 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
 
     private async Task LookAsync()
     {
-        if (!await TryAsync("Reading the backup", () => writer.RefreshAsync(Stopping)))
+        if (!await TryAsync("Reading the backup", ReadAsync))
             return;
         Review();
         BackupState state = State;
@@ -268,6 +277,13 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
             );
     }
 
+    private async Task ReadAsync()
+    {
+        await writer.RefreshAsync(Stopping);
+        if (services.Options.WindowMs == 0 && services.MayHavePoints)
+            services.MayHavePoints = (await services.Reader.ListRevisionsAsync(Stopping)).Count > 0;
+    }
+
     private Task<bool> TryAsync(string what, Func<Task> work) => services.TryAsync(what, work, Stopping);
 
     private string Describe() =>
@@ -276,7 +292,9 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
 
     private void Review()
     {
-        coverage = State.Cover();
+        // The rounds of a cluster that has taken the object store over save nothing of this one.
+        if (!services.IsForeign(State))
+            age.Measure(State);
         MetadataImage image = observed;
         int count = image
             .Topics.All.Where(static topic => SavedTopic.HasSavedRecords(topic.Name))
@@ -288,7 +306,7 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         if (isNowBehind && !isBehind)
         {
             services.Events.Add(EventCatalog.BackupBehind.Of($"{nodeId}").With(EventField.Reason, Describe()));
-            services.Logger.BackupBehind(AgeMs / 1000, coverage?.Oldest?.ToString() ?? "the whole cluster");
+            services.Logger.BackupBehind(AgeMs / 1000, age.Coverage?.Oldest?.ToString() ?? "the whole cluster");
         }
         else if (isBehind && !isNowBehind)
             services.Logger.BackupCaughtUp();

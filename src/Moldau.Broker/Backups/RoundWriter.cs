@@ -40,6 +40,9 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
     /// <summary>Gets the partitions that this node leads and saves.</summary>
     public IEnumerable<HostedPartition> Led => hosted.All.Where(partition => CutOf(partition, 0) is not null);
 
+    /// <summary>Gets the run of the node.</summary>
+    public Uuid Run => run;
+
     /// <summary>Gets the number of rounds that have begun.</summary>
     public long Rounds => Volatile.Read(ref rounds);
 
@@ -71,7 +74,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
             Traits = new WriterTraits(services.Options.IntervalMs, Protections, isLast),
             PointsUpToMs = services.PointsUpToMs,
         };
-        ReleaseExpiredFinals(header.TimeMs);
+        ReleaseExpiredFinals(services.NowMs);
         bool isConfirmed = await Leadership.CatchUpAsync(cancellation, patience / 2);
         MetadataImage image = published();
         List<(LogSaver Saver, LogCut Cut)> cuts = Cut(image, header.TimeMs, isConfirmed, given);

@@ -15,7 +15,7 @@ internal sealed class SavedTier(BackupServices services, NodeBackup backup) : IT
     private readonly BackupReader reader = services.Reader;
 
     /// <inheritdoc/>
-    public bool HasRestorePoints => services.Options.WindowMs > 0;
+    public bool HasRestorePoints => services.MayHavePoints;
 
     /// <inheritdoc/>
     public bool KeepsDeleted(Uuid topicId) => backup.Keeps(topicId);

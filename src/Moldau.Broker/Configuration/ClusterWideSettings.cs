@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
 
@@ -14,6 +16,15 @@ internal static class ClusterWideSettings
 
     // A relative path means nothing to another process.
     private static readonly string[] PathKeys = [MoldauKeys.Store.Name, BackupConfigKeys.Origins.Name, "rsm.config.storage.root"];
+
+    // They decide whether the objects of a broker are encrypted, who can read them, and how safe they are.
+    private static readonly string[] ObjectKeys =
+    [
+        "rsm.config.storage.s3.storage.class",
+        "rsm.config.storage.s3.server.side.encryption",
+        "rsm.config.storage.s3.sse.kms.key.id",
+        "rsm.config.storage.azure.encryption.scope",
+    ];
 
     /// <summary>Returns the report of a node.</summary>
     /// <param name="values">Its configuration, with what it has inherited.</param>
@@ -87,6 +98,8 @@ internal static class ClusterWideSettings
 
         if (store is not null)
             found[MoldauKeys.Store.Name] = store;
+        if (values.Get(BackupConfigKeys.Enable))
+            AddBackup(found, values);
         if (values.Get(MoldauKeys.RegistryListener) is { Length: > 0 })
             found[MoldauKeys.RegistryListener.Name] = SettingsReport.Present;
         if (values.Get(TableKeys.Places) is { Count: > 0 } places)
@@ -97,6 +110,19 @@ internal static class ClusterWideSettings
 
         return found;
     }
+
+    private static void AddBackup(Dictionary<string, string> found, ConfigValues values)
+    {
+        // Under a name of its own, since earlier releases report only that the secret is set.
+        if (values.Get(BackupConfigKeys.Secret) is { } secret)
+            found[$"{BackupConfigKeys.Secret.Name} (fingerprint)"] = FingerprintOf(secret.Trim());
+        foreach (string key in ObjectKeys)
+            found[key] = values.Others.GetValueOrDefault(OwnName(values, key))?.Trim() is { Length: > 0 } text ? text : "(not set)";
+    }
+
+    // 24 bits tell two secrets apart, and are too few to confirm a guess.
+    private static string FingerprintOf(string secret) =>
+        Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), "fingerprint"u8), 0, 3);
 
     private static string CatalogsOf(ConfigValues values) =>
         string.Join(

@@ -14,18 +14,21 @@ internal sealed class ClaimMemory(IFileSystem files, string directory)
     private const string FileName = ".moldau_store";
     private const int FileBytesMax = 1024;
 
-    /// <summary>Returns whether the cluster of the directory has claimed a store. That of a detached copy has not.</summary>
-    public bool HasClaimed()
+    /// <summary>Returns the cluster of the directory if it has claimed a store; otherwise null. That of a detached copy has not.</summary>
+    public string? FindClaimant()
     {
         try
         {
-            return AtomicFile.Read(files, directory, FileName, FileBytesMax) is { } id
-                && id == MetaProperties.Read(files, directory)?.ClusterId;
+            return
+                AtomicFile.Read(files, directory, FileName, FileBytesMax) is { } id
+                && id == MetaProperties.Read(files, directory)?.ClusterId
+                ? id
+                : null;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
             // The start reports such a directory.
-            return false;
+            return null;
         }
     }
 
@@ -33,11 +36,11 @@ internal sealed class ClaimMemory(IFileSystem files, string directory)
     /// <exception cref="IOException">The disk has failed.</exception>
     public void Remember(string clusterId)
     {
-        if (!HasClaimed())
+        if (FindClaimant() is null)
             AtomicFile.Write(files, directory, FileName, clusterId);
     }
 
     /// <summary>Returns why the node does not start with a store that has no marker.</summary>
-    public string Objection(IObjectStore store) =>
-        $"{StoreClaim.MissingMarker(store)}. To begin with an empty object store, without the records of the old one, delete {Path.Join(directory, FileName)}";
+    public string Objection(IObjectStore store, string clusterId) =>
+        $"{StoreClaim.MissingMarker(store, clusterId)}. To begin with an empty object store, without the records of the old one, delete {Path.Join(directory, FileName)}";
 }

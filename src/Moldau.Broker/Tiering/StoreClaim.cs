@@ -6,7 +6,7 @@ namespace Moldau.Broker.Tiering;
 
 /// <summary>
 /// Keeps two clusters from writing below one prefix of a store: the first one puts its id into a marker, and a node writes and deletes only
-/// while the marker has the id of its cluster. Thread-safe.
+/// while the marker has the id of its cluster. Nothing else says who owns a store (docs/adr/0052). Thread-safe.
 /// </summary>
 /// <param name="store">The store.</param>
 /// <param name="clusterId">Returns the id of the cluster. Called only after the node has joined it.</param>
@@ -19,8 +19,7 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
     /// <summary>How long a node trusts the marker, and therefore goes on writing after another cluster has taken the store over.</summary>
     public static readonly TimeSpan Trust = TimeSpan.FromSeconds(30);
 
-    /// <summary>The size of the largest marker.</summary>
-    public const int MarkerBytesMax = 1024;
+    private const int MarkerBytesMax = 1024;
 
     private long trustedUntilMs = long.MinValue;
     private volatile string? objection;
@@ -33,9 +32,27 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
     /// </summary>
     public bool IsReadOnly { get; init; }
 
+    /// <summary>Gets a function that returns the cluster whose backup the store has; null if it has none.</summary>
+    public required Func<CancellationToken, Task<string?>> FindSaved { get; init; }
+
+    /// <summary>Gets the id of this cluster.</summary>
+    public string ClusterId => clusterId();
+
+    /// <summary>Returns the id of the cluster that owns a store; null if the store has no marker.</summary>
+    public static async Task<string?> ReadOwnerAsync(IObjectStore store, CancellationToken cancellation) =>
+        await store.GetAsync(Key, MarkerBytesMax, cancellation) is { } marker ? Encoding.UTF8.GetString(marker).Trim() : null;
+
+    /// <summary>Makes a cluster the owner of a store.</summary>
+    public static Task WriteOwnerAsync(IObjectStore store, string owner, CancellationToken cancellation) =>
+        store.PutAsync(Key, MarkerOf(owner), cancellation);
+
+    /// <summary>Returns the advice with which a cluster gets its store back.</summary>
+    public static string TakeBack(string own) => $"run 'moldau store take-back --cluster-id {own}' with the --config of a node, or the URL";
+
     /// <summary>Describes a store that has lost the marker of this cluster.</summary>
-    public static string MissingMarker(IObjectStore store) =>
-        $"the object store {store.Address} has no object {Key}, although this cluster has written one. Mount its volume, or correct its address";
+    public static string MissingMarker(IObjectStore store, string own) =>
+        $"the object store {store.Address} has no object {Key}, although this cluster has written one. Mount its volume, or correct its address. "
+        + $"If only that object was deleted, {TakeBack(own)}";
 
     /// <summary>Returns when the node may write and delete.</summary>
     /// <exception cref="TierException">Another cluster owns the store, or the store has failed.</exception>
@@ -66,7 +83,8 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
         {
             return objection =
                 $"the object store {store.Address} belongs to the cluster {owner}, and this is the cluster {own}. Give each cluster a prefix "
-                + $"of its own. If the other cluster is gone, 'moldau restore --take-over' brings it back from its backup. Only if its data is not needed, delete the objects below moldau/";
+                + $"of its own. To undo a take-over, stop the other cluster and {TakeBack(own)}. If the other cluster is gone, "
+                + "'moldau restore --take-over' brings it back from its backup. Only if its data is not needed, delete the objects below moldau/";
         }
 
         objection = null;
@@ -74,23 +92,27 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
         return null;
     }
 
+    // All releases compare the whole content, so it can hold nothing else.
+    private static byte[] MarkerOf(string owner) => Encoding.UTF8.GetBytes(owner + "\n");
+
     private async Task<string> ReadOrClaimAsync(string own, CancellationToken cancellation)
     {
         try
         {
-            byte[]? marker = await store.GetAsync(Key, MarkerBytesMax, cancellation);
+            if (await ReadOwnerAsync(store, cancellation) is { } owner)
+                return owner;
             // A volume that is unmounted leaves an empty folder, which must not get the segments.
-            if (marker is null && Volatile.Read(ref trustedUntilMs) != long.MinValue)
+            if (Volatile.Read(ref trustedUntilMs) != long.MinValue)
                 throw new TierException(
                     objection =
-                        $"{MissingMarker(store)}. If its objects are lost, delete .moldau_store beside the metadata log of each node, and restart them"
+                        $"{MissingMarker(store, own)}. If all objects are lost, delete .moldau_store beside the metadata log of each node, and restart them"
                 );
-            if (marker is null && await store.PutIfAbsentAsync(Key, Encoding.UTF8.GetBytes(own + "\n"), cancellation))
-                return own;
-            marker ??= await store.GetAsync(Key, MarkerBytesMax, cancellation);
-            return marker is null
-                ? throw new TierException($"the object {Key} was deleted just now")
-                : Encoding.UTF8.GetString(marker).Trim();
+            // Deleting the marker hands no backup to whoever comes first.
+            if (await FindSaved(cancellation) is { } saved && saved != own)
+                return saved;
+            return await store.PutIfAbsentAsync(Key, MarkerOf(own), cancellation)
+                ? own
+                : await ReadOwnerAsync(store, cancellation) ?? throw new TierException($"the object {Key} was deleted just now");
         }
         catch (ObjectStoreException failure)
         {

@@ -54,7 +54,22 @@ public sealed record BackupReport
 
     /// <summary>Gets or sets the restore points; null unless this broker takes them.</summary>
     public PointsReport? Points { get; set; }
+
+    /// <summary>Gets or sets the window that is about to replace a longer one; null unless this broker will then delete points.</summary>
+    public ShorterWindow? ShorterWindow { get; set; }
+
+    /// <summary>Gets or sets the id of the broker's run; null until it has written some rounds in a row.</summary>
+    public string? Run { get; set; }
+
+    /// <summary>Gets or sets the runs of which the broker has found rounds in its object store.</summary>
+    public IReadOnlyList<string> SeenRuns { get; set; } = [];
 }
+
+/// <summary>Represents a change of <c>moldau.backup.window.ms</c> that has not taken effect yet.</summary>
+/// <param name="WindowMs">The new window.</param>
+/// <param name="BeforeMs">The longer one.</param>
+/// <param name="LeftMs">The time until restore points are deleted.</param>
+public sealed record ShorterWindow(long WindowMs = 0, long BeforeMs = 0, long LeftMs = 0);
 
 /// <summary>Describes the restore points of a backup.</summary>
 public sealed record PointsReport

@@ -142,12 +142,7 @@ internal sealed class WebHdfsClient(Uri[] nameNodes, string login) : IDisposable
         }
     }
 
-    private async Task<HttpResponseMessage> SendAsync(
-        HttpMethod method,
-        Uri url,
-        HttpContent? content,
-        CancellationToken cancellation
-    )
+    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, Uri url, HttpContent? content, CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(method, url) { Content = content };
         // Needed where dfs.webhdfs.rest-csrf.enabled is set.

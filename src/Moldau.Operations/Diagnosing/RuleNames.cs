@@ -29,6 +29,8 @@ internal static class RuleNames
     public const string BackupFailing = "backup-failing";
     public const string BackupBehind = "backup-behind";
     public const string BackupStopped = "backup-stopped";
+    public const string BackupSplit = "backup-split";
+    public const string BackupWindow = "backup-window";
     public const string BackupHeld = "backup-held";
     public const string BackupDamaged = "backup-damaged";
     public const string BackupDependent = "backup-dependent";

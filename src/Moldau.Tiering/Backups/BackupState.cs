@@ -121,12 +121,15 @@ public sealed record BackupState
         Enumerable.Range(0, topic.Partitions).Select(number => Find(topic.Id, number)).OfType<PublishedLog>().Select(Detach);
 
     /// <summary>Returns up to when the backup has everything; null without metadata.</summary>
-    public Coverage? Cover()
+    public Coverage? Cover() => Cover(static timeMs => timeMs);
+
+    /// <summary>Returns up to when the backup has everything, by corrected times; null without metadata.</summary>
+    public Coverage? Cover(Func<long, long> corrected)
     {
         if (Metadata is null || LastRounds.IsEmpty)
             return null;
         // Each round saves the metadata first.
-        long newest = LastRounds.Values.Max(static round => round.TimeMs);
+        long newest = LastRounds.Values.Max(round => corrected(round.TimeMs));
         var coverage = new Coverage(newest, newest, 0, null);
         foreach (SavedTopic topic in Metadata.LiveTopics.Where(static topic => SavedTopic.HasSavedRecords(topic.Name)))
         {
@@ -135,6 +138,7 @@ public sealed record BackupState
                 long time = Find(topic.Id, number) is { } log ? SavedAtMs(log) : 0;
                 if (time == 0)
                     (time, coverage) = (topic.GrownAtMs, coverage with { UnsavedPartitions = coverage.UnsavedPartitions + 1 });
+                time = corrected(time);
                 if (time < coverage.CompleteAtMs)
                     coverage = coverage with { CompleteAtMs = time, Oldest = new RemotePartition(topic.Id, topic.Name, number) };
             }

@@ -6,7 +6,7 @@ namespace Moldau.Tiering.Backups;
 /// <summary>Contains the metadata of a cluster that do not depend on its nodes. Immutable.</summary>
 public sealed record SavedMetadata
 {
-    /// <summary>Gets the cluster that may continue the backup.</summary>
+    /// <summary>Gets the cluster whose state this is. It need not own the store any more.</summary>
     public required string ClusterId { get; init; }
 
     /// <summary>Gets the offset in the metadata log. The metadata with the highest one count.</summary>

@@ -1,3 +1,5 @@
+using Moldau.Broker.Configuration;
+using Moldau.Metadata.Configuration;
 using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
 using Moldau.Protocol;
@@ -38,6 +40,24 @@ public sealed class SettingComparisonTests
             )
         );
         Assert.Equal(expected, string.Join(", ", found.Select(static each => $"{each.Broker}{(each.IsProblem ? "!" : "")} {each.Key}")));
+    }
+
+    [Theory]
+    [InlineData("moldau.backup.secret", "another secret of more than 32 characters", "moldau.backup.secret (fingerprint)")]
+    [InlineData("moldau.backup.window.ms", "7", "moldau.backup.window.ms")]
+    [InlineData("rsm.config.storage.s3.server.side.encryption", "AES256", "rsm.config.storage.s3.server.side.encryption")]
+    public void A_broker_that_saves_in_another_way_differs(string key, string value, string expected)
+    {
+        Dictionary<string, string> usual = new()
+        {
+            ["moldau.backup.enable"] = "true",
+            ["moldau.backup.secret"] = "0123456789abcdef0123456789abcdef",
+        };
+        static ComparedBroker Of(int id, Dictionary<string, string> keys) =>
+            new(id, ClusterWideSettings.Report(ConfigValues.Parse(ConfigCatalog.Broker, keys), "s3://bucket").Compared);
+        SettingDifference found = Assert.Single(SettingComparison.Of([Of(1, usual), Of(2, usual), Of(3, new(usual) { [key] = value })]));
+        Assert.Equal((3, expected), (found.Broker, found.Key));
+        Assert.DoesNotContain("characters", found.Text, StringComparison.Ordinal);
     }
 
     [Fact]

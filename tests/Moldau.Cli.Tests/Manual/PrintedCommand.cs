@@ -78,7 +78,10 @@ internal sealed partial record PrintedCommand(string[] Arguments, bool IsWhole)
         from Match start in Start().Matches(line)
         let rest = Substitution().Replace(line[(start.Index + start.Length)..], Blank)
         let words = Words().Match(rest).Groups["word"].Captures.Select(static word => word.Value.Replace("'", "").Replace("\"", ""))
-        select new PrintedCommand([.. words.Select(static word => Placeholder().IsMatch(word) ? Blank : word)], isWhole && !start.Groups["prose"].Success);
+        select new PrintedCommand(
+            [.. words.Select(static word => Placeholder().IsMatch(word) ? Blank : word)],
+            isWhole && !start.Groups["prose"].Success
+        );
 
     private static string ValueOf(Match argument) => argument.Groups["text"].Success ? argument.Groups["text"].Value : Blank;
 

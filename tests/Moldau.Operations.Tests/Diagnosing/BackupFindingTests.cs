@@ -35,6 +35,7 @@ public sealed class BackupFindingTests
             (Healthy with { DamagedPoints = 2 }, RuleNames.BackupDamaged),
             (Healthy with { PointsWaitFor = [3] }, RuleNames.BackupNoPoints),
             (Healthy with { Points = new PointsReport { Obstacle = "lines-0 has no leader" } }, RuleNames.BackupInconsistent),
+            (Healthy with { ShorterWindow = new ShorterWindow(7, 86_400_000, 60_000) }, RuleNames.BackupWindow),
             (Healthy with { IsUnverified = true }, RuleNames.BackupUnverified),
             (Healthy with { CarriesSecrets = true }, RuleNames.BackupSecret),
         ];
@@ -43,6 +44,22 @@ public sealed class BackupFindingTests
         Assert.All(
             findings.SelectMany(static each => each.Remedies).Select(static each => each.Command).OfType<ShellCommand>(),
             static command => Assert.Empty(CommandTree.Root.Parse(command.Arguments).Errors)
+        );
+    }
+
+    [Theory]
+    [InlineData("2", "2", RuleNames.BackupSplit)]
+    [InlineData("2", "1 2", null)]
+    [InlineData(null, "2", null)]
+    public void Brokers_have_two_stores_if_neither_finds_the_rounds_of_the_other(string? run, string seen, string? expected)
+    {
+        BackupReport[] reports = [Healthy with { Run = "1", SeenRuns = ["1"] }, Healthy with { Run = run, SeenRuns = seen.Split(' ') }];
+        Assert.Equal(
+            expected,
+            BackupRules
+                .Apply(reports.Select(static (each, index) => new NodeReport { Node = index, Backup = each }))
+                .SingleOrDefault()
+                ?.Rule
         );
     }
 

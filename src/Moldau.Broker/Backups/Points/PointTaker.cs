@@ -42,8 +42,8 @@ internal sealed class PointTaker(
             {
                 WindowMs = services.Options.WindowMs,
                 OldestAgeMs = services.NowMs - known.OldestMs,
-                ConsistentAgeMs = services.NowMs - known.ConsistentMs,
-                Obstacle = services.NowMs - (known.ConsistentMs ?? known.SinceMs) > services.Options.AgeMs ? known.Obstacle : null,
+                ConsistentAgeMs = services.MonotonicMs - known.ConsistentMs,
+                Obstacle = services.MonotonicMs - (known.ConsistentMs ?? known.SinceMs) > services.Options.AgeMs ? known.Obstacle : null,
             }
             : null;
 
@@ -75,7 +75,7 @@ internal sealed class PointTaker(
             progress = null;
         else
         {
-            progress ??= new Progress(services.NowMs);
+            progress ??= new Progress(services.MonotonicMs);
             if (!await services.TryAsync("Taking a restore point", () => TakeAsync(stopped), stopped))
                 progress = progress with { Obstacle = services.LastFailure?.Message };
             Review();
@@ -103,7 +103,7 @@ internal sealed class PointTaker(
     {
         int[] brokers = [.. published().Cluster.Brokers.Values.Where(static broker => !broker.Fenced).Select(static broker => broker.Id)];
         var attempt = new PointAttempt(services, local, channel, brokers);
-        long beganMs = services.NowMs;
+        (long beganMs, long monotonicMs) = (services.NowMs, services.MonotonicMs);
         await attempt.CutAsync();
         bool isConfirmed = await writer.Leadership.CatchUpAsync(cancellation, PointMember.StepTime);
         (MetadataImage image, long timeMs) = (published(), services.NowMs);
@@ -135,7 +135,7 @@ internal sealed class PointTaker(
         {
             OldestMs = oldestMs,
             Obstacle = obstacle,
-            ConsistentMs = name.IsConsistent ? beganMs : progress.ConsistentMs,
+            ConsistentMs = name.IsConsistent ? monotonicMs : progress.ConsistentMs,
         };
     }
 
@@ -198,6 +198,7 @@ internal sealed class PointTaker(
         isReported = obstacle is not null;
     }
 
+    // Only the oldest point has a time of the wall clock.
     private sealed record Progress(long SinceMs)
     {
         public long? OldestMs { get; init; }

@@ -25,13 +25,13 @@ internal sealed class BackupVerifier(BackupServices services, RoundWriter writer
     private Func<string> describe = null!;
     private bool hasUnread;
     private long forgottenMs = services.NowMs,
-        verifiedMs;
+        verifiedMs = long.MinValue;
 
     /// <summary>Gets a function that has tiered storage repair a segment.</summary>
     public required Action<HostedPartition, RemoteSegment, TierException> RepairTiered { get; init; }
 
     /// <summary>Gets the time since the last verification; null before the first. Thread-safe.</summary>
-    public long? VerifiedAgoMs => Volatile.Read(ref verifiedMs) is > 0 and var timeMs ? services.NowMs - timeMs : null;
+    public long? VerifiedAgoMs => Volatile.Read(ref verifiedMs) is > long.MinValue and var timeMs ? services.MonotonicMs - timeMs : null;
 
     private int SoonMs => Math.Min(services.Options.VerifyIntervalMs, services.Options.AgeMs);
 
@@ -84,7 +84,7 @@ internal sealed class BackupVerifier(BackupServices services, RoundWriter writer
         }
 
         (intact, services.Lost) = (audit.Intact, new LostObjects(faults));
-        Volatile.Write(ref verifiedMs, services.NowMs);
+        Volatile.Write(ref verifiedMs, services.MonotonicMs);
         if (faults.Count > 0)
             return;
         services.Events.Add(

@@ -80,7 +80,8 @@ internal sealed class LogAudit(BackupReader reader, SegmentObjects objects, Stor
         return faults;
     }
 
-    private static TierException? AsDamage(Exception failure) => failure is TierException tier && SegmentObjects.IsDamage(tier) ? tier : null;
+    private static TierException? AsDamage(Exception failure) =>
+        failure is TierException tier && SegmentObjects.IsDamage(tier) ? tier : null;
 
     // An archived object is intact, so nothing may give up its records. A restore fails with it all the same.
     private static bool IsFault(Exception failure) =>

@@ -47,7 +47,8 @@ internal sealed class StoreInventory
     }
 
     /// <summary>Returns whether the bundle of a piece exists, and is long enough.</summary>
-    public bool Has(TailPiece piece) => Find(piece) is { IsArchived: false } bundle && bundle.SizeBytes >= (long)piece.Position + piece.SizeBytes;
+    public bool Has(TailPiece piece) =>
+        Find(piece) is { IsArchived: false } bundle && bundle.SizeBytes >= (long)piece.Position + piece.SizeBytes;
 
     /// <summary>Returns whether all objects of a segment exist.</summary>
     public bool Has(RemoteSegment segment) => segments.GetValueOrDefault(segment.Id).Objects >= ObjectsOfSegment;

@@ -1,4 +1,3 @@
-using System.Text;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Node.Parts;
@@ -107,22 +106,22 @@ internal sealed class Inheritance(NodeOptions own, IFileSystem files, IScheduler
     private async Task CheckStoreAsync(ConfigValues values, CancellationToken cancellation)
     {
         using IObjectStore? store = StoreOptions.Open(values, scheduler, StoreProviders);
-        if (store is null || new ClaimMemory(files, own.MetadataLogDir).HasClaimed())
+        if (store is null || new ClaimMemory(files, own.MetadataLogDir).FindClaimant() is not null)
             return;
         using var late = new CancellationTokenSource(StorePart.ProbeTime, scheduler.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {
             await StoreCheck.ProbeAsync(store, either.Token);
-            byte[]? owner = await store.GetAsync(StoreClaim.Key, StoreClaim.MarkerBytesMax, either.Token);
+            string? owner = await StoreClaim.ReadOwnerAsync(store, either.Token);
             // At the first start of a cluster, the other broker may be about to write it.
             if (owner is null)
             {
                 await scheduler.Delay(StorePart.ProbeTime / 4, either.Token);
-                owner = await store.GetAsync(StoreClaim.Key, StoreClaim.MarkerBytesMax, either.Token);
+                owner = await StoreClaim.ReadOwnerAsync(store, either.Token);
             }
 
-            if (owner is null || Encoding.UTF8.GetString(owner).Trim() != File.ClusterId)
+            if (owner is null || owner != File.ClusterId)
             {
                 throw new ObjectStoreException(
                     ObjectStoreFailure.NoSuchStore,

@@ -68,15 +68,15 @@ internal sealed class StorePart : NodePart
     private async Task ProbeAsync(IObjectStore store, CancellationToken cancellation)
     {
         var memory = new ClaimMemory(node.Files, node.Options.MetadataLogDir);
-        bool hasClaimed = false;
-        await node.Scheduler.RunBlocking(() => hasClaimed = memory.HasClaimed());
+        string? claimant = null;
+        await node.Scheduler.RunBlocking(() => claimant = memory.FindClaimant());
         using var late = new CancellationTokenSource(ProbeTime, node.Scheduler.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {
             await StoreCheck.ProbeAsync(store, either.Token);
-            if (hasClaimed && await store.GetAsync(StoreClaim.Key, StoreClaim.MarkerBytesMax, either.Token) is null)
-                throw new ObjectStoreException(ObjectStoreFailure.NoSuchStore, memory.Objection(store));
+            if (claimant is not null && await StoreClaim.ReadOwnerAsync(store, either.Token) is null)
+                throw new ObjectStoreException(ObjectStoreFailure.NoSuchStore, memory.Objection(store, claimant));
             if (await EncryptedSegments.FindObjectionAsync(store, either.Token) is { } objection)
                 throw new ObjectStoreException(ObjectStoreFailure.Invalid, objection);
         }

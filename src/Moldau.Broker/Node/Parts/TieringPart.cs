@@ -1,3 +1,4 @@
+using Moldau.Broker.Backups;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Recovery.Remote;
@@ -47,6 +48,7 @@ internal sealed class TieringPart(NodeContext node, IObjectStore store, StorageP
             Claim = new StoreClaim(store, () => storage.Identity.ClusterId, node.Scheduler.Time)
             {
                 IsReadOnly = StoreOptions.IsReadOnly(node.Options.Values),
+                FindSaved = async cancellation => (await new BackupReader(store).ReadMetadataAsync(cancellation)).Metadata?.ClusterId,
             },
             StoreWithOrigins =
                 node.Options.Values.Get(BackupConfigKeys.Origins) is { Count: > 0 } && !StoreOptions.IsReadOnly(node.Options.Values)

@@ -74,6 +74,8 @@ internal sealed class ReplicaBackup(BackupServices services, NodeBackup backup, 
             HashSet<string> orders = [.. await services.Reader.ListAsync(BackupKeys.Copies, stopped)];
             BackupState state = await services.RefreshAsync(backup.State, stopped);
             await services.Claim.ConfirmAsync(stopped);
+            if (services.IsForeign(state))
+                throw new BackupException($"its newest state is still that of the cluster {state.Metadata!.ClusterId}");
             foreach (KeyValuePair<(Uuid TopicId, int Partition), Question> each in open)
             {
                 (Uuid topicId, int partition) = each.Key;

@@ -60,7 +60,10 @@ internal sealed class DownloadBackoff(IScheduler scheduler)
             parts[part] = new Failures(count, nowMs, nowMs + PauseMs(count), failure);
             if (
                 failure.InnerException
-                is not ObjectStoreException { Failure: not (ObjectStoreFailure.NoSuchObject or ObjectStoreFailure.Invalid or ObjectStoreFailure.Archived) }
+                is not ObjectStoreException
+                {
+                    Failure: not (ObjectStoreFailure.NoSuchObject or ObjectStoreFailure.Invalid or ObjectStoreFailure.Archived)
+                }
             )
                 store = null;
             else if (store is null || begunMs >= store.AtMs)

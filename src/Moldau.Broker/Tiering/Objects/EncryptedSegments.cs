@@ -17,7 +17,7 @@ internal static class EncryptedSegments
     {
         try
         {
-            if (await store.GetAsync(StoreClaim.Key, SegmentManifest.BytesMax, cancellation) is not null)
+            if (await StoreClaim.ReadOwnerAsync(store, cancellation) is not null)
                 return null;
             string[] sample = await SampleAsync(store, cancellation);
             byte[]?[] manifests = await Task.WhenAll(sample.Select(key => store.GetAsync(key, SegmentManifest.BytesMax, cancellation)));

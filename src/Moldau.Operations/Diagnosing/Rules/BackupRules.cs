@@ -14,10 +14,10 @@ internal static class BackupRules
     {
         (int Node, BackupReport Backup)[] all = [.. from each in reports where each.Backup is not null select (each.Node, each.Backup!)];
         BackupReport[] backups = [.. all.Select(static each => each.Backup)];
-        Finding?[] causes = [StoreLost(backups) ?? Failing(all), .. Held(backups), Dependent(backups)];
+        Finding?[] causes = [StoreLost(backups) ?? Failing(all), Split(all), .. Held(backups), Dependent(backups)];
         Finding? behind = causes.Any(static each => each?.Severity > Severity.Notice) ? null : Behind(backups);
         return causes
-            .Concat([behind, Damaged(backups), DamagedPoints(backups), Points(backups), Unverified(all), Secret(all)])
+            .Concat([behind, Damaged(backups), DamagedPoints(backups), Points(backups), Window(backups), Unverified(all), Secret(all)])
             .OfType<Finding>();
     }
 
@@ -37,8 +37,10 @@ internal static class BackupRules
                 [
                     new Remedy(
                         "If a restored cluster has taken over the object store, move the clients there and stop this cluster. Its records "
-                            + "since the restore exist only on its disks, and 'moldau topic copy' copies them. Otherwise mount the volume of the object store."
+                            + "since the restore exist only on its disks, and 'moldau topic copy' copies them."
                     ),
+                    new Remedy("If the take-over was a mistake, stop that cluster instead, and run 'moldau store take-back'."),
+                    new Remedy("If the marker is missing, mount the volume of the object store."),
                 ]
             )
             : null;
@@ -64,6 +66,40 @@ internal static class BackupRules
             ]
         );
     }
+
+    // Equal addresses prove nothing: each machine may have a folder of that name, or reach another server under it.
+    private static Finding? Split((int Node, BackupReport Backup)[] all) =>
+        (
+            from one in all
+            from other in all
+            where one.Node < other.Node && Misses(one.Backup, other.Backup) && Misses(other.Backup, one.Backup)
+            select new Finding(
+                RuleNames.BackupSplit,
+                Severity.Critical,
+                Subject.Cluster,
+                $"Broker {one.Node} saves to {one.Backup.Store} and broker {other.Node} to {other.Backup.Store}, and neither finds what the other "
+                    + "writes. These are two object stores, and each has only a part of the backup.",
+                [
+                    new Remedy(
+                        "Mount the same volume on all brokers, or give them the same URL and endpoint, and restart those that you change."
+                    ),
+                ]
+            )
+        ).FirstOrDefault();
+
+    private static bool Misses(BackupReport reader, BackupReport writer) => writer.Run is { } run && !reader.SeenRuns.Contains(run);
+
+    private static Finding? Window(BackupReport[] backups) =>
+        backups.Select(static each => each.ShorterWindow).FirstOrDefault(static each => each is not null) is { } shorter
+            ? new Finding(
+                RuleNames.BackupWindow,
+                Severity.Warning,
+                Subject.Cluster,
+                $"moldau.backup.window.ms has gone from {shorter.BeforeMs} to {shorter.WindowMs}. In {Phrases.Time(shorter.LeftMs)}, the restore "
+                    + "points outside the new window are deleted.",
+                [new Remedy($"If that is a mistake, restart the brokers with moldau.backup.window.ms={shorter.BeforeMs} before then.")]
+            )
+            : null;
 
     private static IEnumerable<Finding> Held(BackupReport[] backups) =>
         from held in backups.SelectMany(static each => each.Held).OrderBy(static each => each.Partition)

@@ -11,13 +11,13 @@ internal static class DifferenceRules
         group difference by difference.Broker into same
         select new Finding(
             RuleNames.SettingsDiffer,
-            same.Any(static each => each.IsHarmful || each.Key.StartsWith("moldau.backup.", StringComparison.Ordinal))
-                ? Severity.Warning
-                : Severity.Notice,
+            same.Any(static each => each.IsHarmful || ConcernsBackup(each.Key)) ? Severity.Warning : Severity.Notice,
             Subject.Broker(same.Key),
             $"Broker {same.Key} {string.Join(". It ", same.Select(static each => each.Text))}.",
             RemediesOf(same.First().IsForeign, same.Any(static each => each.IsProblem))
         );
+
+    private static bool ConcernsBackup(string key) => key.Split('.') is ["moldau", "backup", ..] or ["rsm", ..];
 
     private static Remedy[] RemediesOf(bool isForeign, bool isAvoided)
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Moldau.Commands.Storage;
 using Moldau.Operations.Formats;
 using Moldau.Tiering.Backups;
 
@@ -24,5 +25,10 @@ internal static class BackupCommand
             newest.UnsavedPartitions > 0
                 ? $", except in {Numbers.Of(newest.UnsavedPartitions, "partition")} with which the backup has never caught up."
                 : "."
+        )
+        + (
+            newest.CompleteAtMs > OfflineNode.Scheduler.Time.GetUtcNow().AddMinutes(1).ToUnixTimeMilliseconds()
+                ? " That time is in the future: the clock of a broker is or was ahead, and the state may be of any age."
+                : ""
         );
 }

@@ -10,25 +10,6 @@ namespace Moldau.Commands.Stores;
 /// <summary><c>moldau store check</c>.</summary>
 internal static class StoreCheckCommand
 {
-    private static readonly Argument<string?> Url = new("URL")
-    {
-        Description = "The object store, as for 'moldau start --store'.",
-        Arity = ArgumentArity.ZeroOrOne,
-    };
-
-    private static readonly Option<string?> Config = new("--config", "-c")
-    {
-        Description = "A node's properties file, which names the object store or has its credentials.",
-        HelpName = "FILE",
-    };
-
-    private static readonly Option<string[]> Set = new("--set")
-    {
-        Description = "Set a configuration key; overrides the file. Repeatable.",
-        HelpName = "KEY=VALUE",
-        DefaultValueFactory = _ => [],
-    };
-
     private static readonly Option<bool> Json = new("--json") { Description = "Write JSON." };
 
     public static Command Create()
@@ -38,9 +19,9 @@ internal static class StoreCheckCommand
             "Write, read, list and delete a few objects, and say what works. Exit code 1 if something does not."
         )
         {
-            Url,
-            Config,
-            Set,
+            StoreArguments.Url,
+            StoreArguments.Config,
+            StoreArguments.Set,
             Json,
         };
         command.SetAction(static (parsed, _) => RunAsync(parsed));
@@ -54,11 +35,7 @@ internal static class StoreCheckCommand
     private static async Task<int> RunAsync(ParseResult parsed)
     {
         using var signals = new StopSignals();
-        using IObjectStore store = StoreArguments.Open(
-            parsed.GetValue(Url),
-            parsed.GetValue(Config),
-            KeyValueParser.ForNode(parsed.GetValue(Set))
-        );
+        using IObjectStore store = StoreArguments.Open(parsed);
         List<CheckedStep> steps = await StoreCheck.RunAsync(store, OfflineNode.Scheduler, signals.Token).ToListAsync(signals.Token);
         var listing = new Listing(new("Step", "step"), new("Works", "works"), new("Time (ms)", "timeMs", true));
         foreach (CheckedStep step in steps)

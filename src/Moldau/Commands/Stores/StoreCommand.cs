@@ -9,5 +9,6 @@ internal static class StoreCommand
         new Command("store", "Work with object storage: a directory, S3-compatible storage, Azure Blob Storage or HDFS.")
         {
             StoreCheckCommand.Create(),
+            StoreTakeBackCommand.Create(),
         }.WithExamples("moldau store check s3://bucket/prod");
 }

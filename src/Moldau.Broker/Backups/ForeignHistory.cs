@@ -1,0 +1,89 @@
+using Moldau.Broker.Tiering.Objects;
+using Moldau.ObjectStores;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Broker.Backups;
+
+/// <summary>
+/// Ends the history of a cluster that has lost the store to one that already has its records (docs/adr/0052). Its newest state becomes a
+/// restore point, and the owner finds no state, so that it saves all partitions again: its versions are below those of the other cluster,
+/// which may also have deleted its objects. Can be repeated after a failure, and run by several nodes at once.
+/// </summary>
+internal sealed class ForeignHistory(IObjectStore store, SegmentObjects objects, TimeProvider time)
+{
+    private readonly BackupReader reader = new(store);
+
+    /// <summary>Ends the newest state unless it is that of the owner. The other cluster must no longer write.</summary>
+    public async Task EndAsync(string owner, CancellationToken cancellation)
+    {
+        // Before the state: while that is foreign, no key is one that the owner has written since.
+        List<string> keys = await reader.ListAsync(BackupKeys.State, cancellation);
+        BackupState state = await reader.RefreshAsync(BackupState.Empty, static (_, _) => { }, cancellation);
+        if (state.Metadata is not { } foreign || foreign.ClusterId == owner)
+            return;
+        List<PointName> points = await reader.ListPointsAsync(cancellation);
+        uint history = PointName.HistoryOf(foreign.ClusterId);
+        // With its point in the store, a state may have lost rounds already.
+        if (
+            state.Cover()?.NewestAtMs is { } newestMs
+            && !(points is [.., { TakenOverMs: > 0 } last] && last.History == history && last.TimeMs >= newestMs)
+        )
+        {
+            var end = RestorePoint.Of(state);
+            if (points.FindLast(each => each.TakenOverMs > 0 && each.History == PointName.HistoryOf(owner)) is { } own)
+                await MoveMarksAsync(end, own, cancellation);
+            var name = new PointName(Math.Max(newestMs, (points.LastOrDefault()?.TimeMs ?? 0) + 1), !foreign.HasTransactions, history)
+            {
+                TakenOverMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
+            };
+            await store.PutAsync(name.Key, BackupCodec.Encode(end), cancellation);
+        }
+
+        // The owner may need what the other cluster has listed as garbage.
+        await store.DeleteAsync(await reader.ListAsync(BackupKeys.GarbageLists, cancellation), cancellation);
+        await store.DeleteAsync([.. keys.Where(key => key != state.MetadataKey)], cancellation);
+        await store.DeleteAsync([state.MetadataKey!], cancellation);
+    }
+
+    // The tier of the owner has the segments that it had at the take-over, also those that the other cluster has released. It knows none
+    // of the later ones, which the backup deletes with their last point.
+    private async Task MoveMarksAsync(RestorePoint foreign, PointName takenOver, CancellationToken cancellation)
+    {
+        HashSet<string> own,
+            others;
+        try
+        {
+            own = await MarksOfAsync(await reader.ReadPointAsync(takenOver, cancellation), cancellation);
+            others = await MarksOfAsync(foreign, cancellation);
+        }
+        catch (BackupException)
+        {
+            // Without the catalogs, no segment is known to be garbage.
+            await store.DeleteAsync(await reader.ListAsync(BackupKeys.Released, cancellation), cancellation);
+            return;
+        }
+
+        await store.DeleteAsync([.. (await reader.ListAsync(BackupKeys.Released, cancellation)).Where(own.Contains)], cancellation);
+        await BackupReader.ForEachAsync(
+            others.Except(own).Order(StringComparer.Ordinal),
+            BackupReader.RequestsAtOnce,
+            mark => store.PutAsync(mark, BackupKeys.Mark, cancellation),
+            cancellation
+        );
+    }
+
+    private async Task<HashSet<string>> MarksOfAsync(RestorePoint point, CancellationToken cancellation)
+    {
+        HashSet<string> marks = [];
+        foreach (SavedLog[] some in point.Logs.Chunk(BackupReader.RequestsAtOnce))
+        {
+            marks.UnionWith(
+                from catalog in await Task.WhenAll(some.Select(log => reader.ReadCatalogAsync(log, cancellation)))
+                from each in catalog
+                select BackupKeys.Released + objects.PathOf(each.Segment)
+            );
+        }
+
+        return marks;
+    }
+}

@@ -1,0 +1,167 @@
+using Moldau.Cli.Fixtures.Diagnosing;
+using Moldau.Processes;
+
+namespace Moldau.Cli.Tests.Backups;
+
+/// <summary>Follows the advice for a store that is lost, taken over or no longer needed, and then writes and reads back.</summary>
+[Trait("category", "full")]
+public sealed class StoreRemedyTests : IAsyncDisposable
+{
+    private readonly string folder = Directory.CreateTempSubdirectory("moldau-remedies-").FullName;
+    private readonly List<NodeProcess> started = [];
+    private string[] credentials = [];
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    private string Store => Directory.CreateDirectory(Path.Join(folder, "store")).FullName;
+
+    [Fact]
+    public async Task The_records_of_a_cluster_that_has_lost_its_store_are_copied_to_the_new_one()
+    {
+        NodeProcess old = await StartAsync("old", BackupIn(Store));
+        await WriteAsync(old, "a");
+        await old.StopAsync();
+        old.Start();
+        await old.ServingAsync(Cancellation);
+        await RunAsync(old, "restore", "--from", Store, "--data", DataOf("new"), "--take-over", "--force");
+        await WriteAsync(old, "b");
+        NodeProcess restored = await StartAsync("new", []);
+
+        await RunAsync(old, "topic", "copy", "lines", "lines-of-old", "--to", restored.Setup.Bootstrap);
+
+        Assert.Equal(["a", "b", "c"], await WriteAsync(restored, "c", "lines-of-old"));
+    }
+
+    /// <summary>If <c>MOLDAU_EARLIER</c> names the executable of a release, that one runs until the store is taken back.</summary>
+    [Fact]
+    public async Task A_store_that_was_taken_over_by_mistake_is_taken_back_with_the_advised_command()
+    {
+        string first = Environment.GetEnvironmentVariable("MOLDAU_EARLIER") ?? MoldauCli.Executable;
+        NodeProcess old = await StartAsync("old", BackupIn(Store), first);
+        await WriteAsync(old, "a");
+        await old.StopAsync();
+        string id = (await File.ReadAllTextAsync(Path.Join(Store, "moldau", "owner"), Cancellation)).Trim();
+        (
+            await ChildProcess.RunAsync(
+                first,
+                ["restore", "--from", Store, "--data", DataOf("mistake"), "--take-over", "--force"],
+                token: Cancellation
+            )
+        ).Succeeded();
+        // Its last round says that it has stopped, which those of earlier releases do not.
+        await (await StartAsync("mistake", [])).StopAsync();
+        string[] start = ["start", "--data", DataOf("old"), "--listen", old.Setup.Bootstrap, "--store", Store];
+        Finished refused = await ChildProcess.RunAsync(MoldauCli.Executable, start, token: Cancellation);
+        Assert.Contains($"'moldau store take-back --cluster-id {id}'", refused.Errors, StringComparison.Ordinal);
+
+        await RunAsync(old, "store", "take-back", Store, $"--cluster-id={id}", "--yes");
+
+        old = await StartAsync("old", BackupIn(Store));
+        await WriteAsync(old, "b");
+        await old.StopAsync();
+        await RunAsync(old, "restore", "--from", Store, "--data", DataOf("drill"));
+        Assert.Equal(["a", "b", "c"], await WriteAsync(await StartAsync("drill", []), "c"));
+    }
+
+    [Fact]
+    public async Task A_drill_is_kept_for_good_without_its_mark_and_its_origin()
+    {
+        string large = new('x', 20_000),
+            own = Directory.CreateDirectory(Path.Join(folder, "own")).FullName,
+            file = Path.Join(DataOf("drill"), "restored.properties");
+        NodeProcess old = await StartAsync("old", BackupIn(Store));
+        await WriteAsync(old, large);
+        await old.StopAsync();
+        await RunAsync(old, "restore", "--from", Store, "--data", DataOf("drill"), "--download", "0");
+        void Remove(string key)
+        {
+            string[] lines = File.ReadAllLines(file);
+            File.WriteAllLines(file, lines.Except([Assert.Single(lines, line => line.StartsWith(key, StringComparison.Ordinal))]));
+        }
+
+        Remove("drill.of");
+        NodeProcess drill = await StartAsync("drill", BackupIn(own));
+        await Visit.UntilAsync(async () =>
+            Directory.EnumerateFiles(own, "*.rsm-manifest", SearchOption.AllDirectories).Any()
+            && (await Visit.ExamineAsync(drill.Setup.Bootstrap)).Findings.All(static each => each.Rule != "backup-dependent")
+        );
+        await drill.StopAsync();
+        Remove("moldau.store.origins");
+        Directory.Delete(Store, recursive: true);
+
+        Assert.Equal([large, "b"], await WriteAsync(await StartAsync("drill", BackupIn(own)), "b"));
+    }
+
+    [Fact]
+    public async Task A_backup_whose_objects_were_deleted_is_restored_after_their_delete_markers_are_removed()
+    {
+        if (StoreServer.Absence(StoreServerKind.Minio) is { } absence)
+            Assert.Skip(absence);
+        await using StoreServer minio = await StoreServer.StartAsync(StoreServerKind.Minio, Cancellation);
+        string url = await LockedBucket.CreateAsync(minio, Cancellation);
+        credentials = [.. minio.Keys.Select(static each => $"rsm.config.{each.Key}={each.Value}")];
+        NodeProcess old = await StartAsync("old", BackupIn(url));
+        await WriteAsync(old, "a");
+        await old.StopAsync();
+        string[] from = ["--from", url, .. credentials.SelectMany(static each => new[] { "--set", each })];
+        await LockedBucket.DeleteAllAsync(minio, Cancellation);
+        Assert.Equal(1, (await ChildProcess.RunAsync(MoldauCli.Executable, ["backup", "list", .. from], token: Cancellation)).ExitCode);
+
+        await LockedBucket.RemoveDeleteMarkersAsync(minio, Cancellation);
+
+        await RunAsync(old, ["restore", .. from, "--data", DataOf("new"), "--take-over"]);
+        Assert.Equal(["a", "b"], await WriteAsync(await StartAsync("new", []), "b"));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (NodeProcess node in started)
+            await node.DisposeAsync();
+        Directory.Delete(folder, recursive: true);
+    }
+
+    private static string[] BackupIn(string store) =>
+        [
+            $"moldau.store={store}",
+            "moldau.backup.enable=true",
+            "moldau.backup.age.ms=6000",
+            "moldau.backup.segment.bytes=16384",
+            "remote.log.manager.task.interval.ms=500",
+        ];
+
+    private static async Task<Finished> SendAsync(NodeProcess node, string? input, string[] arguments) =>
+        (
+            await ChildProcess.RunAsync(
+                MoldauCli.Executable,
+                arguments,
+                input,
+                new Dictionary<string, string> { ["MOLDAU_BOOTSTRAP"] = node.Setup.Bootstrap, ["AWS_EC2_METADATA_DISABLED"] = "true" },
+                TimeSpan.FromMinutes(4),
+                Cancellation
+            )
+        ).Succeeded();
+
+    private static Task<Finished> RunAsync(NodeProcess node, params string[] arguments) => SendAsync(node, null, arguments);
+
+    // Returns all records of the topic.
+    private static async Task<string[]> WriteAsync(NodeProcess node, string line, string topic = "lines")
+    {
+        await SendAsync(node, line + "\n", ["produce", topic, "--compression", "none"]);
+        return (await RunAsync(node, "consume", topic, "--from", "beginning", "--exit-at-end")).Lines;
+    }
+
+    private string DataOf(string name) => Path.Join(folder, name, "data");
+
+    private async Task<NodeProcess> StartAsync(string name, string[] settings, string? executable = null)
+    {
+        var setup = new NodeSetup(Path.Join(folder, name), FreePorts.NextPair())
+        {
+            Settings = settings
+                .Concat(credentials)
+                .Select(static each => each.Split('=', 2))
+                .ToDictionary(static pair => pair[0], static pair => pair[1]),
+        };
+        started.Add(await NodeProcess.StartedAsync(new MoldauProgram(executable ?? MoldauCli.Executable), setup, Cancellation));
+        return started[^1];
+    }
+}

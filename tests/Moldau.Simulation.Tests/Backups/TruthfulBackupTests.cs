@@ -1,0 +1,236 @@
+using Moldau.Broker.Backups;
+using Moldau.Broker.Tiering;
+using Moldau.Insight;
+using Moldau.ObjectStores;
+using Moldau.Restore;
+using Moldau.Tiering.Backups;
+using Moldau.Tiering.Objects;
+using static Moldau.Simulation.Tests.Backups.BackupChecks;
+using static Moldau.Simulation.Tests.Backups.BackupTests;
+
+namespace Moldau.Simulation.Tests.Backups;
+
+/// <summary>Wrong clocks, mistyped windows, archived objects, brokers with two stores, and mistaken take-overs.</summary>
+[Trait("category", "full")]
+public sealed class TruthfulBackupTests
+{
+    private const string Window = "moldau.backup.window.ms";
+
+    [Fact]
+    public void After_a_clock_was_ahead_the_backup_still_ages_during_an_outage() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                foreach (int hours in (int[])[2, -2])
+                {
+                    cluster.Nodes[0].Host.MoveClock(TimeSpan.FromHours(hours));
+                    await cluster.PauseAsync(2 * SavedCluster.Age);
+                }
+
+                Assert.False(cluster.Backup.Report().IsBehind);
+                store.IsDown = true;
+                await cluster.PauseAsync(TimeSpan.FromSeconds(10));
+                Assert.InRange(cluster.Backup.AgeMs, 10_000, 13_000);
+                Assert.True(cluster.Backup.Report().IsBehind);
+                store.IsDown = false;
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                Assert.False(cluster.Backup.Report().IsBehind);
+            }
+        );
+
+    [Theory]
+    [InlineData("7", true, true)]
+    [InlineData("7", false, true)]
+    [InlineData("0", false, true)]
+    [InlineData("7", false, false)]
+    public void A_shorter_window_takes_effect_after_the_delete_delay(string window, bool isSetBack, bool isRecorded) =>
+        Play(
+            async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow, "moldau.backup.delete.delay.ms=30000");
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 5);
+                long beforeMs = await cluster.PointAsync();
+                await cluster.ProduceAsync("lines", 5, 5);
+                await cluster.PointAsync();
+                await cluster.Nodes[0].StopForGoodAsync();
+                // As after an earlier release.
+                if (!isRecorded)
+                    await store.Inner.DeleteAsync(await new BackupReader(store.Inner).ListAsync(BackupKeys.Window, default), default);
+                cluster.Nodes[0].Properties[Window] = window;
+                await cluster.StartAgainAsync(cluster.Nodes[0]);
+                async Task<bool> HasPointAsync() =>
+                    (await new BackupReader(store.Inner).ListPointsAsync(default)).Exists(each => each.TimeMs <= beforeMs);
+
+                await cluster.PauseAsync(TimeSpan.FromSeconds(15));
+                Assert.True(await HasPointAsync());
+                Assert.Equal(isRecorded ? 3_600_000 : null, cluster.Backup.Report().ShorterWindow?.BeforeMs);
+                cluster.Nodes[0].Properties[Window] = isSetBack ? "3600000" : window;
+                await cluster.Nodes[0].RestartAsync();
+                await cluster.PauseAsync(TimeSpan.FromSeconds(22));
+
+                Assert.Equal(isSetBack, await HasPointAsync());
+                Assert.Null(cluster.Backup.Report().ShorterWindow);
+            }
+        );
+
+    [Fact]
+    public void Archived_objects_fail_the_verification_and_the_restore_and_their_leader_saves_them_again() =>
+        Play(
+            static async (world, store) =>
+            {
+                var archive = new ArchivingStore(store.Inner);
+                SavedCluster cluster = await SavedLinesAsync(world, new SimulatedObjectStore(world.Driver.Scheduler, inner: archive), 45);
+                await cluster.Nodes[0].StopForGoodAsync();
+                archive.Archived.UnionWith(
+                    store.Memory.Keys.Where(static key =>
+                        key.EndsWith(SegmentKey.LogSuffix, StringComparison.Ordinal)
+                        || key.StartsWith(BackupKeys.Bundles, StringComparison.Ordinal)
+                    )
+                );
+                Task<AuditReport> VerifyAsync() =>
+                    new BackupAudit(archive, static url => throw new BrokenPromiseException(url), world.Driver.Scheduler)
+                    {
+                        ReadsRecords = false,
+                    }.RunAsync(default);
+
+                AuditProblem[] problems = [.. (await VerifyAsync()).Problems.Where(static each => each.IsInNewest)];
+                Assert.Equal((0, 45), (problems.Min(static each => each.From), problems.Max(static each => each.To)));
+                Exception refusal = await Assert.ThrowsAnyAsync<Exception>(() => SavedCluster.RestoreAsync(world, archive, "no", 1));
+                Assert.Contains("is archived", refusal.Message, StringComparison.Ordinal);
+                await cluster.StartAgainAsync(cluster.Nodes[0]);
+                await cluster.PauseAsync(4 * SavedCluster.Age);
+
+                Assert.DoesNotContain((await VerifyAsync()).Problems, static each => each.IsInNewest);
+                await AssertWritableAsync(await SavedCluster.RestoreAsync(world, archive, "new", 1), Enumerable.Range(0, 45));
+            }
+        );
+
+    [Fact]
+    public void A_broker_with_a_store_of_its_own_at_the_same_address_is_not_seen_by_the_others() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3);
+                await cluster.CreateAsync("lines", 3);
+                await cluster.Nodes[2].StopForGoodAsync();
+                cluster.Nodes[2].Store = new MemoryObjectStore(world.Driver.Scheduler.Time);
+                await cluster.StartAgainAsync(cluster.Nodes[2]);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                BackupReport[] reports = [.. cluster.Backups.Select(static each => each.Report())];
+                Assert.All(reports, static each => Assert.NotNull(each.Run));
+                Assert.Equal([true, true, false], reports.Select(each => reports[0].SeenRuns.Contains(each.Run!)));
+                Assert.Equal([false, false, true], reports.Select(each => reports[2].SeenRuns.Contains(each.Run!)));
+            }
+        );
+
+    /// <summary>Earlier releases have left the marker alone with the old cluster, if the operator deleted it as they advised.</summary>
+    [Theory]
+    [InlineData(1, false, false)]
+    [InlineData(1, true, true)]
+    [InlineData(3, false, true)]
+    public void After_a_mistaken_take_over_the_cluster_gets_its_store_back_and_saves_everything(
+        int nodes,
+        bool isTiered,
+        bool hasOnlyMarker
+    ) =>
+        Play(
+            async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, nodes, LongWindow);
+                await cluster.CreateAsync("lines", 1, isTiered ? SavedCluster.Tiered : []);
+                await cluster.ProduceAsync("lines", 0, 30);
+                long earlyMs = await cluster.PointAsync();
+                await cluster.ProduceAsync("lines", 30, 30);
+                await cluster.PointAsync();
+                string id = (await StoreClaim.ReadOwnerAsync(store, default))!;
+                SavedCluster mistake = await SavedCluster.RestoreAsync(
+                    world,
+                    store,
+                    "mistake",
+                    1,
+                    options => options with { TakesOver = true, IsForced = true, AtMs = earlyMs },
+                    more: LongWindow
+                );
+                await mistake.ProduceAsync("lines", 500, 25);
+                await mistake.SavedAsync();
+                var giving = new StoreReturn(store, world.Driver.Scheduler);
+                ReturnPlan plan = await giving.PlanAsync(id, default);
+                Assert.Equal(new ReturnPlan(id, mistake.Report.ClusterId, mistake.Report.ClusterId, IsKnown: true), plan);
+                await Assert.ThrowsAsync<BackupException>(() => giving.RunAsync(plan, null, default));
+                await mistake.Nodes[0].StopForGoodAsync();
+                await cluster.ProduceAsync("lines", 60, 5);
+                Assert.Contains($"take-back --cluster-id {id}", cluster.Backup.Report().LostStore, StringComparison.Ordinal);
+
+                await (hasOnlyMarker ? StoreClaim.WriteOwnerAsync(store, id, default) : giving.RunAsync(plan, null, default));
+
+                await cluster.SavedAsync();
+                await AssertWritableAsync(cluster, Enumerable.Range(0, 65));
+                await cluster.PauseAsync(TwoSweeps);
+                Assert.Empty((await AuditAsync(world, store)).Problems);
+                int[] all = [.. Enumerable.Range(0, 65), 1000, 1001];
+                Assert.Equal(all, await NumbersAsync(await SavedCluster.RestoreAsync(world, store, "new", 1)));
+                PointName end = (await new BackupReader(store.Inner).ListPointsAsync(default)).FindLast(static each =>
+                    each.TakenOverMs > 0
+                )!;
+                SavedCluster other = await SavedCluster.RestoreAsync(world, store, "other", 1, options =>
+                    options with
+                    {
+                        AtMs = end.TimeMs,
+                    }
+                );
+                Assert.Equal([.. Enumerable.Range(0, 30), .. Enumerable.Range(500, 25)], await NumbersAsync(other));
+            }
+        );
+
+    [Fact]
+    public void Deleting_the_marker_hands_the_backup_to_no_other_cluster() =>
+        Play(
+            static async (world, store) =>
+            {
+                await (await SavedLinesAsync(world, store, 5)).LoseAsync();
+                await store.Inner.DeleteAsync([StoreClaim.Key], default);
+                var claim = new StoreClaim(store, static () => "other", world.Driver.Scheduler.Time)
+                {
+                    FindSaved = async cancellation => (await new BackupReader(store).ReadMetadataAsync(cancellation)).Metadata?.ClusterId,
+                };
+                Assert.Contains("belongs to the cluster", await claim.FindObjectionAsync(default), StringComparison.Ordinal);
+                Assert.Null(store.Memory.Find(StoreClaim.Key));
+            }
+        );
+
+    // Lists and refuses some objects as S3 does those in Glacier.
+    private sealed class ArchivingStore(IObjectStore inner) : IObjectStore
+    {
+        public HashSet<string> Archived { get; } = [];
+
+        public string Address => inner.Address;
+
+        public Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+            inner.PutAsync(key, content, cancellation);
+
+        public Task<bool> PutIfAbsentAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+            inner.PutIfAbsentAsync(key, content, cancellation);
+
+        public IObjectUpload BeginUpload(string key) => inner.BeginUpload(key);
+
+        public Task<int> ReadAsync(string key, long position, Memory<byte> target, CancellationToken cancellation) =>
+            inner.ReadAsync(Readable(key), position, target, cancellation);
+
+        public Task<byte[]?> GetAsync(string key, int maxBytes, CancellationToken cancellation) =>
+            inner.GetAsync(Readable(key), maxBytes, cancellation);
+
+        public IAsyncEnumerable<ObjectInfo> ListAsync(string prefix, CancellationToken cancellation) =>
+            inner.ListAsync(prefix, cancellation).Select(each => each with { IsArchived = Archived.Contains(each.Key) });
+
+        public Task DeleteAsync(IReadOnlyList<string> keys, CancellationToken cancellation) => inner.DeleteAsync(keys, cancellation);
+
+        public Task AbortUploadsAsync(string key, CancellationToken cancellation) => inner.AbortUploadsAsync(key, cancellation);
+
+        public void Dispose() { }
+
+        private string Readable(string key) =>
+            Archived.Contains(key) ? throw new ObjectStoreException(ObjectStoreFailure.Archived, $"{key} is archived") : key;
+    }
+}
