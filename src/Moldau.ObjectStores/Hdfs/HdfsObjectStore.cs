@@ -296,7 +296,7 @@ internal sealed class HdfsObjectStore(StoreSettings settings, IScheduler schedul
 
         public async Task DiscardAsync(CancellationToken cancellation)
         {
-            await discarded.CancelAsync();
+            discarded.Cancel();
             await IgnoreFailureAsync(request ?? Task.CompletedTask);
             await store.RemoveAsync([temporary], cancellation);
         }
