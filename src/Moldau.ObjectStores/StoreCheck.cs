@@ -56,6 +56,36 @@ public static class StoreCheck
         }
     }
 
+    // Each writer has other bytes, so that the object shows who has won, whatever the answers say.
+    private static async Task PutOnceAsync(IObjectStore store, string key, Action<bool, string> expect, CancellationToken cancellation)
+    {
+        const string Harm = "Two clusters that start at once could both claim it, and two writers of a table could lose commits";
+        Task<bool>[] race = [.. Enumerable.Range(0, RacingWriters).Select(PutAsync)];
+        await ((Task)Task.WhenAll(race)).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
+        int[] winners =
+        [
+            .. race.Index()
+                .Where(static each => each.Item is { IsCompletedSuccessfully: true, Result: true })
+                .Select(static each => each.Index),
+        ];
+        // A service may fail the losers of a race, as S3 does with 409.
+        if (winners.Length == 0)
+            await Task.WhenAll(race);
+        expect(winners.Length > 0, "refuses a conditional write of a new object");
+        expect(
+            winners.Length == 1,
+            $"ignores the condition of a write: {winners.Length} of {RacingWriters} writers have created one object. {Harm}"
+        );
+        expect(
+            !await PutAsync(RacingWriters) && await store.GetAsync(key, 1, cancellation) is [var kept] && kept == winners[0],
+            $"ignores the condition of a write, and replaces the object. {Harm}"
+        );
+
+        async Task<bool> PutAsync(int writer) => await store.PutIfAbsentAsync(key, new[] { (byte)writer }, cancellation);
+    }
+
     private sealed class Steps
     {
         private readonly IObjectStore store;
@@ -82,7 +112,7 @@ public static class StoreCheck
                 ("write", true, () => store.PutAsync(Small, content, cancellation)),
                 ("read", false, ReadAsync),
                 ("list", false, async () => Expect((await ListAsync()).Contains(Small), "does not list an object that was written")),
-                ("write only if absent", false, PutOnceAsync),
+                ("write only if absent", false, () => PutOnceAsync(store, Once, Expect, cancellation)),
                 ("write in parts", false, UploadAsync),
                 ("discard unfinished uploads", false, () => store.AbortUploadsAsync(Large, cancellation)),
                 ("delete", false, DeleteAsync),
@@ -97,36 +127,6 @@ public static class StoreCheck
                 content.SequenceEqual(whole ?? []) && range.SequenceEqual(content.AsSpan(3, 4)),
                 "returns other bytes than were written"
             );
-        }
-
-        // Each writer has other bytes, so that the object shows who has won, whatever the answers say.
-        private async Task PutOnceAsync()
-        {
-            const string Harm = "Two clusters that start at once could both claim it, and two writers of a table could lose commits";
-            Task<bool>[] race = [.. Enumerable.Range(0, RacingWriters).Select(PutAsync)];
-            await ((Task)Task.WhenAll(race)).ConfigureAwait(
-                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
-            );
-            int[] winners =
-            [
-                .. race.Index()
-                    .Where(static each => each.Item is { IsCompletedSuccessfully: true, Result: true })
-                    .Select(static each => each.Index),
-            ];
-            // A service may fail the losers of a race, as S3 does with 409.
-            if (winners.Length == 0)
-                await Task.WhenAll(race);
-            Expect(winners.Length > 0, "refuses a conditional write of a new object");
-            Expect(
-                winners.Length == 1,
-                $"ignores the condition of a write: {winners.Length} of {RacingWriters} writers have created one object. {Harm}"
-            );
-            Expect(
-                !await PutAsync(RacingWriters) && await store.GetAsync(Once, 1, cancellation) is [var kept] && kept == winners[0],
-                $"ignores the condition of a write, and replaces the object. {Harm}"
-            );
-
-            async Task<bool> PutAsync(int writer) => await store.PutIfAbsentAsync(Once, new[] { (byte)writer }, cancellation);
         }
 
         private async Task UploadAsync()
