@@ -60,13 +60,14 @@ internal sealed class TransactionCoordinator(
     }
 
     /// <summary>Commits or aborts a transaction. Completes when the decision is committed; the markers follow.</summary>
-    public Task<EndTxnResponse> EndAsync(EndTxnRequest request, short clientVersion, Func<ErrorCode, EndTxnResponse> onError) =>
-        ExecuteInTurnAsync(
-            request.TransactionalId,
-            (shard, now, token) => shard.EndTransaction(now, request, clientVersion, token),
-            onError,
-            static answer => (ErrorCode)answer.ErrorCode
-        );
+    public Task<EndTxnResponse> EndAsync(EndTxnRequest request, short clientVersion, Func<ErrorCode, EndTxnResponse> onError)
+    {
+        ShardOperation<TransactionShard> end = (shard, now, token) => shard.EndTransaction(now, request, clientVersion, token);
+        // Where transactions share an epoch, a late duplicate that waited for its turn would end the next one.
+        return clientVersion >= TransactionVersions.WithOwnEpochs
+            ? ExecuteInTurnAsync(request.TransactionalId, end, onError, static answer => (ErrorCode)answer.ErrorCode)
+            : Shards.ExecuteAsync(request.TransactionalId, end, onError);
+    }
 
     /// <summary>Adds partitions to a transaction. Returns one error for all of them.</summary>
     public Task<ErrorCode> AddAsync(ProducerClaim claim, IReadOnlyCollection<TopicPartition> partitions, short clientVersion) =>
