@@ -62,6 +62,9 @@ public interface IConnection : IAsyncDisposable
     /// </summary>
     long SentBytes => 0;
 
+    /// <summary>Gets whether a <see cref="PollLoop"/> serves the connection.</summary>
+    internal bool IsOnLoop => false;
+
     /// <summary>Gets whether the host has other addresses, so that another connection can reach another server.</summary>
     bool HasOtherAddresses => false;
 

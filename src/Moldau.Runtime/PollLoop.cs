@@ -99,14 +99,9 @@ internal sealed partial class PollLoop
     }
 
     /// <summary>Implements <see cref="IConnection.TryPutOff"/>.</summary>
-    public static bool TryPutOff(IPutOff work) => current is { servesMany: true } && TryDefer(work);
-
-    /// <summary>
-    /// Defers work until the calling thread has served what is ready, but not for long. Returns false if the thread runs no loop.
-    /// </summary>
-    public static bool TryDefer(IPutOff work)
+    public static bool TryPutOff(IPutOff work)
     {
-        if (current is not { } loop)
+        if (current is not { servesMany: true } loop)
             return false;
         lock (loop.putOff)
         {

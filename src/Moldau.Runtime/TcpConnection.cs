@@ -20,6 +20,8 @@ internal abstract class TcpConnection(Socket socket) : IConnection
 
     public bool HasOtherAddresses => Silent is not null;
 
+    bool IConnection.IsOnLoop => this is PolledConnection;
+
     protected internal Socket Socket => socket;
 
     public abstract ValueTask WaitReadableAsync(CancellationToken cancellation);

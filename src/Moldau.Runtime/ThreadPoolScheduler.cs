@@ -31,13 +31,18 @@ public sealed class ThreadPoolScheduler(TimeProvider time, Action<string, Except
     /// <inheritdoc/>
     public Task RunBlockingOn(string device, Action work) => ThreadsOf(device).Run(work);
 
-    // A socket thread first serves what else is ready, so that the first round of the loop covers that too.
+    // Only the end of the loop is awaited, and only by a stop: a wait for its beginning would wake the thread pool each time.
     Task IScheduler.StartOn(string device, string name, Func<Task> loop)
     {
-        var started = new DeviceLoop(ThreadsOf(device), () => RunAsync(name, loop));
-        if (!PollLoop.TryDefer(started))
-            started.Run();
-        return started.Ended;
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = RunBlockingOn(device, () => _ = ReportEndAsync(RunAsync(name, loop)));
+        return ended.Task;
+
+        async Task ReportEndAsync(Task running)
+        {
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ended.SetFromTask(running);
+        }
     }
 
     Task IScheduler.RunInPlaceOn(string device, Action work) => ThreadsOf(device).RunInPlace(work);
@@ -78,23 +83,6 @@ public sealed class ThreadPoolScheduler(TimeProvider time, Action<string, Except
         {
             escaped(name, failure);
             throw;
-        }
-    }
-
-    // Only the end of the loop is awaited, and only by a stop: a wait for its beginning would wake the thread pool each time.
-    private sealed class DeviceLoop(BlockingThreads threads, Func<Task> loop) : IPutOff
-    {
-        private readonly TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task Ended => ended.Task;
-
-        public void Run() => _ = threads.Run(() => _ = RunAsync());
-
-        private async Task RunAsync()
-        {
-            Task running = loop();
-            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            ended.SetFromTask(running);
         }
     }
 }

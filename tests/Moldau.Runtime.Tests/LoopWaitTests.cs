@@ -66,7 +66,13 @@ public sealed class LoopWaitTests
         Task<PollLoop?>[] waits = await OnAsync(loop, () =>
             new[] { LoopAfterAsync(early.Task.OnLoop()), LoopAfterAsync(late.Task.OnLoop()) }
         );
-        Task<bool> blocked = OnAsync(loop, () => PollLoop.TryDefer(deferred) && caught.TrySetResult() && over.Wait(Patience, Token));
+        // A loop defers work only while it has more to do.
+        Task<bool> blocked = await OnAsync(loop, () =>
+        {
+            Task<bool> blocking = OnAsync(loop, () => PollLoop.TryPutOff(deferred) && caught.TrySetResult() && over.Wait(Patience, Token));
+            _ = OnAsync(loop, static () => true);
+            return blocking;
+        });
         await caught.Task;
         await EndOffLoopsAsync(early);
 

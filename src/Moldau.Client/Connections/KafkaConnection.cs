@@ -43,7 +43,7 @@ public sealed class KafkaConnection : IAsyncDisposable
         this.connection = connection;
         this.scheduler = scheduler;
         this.options = options;
-        work = new Signal(scheduler.Time, isOnLoops: true);
+        work = new Signal(scheduler.Time, connection.IsOnLoop);
         receiver = new FrameReceiver(connection, scheduler.Time);
         timeouts = new RequestTimeouts(scheduler.Time, requests, overdue =>
             End(new KafkaTimeoutException($"{connection.Remote}: {overdue}"))

@@ -38,6 +38,8 @@ public sealed class TlsConnection(IConnection inner, BufferPool buffers, Func<Ac
     /// <inheritdoc/>
     public TimeSpan TurnTime => inner.TurnTime;
 
+    bool IConnection.IsOnLoop => inner.IsOnLoop;
+
     /// <inheritdoc/>
     public TimeSpan WaitTime => inner.WaitTime;
 
