@@ -23,7 +23,7 @@ internal static partial class PatternSyntax
     public static string? Reject(string? kind, string names)
     {
         // Identity providers have subjects such as auth0|42, and Active Directory has HOST$.
-        bool isOfUsers = kind is "user" or "quota";
+        bool isOfUsers = kind is "user" or "quota" or "acl";
         if (SecondPattern().IsMatch(names) || HasSeparator(names) || (kind is null && names.Contains(' ') && !IsDistinguishedName(names)))
             return IsList;
         if (OtherSyntax().IsMatch(names) || (!isOfUsers && (names.Contains('|') || names.EndsWith('$'))))

@@ -39,6 +39,10 @@ internal sealed class Scope
     /// <summary>Returns whether a resource is included. One without a name concerns everybody, and only the pattern <c>*</c> includes it.</summary>
     public bool Includes(string noun, string? name) => Of(noun).Any(pattern => pattern.Matches(name)) && !Excludes(noun, name);
 
+    /// <summary>Returns whether a resource is included by a pattern that names its kind.</summary>
+    public bool IncludesByKind(string noun, string name) =>
+        Includes(noun, name) && patterns.Any(pattern => pattern.Noun == noun && pattern.Matches(name));
+
     /// <summary>Returns whether a resource is one of the exceptions.</summary>
     public bool Excludes(string noun, string? name) => Of(noun).Any(pattern => pattern.Excludes && pattern.Matches(name));
 

@@ -180,12 +180,16 @@ internal sealed class AclKind : ResourceKind
         bool hasResource = Includes(scope, entry);
         if (entry.Principal.Split(':', 2) is not ["User", not Acl.Wildcard and var user])
             return hasResource ? Fate.Removed : Fate.Stays;
-        if (files.Strimzi.Users.Contains(user))
-            return Fate.Removed;
-        if (files.Strimzi.Unmanaged.Contains(("user", user)) || scope.Excludes("acl", NameOf(entry)))
+        // Patterns name the user of a certificate with or without CN=.
+        string[] names = user.StartsWith("CN=", StringComparison.Ordinal) ? [user, user[3..]] : [user];
+        if (scope.Excludes("acl", NameOf(entry)) || Array.Exists(names, name => scope.Excludes("acl", name)))
             return Fate.Stays;
-        bool hasUser =
-            declaredUsers.Contains(user) || scope.Includes("acl", user.StartsWith("CN=", StringComparison.Ordinal) ? user[3..] : user);
+        // Without a deny ACL the user may do more.
+        if (files.Strimzi.Users.Contains(user))
+            return entry.Permission == AclPermission.Deny ? Fate.RemovedWithConsent : Fate.Removed;
+        if (files.Strimzi.Unmanaged.Contains(("user", user)))
+            return Fate.Stays;
+        bool hasUser = declaredUsers.Contains(user) || Array.Exists(names, name => scope.Includes("acl", name));
         return (hasResource, hasUser, files.AclsFollowUsers) switch
         {
             (true, true, _) => Fate.Removed,
@@ -199,9 +203,9 @@ internal sealed class AclKind : ResourceKind
     // An allow ACL without an effect shows at the first request, and is common in existing files. A deny ACL would never show.
     private void Declare(AclEntry entry, Place place, bool isPattern)
     {
-        string? problem = (isPattern ? PatternSyntax.RejectResource(entry) : null)
-            ?? (entry.Permission == AclPermission.Deny ? PatternSyntax.WhyIneffective(entry) : null);
-        if (problem is not null)
+        if (isPattern && PatternSyntax.RejectResource(entry) is { } syntax)
+            throw place.Error($"{syntax}. If the name really has these characters, add 'pattern: literal' or 'pattern: prefixed'");
+        if (entry.Permission == AclPermission.Deny && PatternSyntax.WhyIneffective(entry) is { } problem)
             throw place.Error(problem);
         declared.TryAdd(entry, place);
     }

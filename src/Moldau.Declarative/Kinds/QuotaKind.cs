@@ -56,7 +56,9 @@ internal sealed class QuotaKind : ResourceKind
         foreach ((string name, Place place, ClientQuota quota) in declared.All)
             Plan(existing.GetValueOrDefault(name), quota, place, planner);
         IEnumerable<ClientQuota> owned = existing.Values.Where(quota =>
-            quota.Entity is [{ Type: QuotaEntityType.User, Name: { } user }] && owners.Contains(user)
+            quota.Entity is [{ Type: QuotaEntityType.User, Name: { } user }]
+            && owners.Contains(user)
+            && !planner.Pruned.Excludes(Noun, user)
         );
         foreach (
             ClientQuota quota in Within(planner.Pruned, existing.Values)

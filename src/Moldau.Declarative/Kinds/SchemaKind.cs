@@ -197,10 +197,10 @@ internal sealed class SchemaKind : ResourceKind
     // Registering an earlier schema again does not make it the latest. Producers may have registered the later ones.
     private static void PlanLaterVersions(string subject, int[] later, RegistryCall registry, Planner planner)
     {
-        if (!planner.Pruned.Includes(Noun, subject))
+        if (!planner.Pruned.IncludesByKind(Noun, subject))
         {
             planner.Drift.Add(
-                $"{Noun} {subject}: its latest version is {later.Max()}, and not the last one of the files. Declare it, or prune the subject's later versions"
+                $"{Noun} {subject}: its latest version is {later.Max()}, and not the last one of the files. Declare it, or prune the later versions with --scope {Noun}:{subject}"
             );
             return;
         }

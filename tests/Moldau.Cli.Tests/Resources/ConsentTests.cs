@@ -74,6 +74,7 @@ public sealed class ConsentTests
 
         Assert.Equal(["No changes."], await node.PlanAsync($"{Topic}\n{User("shipping", "", Paused)}", PruneAll));
         Assert.Equal(5, (await node.ApplyAsync(User("shipping", Parcels), "--check")).ExitCode);
+        Assert.Empty(Deletions(await node.PlanAsync(User("shipping", Parcels), "--prune", "--scope", "ship*", "--scope", "!CN=shipping")));
         Assert.Equal(
             ["- quota user CN=shipping", "- acl allow User:CN=shipping read topic:billing-invoices"],
             Deletions(await node.PlanAsync(User("shipping", Parcels)))
@@ -117,6 +118,7 @@ public sealed class ConsentTests
         Finished drift = await node.ApplyAsync(Versions("long"), "--check");
         Assert.Equal(5, drift.ExitCode);
         Assert.StartsWith("? schema a: its latest version is 2", drift.Output, StringComparison.Ordinal);
+        Assert.Empty(Deletions(await node.PlanAsync(Versions("long"), "--prune", "--scope", "a", "--yes")));
         Assert.Equal(
             ["- schema a (version 2)"],
             Deletions(await node.PlanAsync(Versions("long"), "--prune", "--scope", "schema:a", "--yes"))
