@@ -150,8 +150,12 @@ internal sealed class ClusterRestore
     private IEnumerable<Shortfall> FindUnsaved()
     {
         long dueMs = state.Cover()!.NewestAtMs - source.Newest.TargetAgeMs;
+        // After a store was taken back, all topics count as grown, however old they are.
+        bool isTakenBack = source.Points.Exists(each =>
+            each.TakenOverMs >= dueMs && PointRules.Interrupts(each, state.Metadata!.ClusterId, source.Points)
+        );
         return from topic in topics
-            where SavedTopic.HasSavedRecords(topic.Topic.Name) && topic.Topic.GrownAtMs < dueMs
+            where SavedTopic.HasSavedRecords(topic.Topic.Name) && (topic.Topic.GrownAtMs < dueMs || isTakenBack)
             from log in topic.Logs.Select(static each => each.Log)
             where log.SavedAtMs == 0
             let text = $"{log.Partition} lacks any offsets from {log.EndOffset} on: the backup has never caught up with it."

@@ -155,7 +155,7 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
                 Newest.Find(log.Partition.TopicId, log.Partition.Partition)?.Log is not { } now || SavePlan.IsPrefix(log, now)
             );
         if (HasLostRounds(Newest, point))
-            return atPoint;
+            return Newest.Cover() is null ? atPoint : atPoint with { Shortfalls = [.. atPoint.FindLeftOut(nowMs)] };
         return takesAny || isSame
             ? plain with
             {

@@ -18,6 +18,9 @@ internal sealed record ReturnPlan(string ClusterId, string? Owner, string? Saved
     /// <summary>Gets whether the backup of another cluster ends.</summary>
     public bool EndsHistory => Saved is not null && Saved != ClusterId;
 
+    /// <summary>Gets the names of the deleted topics in the newest state, with commas. They are lost if that history ends.</summary>
+    public string DeletedTopics { get; init; } = "";
+
     /// <summary>Gets whether there is nothing to do.</summary>
     public bool IsEmpty => Owner == ClusterId && !EndsHistory;
 }
@@ -33,13 +36,17 @@ internal sealed class StoreReturn(IObjectStore store, IScheduler scheduler)
     {
         if (!await store.ListAsync("", cancellation).AnyAsync(cancellation))
             throw new BackupException($"the object store {store.Address} is empty. Mount its volume, or correct its address");
-        string? owner = await StoreClaim.ReadOwnerAsync(store, cancellation),
-            saved = (await reader.ReadMetadataAsync(cancellation)).Metadata?.ClusterId;
+        string? owner = await StoreClaim.ReadOwnerAsync(store, cancellation);
+        SavedMetadata? metadata = (await reader.ReadMetadataAsync(cancellation)).Metadata;
+        string? saved = metadata?.ClusterId;
         bool isKnown =
             owner == clusterId
             || saved == clusterId
             || (await reader.ListPointsAsync(cancellation)).Exists(each => each.History == PointName.HistoryOf(clusterId));
-        return new ReturnPlan(clusterId, owner, saved, isKnown);
+        return new ReturnPlan(clusterId, owner, saved, isKnown)
+        {
+            DeletedTopics = string.Join(", ", metadata?.Topics.Except(metadata.LiveTopics).Select(static topic => topic.Name) ?? []),
+        };
     }
 
     /// <summary>Carries out a plan. The marker comes last, so that the cluster never finds the state of another one.</summary>

@@ -102,6 +102,11 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
         (long sinceMs, ownedSinceMs, string other) = (ownedSinceMs ?? services.MonotonicMs, null, foreign.Metadata!.ClusterId);
         await services.Claim.ConfirmAsync(cancellation);
         History.Check(foreign, image);
+        if (foreign.Metadata.Topics.Any(static topic => topic.DeletedAtMs is not null))
+            throw new BackupException(
+                $"the newest state is that of the cluster {other}, and has deleted topics, which are lost when this one goes on. "
+                    + $"To agree, {StoreClaim.TakeBack(clusterId)}"
+            );
         ownedSinceMs = sinceMs;
         if (services.MonotonicMs - sinceMs < 2 * StoreClaim.Trust.TotalMilliseconds)
             throw new BackupException(

@@ -226,7 +226,8 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
             // The cleaner may have removed a value for one after the cut.
             SavedAtMs = plan.From >= cut.HighWatermark && !(hasSavedGaps && isCleanedBeyondCut) ? cut.TimeMs ?? earlierMs : earlierMs,
             Edition = last?.Log.Edition is { } edition and not 0 && !hasSavedGaps ? edition : (int)services.Random() | 1,
-            Status = IsFinal ? SavedLogStatus.Final : SavedLogStatus.Behind,
+            // A new leader does not know yet how much of its log was acknowledged.
+            Status = IsFinal && cut.TimeMs is not null ? SavedLogStatus.Final : SavedLogStatus.Behind,
         };
         return
             !IsFinal

@@ -19,6 +19,14 @@ public static class PointRules
                 .OrderBy(static name => name.Key, StringComparer.Ordinal),
         ];
 
+    /// <summary>
+    /// Returns whether a point is that of another cluster, which had taken over the store by mistake while a cluster went on.
+    /// </summary>
+    public static bool Interrupts(PointName point, string clusterId, List<PointName> points) =>
+        PointName.HistoryOf(clusterId) is var own
+        && point.History != own
+        && points.Exists(each => each.History == own && each.TimeMs < point.TimeMs);
+
     /// <summary>Returns the newest point at or before a time; null if there is none.</summary>
     /// <param name="points">The result of <see cref="Current"/>.</param>
     /// <param name="timeMs">The time.</param>

@@ -88,6 +88,14 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
         BackupState state = await services.Reader.RefreshAsync(backup.State, static (_, _) => { }, cancellation);
         var choice = new PointChoice(services.Reader, points, state, chosen, point, wanted.TimeMs) { Topic = found.Name, IsRunning = true };
         (List<Shortfall> shortfalls, List<string> notes) = await choice.CompareAsync(cancellation);
+        if (PointRules.Interrupts(chosen, clusterId, points))
+        {
+            string foreign =
+                $"The restore point is that of the cluster {point.Metadata.ClusterId}, which had the object store then. "
+                + "It lacks what was written to this cluster since that take-over.";
+            shortfalls.Add(new Shortfall(ShortfallKind.NoPoint, "", foreign));
+        }
+
         shortfalls.AddRange(await FindDamageAsync(logs, CheckedBytes, cancellation));
         string text = $"the topic '{found.Name}' with the id {found.Id}, in the restore point {chosen}";
         var plan = new RestorePlan(clusterId, text, "", CompleteAtMs(found, logs))

@@ -76,6 +76,8 @@ internal static class StoreTakeBackCommand
         if (!plan.EndsHistory)
             yield break;
         yield return $"The newest state of the cluster {plan.Saved} becomes a restore point, which stays for the window. Its records are not copied.";
+        if (plan.DeletedTopics.Length > 0)
+            yield return $"These deleted topics are lost, except for what restore points have of them: {plan.DeletedTopics}.";
         yield return $"The cluster {plan.ClusterId} saves all partitions again. Until then, the backup has only its restore points.";
     }
 }
