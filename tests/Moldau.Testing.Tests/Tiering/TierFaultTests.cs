@@ -159,6 +159,8 @@ public sealed class TierFaultTests
                 List<int> left = await topic.ReadAsync();
 
                 await topic.SetAsync(("remote.storage.enable", "true"), ("cleanup.policy", "delete"));
+                // The leader refuses records without a key until it knows of the change.
+                await topic.Kafka.AdvanceAsync(TimeSpan.FromSeconds(1));
                 await topic.OffloadAsync(25);
                 await topic.MoveAsync(2);
 

@@ -27,6 +27,14 @@ public sealed class PointRuleTests
     };
 
     [Fact]
+    public void Only_a_point_between_those_of_a_cluster_interrupts_its_history()
+    {
+        string[] owners = ["predecessor", "own", "mistake", "own"];
+        List<PointName> points = [.. owners.Select(static (id, time) => new PointName(time, true, PointName.HistoryOf(id)))];
+        Assert.Equal([false, false, true, false], points.Select(point => PointRules.Interrupts(point, "own", points)));
+    }
+
+    [Fact]
     public void A_name_is_parsed_only_from_its_own_key_and_the_highest_revision_counts()
     {
         var name = new PointName(1000, true, 0xABC) { TakenOverMs = 5, Revision = 9 };
