@@ -66,7 +66,7 @@ public sealed class DevTests(MoldauCli cli)
             using var console = new Browser($"http://127.0.0.1:{web}/");
             using var registry = new Browser($"http://127.0.0.1:{web + 1}/");
             await registry.UntilAsync("subjects", static page => page == "[]");
-            await console.UntilAsync("topics", "_schemas");
+            await console.UntilAsync("topics?internal=1", "_schemas");
         });
     }
 
