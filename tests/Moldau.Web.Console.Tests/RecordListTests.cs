@@ -53,11 +53,11 @@ public sealed class RecordListTests
 
         await PollAsync();
         double before = await ConnectsAsync();
-        for (int i = 0; i < 10; i++)
+        for (int i = 0; i < 40; i++)
             await PollAsync();
 
-        // The charts of the console may connect meanwhile.
-        Assert.InRange(await ConnectsAsync() - before, 0, 2);
+        // The charts of the console may connect meanwhile, also to each broker for its report.
+        Assert.InRange(await ConnectsAsync() - before, 0, 9);
 
         async Task PollAsync()
         {
