@@ -107,7 +107,7 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
                     objection =
                         $"{MissingMarker(store, own)}. If all objects are lost, delete .moldau_store beside the metadata log of each node, and restart them"
                 );
-            // Deleting the marker hands no backup to whoever comes first.
+            // Without a marker, an object store that has the backup of another cluster still belongs to that cluster.
             if (await FindSaved(cancellation) is { } saved && saved != own)
                 return saved;
             return await store.PutIfAbsentAsync(Key, MarkerOf(own), cancellation)
