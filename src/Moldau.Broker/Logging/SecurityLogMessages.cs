@@ -68,6 +68,12 @@ internal static partial class SecurityLogMessages
     )]
     public static partial void TokensUncheckable(this ILogger logger, string listener, string unsecured);
 
+    [LoggerMessage(3020, LogLevel.Error, "Listener {Listener} refuses all access tokens: {Reason}")]
+    public static partial void TokenKeysMissing(this ILogger logger, string listener, string reason);
+
+    [LoggerMessage(3021, LogLevel.Warning, "Listener {Listener} checks access tokens with the keys that it has read earlier: {Reason}")]
+    public static partial void TokenKeysOutdated(this ILogger logger, string listener, string reason);
+
     [LoggerMessage(208, LogLevel.Warning, "Listener {Listener} refused the client at {Remote} ({Times} since the last warning): {Reason}")]
     public static partial void ClientRefused(this ILogger logger, string listener, EndPoint remote, int times, string reason);
 

@@ -14,6 +14,7 @@ internal sealed class SaslListeners
     private readonly NodeContext node;
     private readonly ScramAccountFinder accounts;
     private readonly List<SaslAuthenticator> authenticators = [];
+    private readonly Dictionary<SaslAuthenticator, KeyWatch> watches = [];
 
     public SaslListeners(NodeContext node, RaftNode raft)
     {
@@ -41,9 +42,17 @@ internal sealed class SaslListeners
             node.Logger
         );
         Keytab.Use(created.Options);
-        ReportTokens(null, created.Options);
+        watches[created] = new KeyWatch(created);
+        ReportTokens(null, created);
         authenticators.Add(created);
         return created;
+    }
+
+    /// <summary>Stops checking keys. Does not wait for an issuer that hangs.</summary>
+    public void Stop()
+    {
+        foreach (KeyWatch watch in watches.Values)
+            _ = watch.StopAsync();
     }
 
     private static string? ObjectionOf(SaslListenerOptions now, ConfigValues values)
@@ -63,10 +72,11 @@ internal sealed class SaslListeners
         }
     }
 
-    private void ReportTokens(SaslListenerOptions? before, SaslListenerOptions now)
+    private void ReportTokens(SaslListenerOptions? before, SaslAuthenticator authenticator)
     {
-        if (now.LacksTokenKeys && before is not { LacksTokenKeys: true })
-            node.Logger.TokensUncheckable(now.Listener, SaslServerHandlers.UnsecuredTokens);
+        SaslListenerOptions now = authenticator.Options;
+        if (KeyWatch.IsNeeded(now) && (before is null || !KeyWatch.IsNeeded(before)))
+            watches[authenticator].Wake();
         if (AcceptsUnsecured(now) && !AcceptsUnsecured(before))
             node.Logger.UnsecuredTokensAccepted(now.Listener);
 
@@ -82,7 +92,7 @@ internal sealed class SaslListeners
             {
                 SaslListenerOptions before = authenticator.Options;
                 authenticator.Options = SaslListenerOptions.From(values, before.Listener);
-                ReportTokens(before, authenticator.Options);
+                ReportTokens(before, authenticator);
             }
             catch (ConfigException e)
             {

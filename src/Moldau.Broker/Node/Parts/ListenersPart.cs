@@ -121,6 +121,7 @@ internal sealed class ListenersPart(
     public override async Task StopAsync(bool clean)
     {
         gate.Abandon();
+        sasl?.Stop();
         tls?.Stop();
         if (network is not null && clean)
             await network.StopAsync();

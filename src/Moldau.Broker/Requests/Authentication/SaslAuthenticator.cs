@@ -79,6 +79,23 @@ internal sealed class SaslAuthenticator(SaslListenerOptions options, ScramAccoun
         return reply!;
     }
 
+    /// <summary>Reads the keys for access tokens if that is due, and logs it if they are missing or outdated.</summary>
+    public async Task CheckKeysAsync()
+    {
+        SaslListenerOptions now = current;
+        if (now.LacksTokenKeys)
+            logger.TokensUncheckable(now.Listener, SaslServerHandlers.UnsecuredTokens);
+        if (now.Find(SaslMechanisms.OAuthBearer)?.Tokens is not { } rules)
+            return;
+        SignedTokens tokens = TokensOf(rules);
+        (string Reason, bool HasKeys)? problem = null;
+        await scheduler.RunBlockingOn(IssuerThreads, () => problem = tokens.CheckKeys());
+        if (problem is (var failure, true))
+            logger.TokenKeysOutdated(now.Listener, failure);
+        else if (problem is (var missing, false))
+            logger.TokenKeysMissing(now.Listener, missing);
+    }
+
     /// <summary>Reports a refused login, not more often than the limit.</summary>
     public void ReportRefusal(IConnection connection, string reason)
     {
@@ -110,7 +127,6 @@ internal sealed class SaslAuthenticator(SaslListenerOptions options, ScramAccoun
             await scheduler.Delay(delay);
     }
 
-    // Keeps the keys of the issuer from login to login.
     private Func<string, TokenVerdict> TokenValidation(SaslMechanismOptions mechanism)
     {
         if (mechanism.Tokens is not { } rules)
@@ -122,10 +138,16 @@ internal sealed class SaslAuthenticator(SaslListenerOptions options, ScramAccoun
             return token => unsecured.Validate(token, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds());
         }
 
+        return TokensOf(rules).Validate;
+    }
+
+    // Keeps the keys of the issuer from login to login.
+    private SignedTokens TokensOf(SaslTokenOptions rules)
+    {
         SignedTokens? signed = signedTokens;
         if (!ReferenceEquals(signed?.Options, rules))
             signedTokens = signed = new SignedTokens(rules, scheduler.Time, signed);
-        return signed!.Validate;
+        return signed!;
     }
 
     private string Nonce()

@@ -1,4 +1,3 @@
-using Microsoft.IdentityModel.Tokens;
 using Moldau.Broker.Configuration;
 using Moldau.Client.Security;
 using Moldau.Protocol;
@@ -22,7 +21,7 @@ internal sealed class IssuerKeys(Uri source, TimeProvider time)
     private static readonly TimeSpan RotationCheck = TimeSpan.FromSeconds(10);
 
     private readonly object gate = new();
-    private IList<SecurityKey> keys = [];
+    private KeySet keys = KeySet.Empty;
     private long readAt,
         triedAt;
     private int attempts,
@@ -31,7 +30,7 @@ internal sealed class IssuerKeys(Uri source, TimeProvider time)
     private bool isRead,
         isReading;
 
-    /// <summary>Gets why the last attempt to read the keys has failed; null if it has succeeded.</summary>
+    /// <summary>Gets why the last attempt to read the keys has failed, or has found none; otherwise null.</summary>
     public string? Failure { get; private set; }
 
     /// <summary>
@@ -40,11 +39,11 @@ internal sealed class IssuerKeys(Uri source, TimeProvider time)
     /// </summary>
     /// <param name="keyId">The id of the key that a token names; null if it names none.</param>
     /// <param name="options">The present options, which may change while the keys are kept.</param>
-    public IList<SecurityKey> Get(string? keyId, SaslTokenOptions options)
+    public KeySet Get(string? keyId, SaslTokenOptions options)
     {
         lock (gate)
         {
-            bool isKnown = keys.Count > 0 && (keyId is null || keys.Any(key => key.KeyId == keyId));
+            bool isKnown = !keys.IsEmpty && (keyId is null || keys.Find(keyId) is not null);
             if (isReading)
             {
                 if (!isKnown)
@@ -72,7 +71,7 @@ internal sealed class IssuerKeys(Uri source, TimeProvider time)
     // Strangers can name unknown keys. They must not occupy all threads while the issuer hangs.
     private void WaitForReader()
     {
-        if (keys.Count > 0 && waiting >= Limits.IssuerKeysWaits)
+        if (!keys.IsEmpty && waiting >= Limits.IssuerKeysWaits)
             return;
         waiting++;
         for (int attempt = attempts; attempts == attempt; )
@@ -80,13 +79,15 @@ internal sealed class IssuerKeys(Uri source, TimeProvider time)
         waiting--;
     }
 
-    private IList<SecurityKey> Read(SaslTokenOptions options)
+    private KeySet Read(SaslTokenOptions options)
     {
-        IList<SecurityKey>? read = null;
+        KeySet? read = null;
         string? failure = null;
         try
         {
-            read = new JsonWebKeySet(Load(options)).GetSigningKeys();
+            read = KeySet.Parse(Load(options));
+            if (read.IsEmpty)
+                failure = $"{source} has no RSA, ECDSA or EdDSA key for signatures";
         }
         catch (Exception e) when (e is not InvariantViolationException)
         {

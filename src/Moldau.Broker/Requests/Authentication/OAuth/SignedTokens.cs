@@ -46,20 +46,44 @@ internal sealed class SignedTokens
             return TokenVerdict.Refuse("the token is malformed");
         }
 
-        IList<SecurityKey> known = keys.Get(parsed.Kid is { Length: > 0 } id ? id : null, Options);
-        if (known.Count == 0 && keys.Failure is { } failure)
+        KeySet known = keys.Get(parsed.Kid is { Length: > 0 } id ? id : null, Options);
+        if (known.IsEmpty && keys.Failure is { } failure)
             return TokenVerdict.Refuse(failure);
         if (Outdated(parsed) is { } reason)
             return TokenVerdict.RefuseOpenly(reason);
-        // Completes at once: the keys are given.
-        TokenValidationResult result = handler.ValidateTokenAsync(parsed, Rules(known)).GetAwaiter().GetResult();
-        if (!result.IsValid)
-            return Refuse(result.Exception, parsed);
+        if (Verify(parsed, known) is { } invalid)
+            return Refuse(invalid, parsed, known);
         if (ScopeProblem(parsed) is { } problem)
             return TokenVerdict.Refuse(problem);
         return parsed.TryGetPayloadValue(Options.SubjectClaim, out string? subject) && subject?.Trim() is { Length: > 0 } name
             ? new TokenVerdict(new SaslLogin(name) { ExpiresAtMs = new DateTimeOffset(parsed.ValidTo).ToUnixTimeMilliseconds() }, null)
             : TokenVerdict.Refuse($"the token has no claim {Options.SubjectClaim}");
+    }
+
+    /// <summary>Reads the keys if that is due. Returns what is wrong with them, and whether there are any; null if nothing is.</summary>
+    public (string Reason, bool HasKeys)? CheckKeys()
+    {
+        KeySet known = keys.Get(null, Options);
+        return keys.Failure is { } failure ? (failure, !known.IsEmpty) : null;
+    }
+
+    // Returns what is wrong with the signature, the issuer or the audience; null if nothing is.
+    private Exception? Verify(JsonWebToken token, KeySet known)
+    {
+        TokenValidationParameters rules = Rules(known.Standard);
+        if (EdwardsSignatures.IsAlgorithm(token.Alg))
+        {
+            JsonWebKey[] candidates = [.. known.Edwards.Where(key => token.Kid is not { Length: > 0 } id || key.Kid == id)];
+            if (candidates.Length == 0)
+                return new SecurityTokenSignatureKeyNotFoundException();
+            if (token.IsEncrypted || !candidates.Any(key => EdwardsSignatures.Verify(token, key)))
+                return new SecurityTokenInvalidSignatureException();
+            rules.SignatureValidator = (_, _) => token;
+        }
+
+        // Completes at once: the keys are given.
+        TokenValidationResult result = handler.ValidateTokenAsync(token, rules).GetAwaiter().GetResult();
+        return result.IsValid ? null : result.Exception ?? new SecurityTokenException();
     }
 
     // As in Kafka, a string is one scope, also with spaces, and scopes grant nothing.
@@ -84,7 +108,8 @@ internal sealed class SignedTokens
         new()
         {
             IssuerSigningKeys = known,
-            ValidateIssuerSigningKey = true,
+            // That would check the dates of a key's x5c certificate. As in Kafka, a key counts while its issuer publishes it.
+            ValidateIssuerSigningKey = false,
             RequireSignedTokens = true,
             ValidIssuer = Options.Issuer,
             ValidateIssuer = Options.Issuer is not null,
@@ -111,9 +136,13 @@ internal sealed class SignedTokens
     }
 
     // The library's own messages are long, and hide what the operator needs.
-    private TokenVerdict Refuse(Exception? failure, JsonWebToken token) =>
+    private TokenVerdict Refuse(Exception failure, JsonWebToken token, KeySet known) =>
         failure switch
         {
+            SecurityTokenSignatureKeyNotFoundException when known.Find(token.Kid) is { } key => TokenVerdict.RefuseOpenly(
+                $"the key {SafeText.Quote(token.Kid)} (kty {SafeText.Quote(key.Kty ?? "")}, use {SafeText.Quote(key.Use ?? "sig")}) cannot verify "
+                    + $"the algorithm {SafeText.Quote(token.Alg)}: RSA, ECDSA and EdDSA keys for signatures are supported"
+            ),
             SecurityTokenSignatureKeyNotFoundException => TokenVerdict.Refuse(
                 $"the token is signed with the key {SafeText.Quote(token.Kid ?? "")}, which {Options.Keys} does not have"
             ) with
@@ -127,6 +156,6 @@ internal sealed class SignedTokens
                 $"the token is for {SafeText.Quote(string.Join(", ", token.Audiences))}, not {string.Join(", ", Options.Audiences)}"
             ),
             SecurityTokenInvalidSignatureException => TokenVerdict.RefuseOpenly("the signature of the token is invalid"),
-            _ => TokenVerdict.Refuse($"the token is invalid ({failure?.GetType().Name})"),
+            _ => TokenVerdict.Refuse($"the token is invalid ({failure.GetType().Name})"),
         };
 }
