@@ -37,6 +37,16 @@ public sealed class SchemaRegistry
     /// <param name="access">What the sender may do; null: everything.</param>
     public RegistryResult Handle(RegistryRequest request, IRegistryAccess? access = null) => Handle(new PendingRequest(request, access));
 
+    /// <summary>Returns the versions that have the id of another schema. Only other registries write such records.</summary>
+    public IEnumerable<IdConflict> FindConflicts() =>
+        state.Ignored.Select(entry => new IdConflict(
+            entry.Id,
+            entry.Subject.FullName,
+            entry.Version,
+            state.Schemas.Find(entry.Subject.Context, entry.Id) is [var holder, ..] ? holder.Subject.FullName : null,
+            state.Find(entry.Subject, entry.Version) is not null
+        ));
+
     /// <summary>Handles a request, which other copies of the registry may have handled before.</summary>
     internal RegistryResult Handle(PendingRequest pending) => Handle(pending, new WorkBudget(isQuick: false));
 

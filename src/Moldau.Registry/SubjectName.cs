@@ -1,3 +1,5 @@
+using Moldau.Schemas;
+
 namespace Moldau.Registry;
 
 /// <summary>
@@ -10,9 +12,6 @@ internal readonly record struct SubjectName(string Context, string Name)
 {
     public const string DefaultContext = ".";
 
-    private const string KeySuffix = "-key",
-        ValueSuffix = "-value";
-
     /// <summary>The context whose configuration and mode hold for all others that have none.</summary>
     public const string GlobalContext = ".__GLOBAL";
 
@@ -24,16 +23,8 @@ internal readonly record struct SubjectName(string Context, string Name)
 
     public bool IsContext => Name.Length == 0;
 
-    /// <summary>
-    /// Gets the topic whose permissions apply: <c>orders</c> for <c>orders-key</c> and <c>orders-value</c>. Other subjects, such as names of records,
-    /// count as topics of that name. Null for a context.
-    /// </summary>
-    public string? Topic =>
-        IsContext ? null
-        : Name is KeySuffix or ValueSuffix ? Name
-        : Name.EndsWith(KeySuffix, StringComparison.Ordinal) ? Name[..^KeySuffix.Length]
-        : Name.EndsWith(ValueSuffix, StringComparison.Ordinal) ? Name[..^ValueSuffix.Length]
-        : Name;
+    /// <summary>Gets the topic whose permissions apply; null for a context.</summary>
+    public string? Topic => IsContext ? null : SubjectNames.TopicOfName(Name);
 
     public bool IsDefaultContext => Context == DefaultContext;
 

@@ -22,6 +22,57 @@ public sealed class IdTests
         Assert.Equal((2, 1), registry.Register($"{subject}2", "\"long\""));
     }
 
+    [Theory]
+    [InlineData("\"long\"", false)]
+    [InlineData("\"int\"", false)]
+    [InlineData("\"long\"", true)]
+    public void An_import_does_not_give_a_version_another_id(string schema, bool isDeleted)
+    {
+        string again = LoggedRegistry.Body(schema, more: "\"id\":8,\"version\":1");
+        registry.Ok("PUT", "/mode", """{"mode":"IMPORT"}""");
+        registry.Ok("POST", "/subjects/s/versions", LoggedRegistry.Body("\"int\"", more: "\"id\":7,\"version\":1"));
+        if (isDeleted)
+            registry.Ok("DELETE", "/subjects/s/versions/1");
+        (int code, string message) = registry.Fails("POST", "/subjects/s/versions", again);
+        Assert.Equal(42205, code);
+        Assert.Contains("has the id 7", message, StringComparison.Ordinal);
+        Assert.Contains("int", registry.Ok("GET", "/schemas/ids/7"), StringComparison.Ordinal);
+
+        if (!isDeleted)
+            registry.Ok("DELETE", "/subjects/s/versions/1");
+        registry.Ok("DELETE", "/subjects/s/versions/1?permanent=true");
+        registry.Ok("POST", "/subjects/s/versions", again);
+    }
+
+    [Theory, InlineData("a"), InlineData("b"), InlineData("later")]
+    public void An_id_with_two_schemas_is_a_conflict_until_the_ignored_version_has_its_own(string subject)
+    {
+        registry.Register("a", "\"int\"");
+        registry.AppendIgnored(Version(1, """{"id":1,"schema":"\"long\""}"""));
+        if (subject == "later")
+            registry.Append(Version(2, """{"id":2,"schema":"\"float\""}"""));
+        registry.Ok("PUT", "/config", """{"compatibility":"NONE"}""");
+        Assert.Equal([new IdConflict(1, subject, 1, "a", IsReplaced: subject == "a")], registry.Conflicts);
+
+        if (subject == "a")
+            registry.Restart(isCompacted: true);
+        else if (subject == "b")
+            registry.Register(subject, "\"long\"");
+        else
+        {
+            registry.Ok("PUT", "/mode/later?force=true", """{"mode":"IMPORT"}""");
+            registry.Ok("POST", "/subjects/later/versions", LoggedRegistry.Body("\"long\"", more: "\"id\":3,\"version\":1"));
+        }
+
+        Assert.Empty(registry.Conflicts);
+
+        RegistryRecord Version(int version, string value) =>
+            new(
+                Encoding.UTF8.GetBytes($$"""{"keytype":"SCHEMA","subject":"{{subject}}","version":{{version}},"magic":1}"""),
+                Encoding.UTF8.GetBytes(value)
+            );
+    }
+
     /// <summary>Confluent's registry and Karapace skip records of this type, and the latter knows keys of this shape.</summary>
     [Fact]
     public void The_last_id_is_a_NOOP_record_with_a_key_of_its_own()

@@ -19,6 +19,8 @@ internal sealed class LoggedRegistry(RegistryOptions? options = null)
             $"{Encoding.UTF8.GetString(record.Key)} → {(record.Value is null ? "∅" : Encoding.UTF8.GetString(record.Value))}"
         );
 
+    public IEnumerable<IdConflict> Conflicts => registry.FindConflicts();
+
     /// <summary>Sends a request and returns the status and the body.</summary>
     public (int Status, JsonElement Body) Send(string method, string target, string body = "")
     {

@@ -48,6 +48,11 @@ internal sealed class Registration(RequestScope scope)
             throw RegistryException.InvalidSchema("Version is not one more than previous version");
         int version = request.Version > 0 ? request.Version : next;
         int id = request.Id >= 0 ? CheckId(subject, content, request.Id) : knownId ?? scope.State.Schemas.NextId(subject.Context);
+        // Records with the former id could not be read any more, and references to the version would mean another schema.
+        if (scope.State.Find(subject, version) is { } taken && taken.Id != id)
+            throw RegistryException.NotPermitted(
+                $"Version {version} of subject {subject} has the id {taken.Id}, and cannot get the id {id}. Import the schema as another version, or delete this one permanently first."
+            );
         SchemaEntry entry = new(subject, version, id, content, IsDeleted: false);
         Write(entry, versions);
         return entry;

@@ -17,6 +17,7 @@ internal sealed class RegistryState
     >(StringComparer.Ordinal);
     private ImmutableSortedSet<string> contexts = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
     private ImmutableDictionary<(SubjectName Subject, int Version), SchemaEntry> conflicts = [];
+    private ImmutableDictionary<(SubjectName Subject, int Version), SchemaEntry> overruled = [];
     private KeyForms forms = new();
 
     public SchemaIndex Schemas { get; private init; } = new();
@@ -37,6 +38,10 @@ internal sealed class RegistryState
             .OrderBy(static entry => entry.Subject.FullName, StringComparer.Ordinal)
             .ThenBy(static entry => entry.Version);
 
+    /// <summary>Gets the <see cref="Conflicts"/>, and those that a registry has ended by writing the former version again.</summary>
+    public IEnumerable<SchemaEntry> Ignored =>
+        overruled.Values.OrderBy(static entry => entry.Subject.FullName, StringComparer.Ordinal).ThenBy(static entry => entry.Version);
+
     /// <summary>Returns a copy that changes independently.</summary>
     public RegistryState Copy() =>
         new()
@@ -44,6 +49,7 @@ internal sealed class RegistryState
             subjects = subjects,
             contexts = contexts,
             conflicts = conflicts,
+            overruled = overruled,
             forms = forms.Copy(),
             Schemas = Schemas.Copy(),
             Settings = Settings.Copy(),
@@ -140,6 +146,7 @@ internal sealed class RegistryState
             case RegistryKeyType.Schema:
                 SubjectName subject = SubjectName.Parse(key.Subject);
                 conflicts = conflicts.Remove((subject, key.Version));
+                overruled = overruled.Remove((subject, key.Version));
                 Remove(subject, key.Version);
                 break;
             case RegistryKeyType.Config:
@@ -164,10 +171,13 @@ internal sealed class RegistryState
         if (Schemas.FindText(entry.Subject.Context, entry.Id) is { } text && text != entry.Content.Text)
         {
             conflicts = conflicts.SetItem((entry.Subject, entry.Version), entry);
+            overruled = overruled.SetItem((entry.Subject, entry.Version), entry);
             return $"version {entry.Version} of '{entry.Subject}' has the id {entry.Id}, which another schema has";
         }
 
         conflicts = conflicts.Remove((entry.Subject, entry.Version));
+        if (Find(entry.Subject, entry.Version)?.Id != entry.Id)
+            overruled = overruled.Remove((entry.Subject, entry.Version));
         Put(entry);
         return null;
     }
