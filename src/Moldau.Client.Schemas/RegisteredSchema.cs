@@ -6,4 +6,8 @@ namespace Moldau.Client.Schemas;
 /// <param name="Id">The id, which records contain.</param>
 /// <param name="Schema">The schema, with those that it uses.</param>
 /// <param name="References">The schemas that it uses.</param>
-public sealed record RegisteredSchema(int Id, ParsedSchema Schema, IReadOnlyList<SchemaReference> References);
+public sealed record RegisteredSchema(int Id, ParsedSchema Schema, IReadOnlyList<SchemaReference> References)
+{
+    /// <summary>Gets the subjects of all schemas that it uses, also through others.</summary>
+    public IReadOnlyList<string> UsedSubjects { get; init; } = [];
+}

@@ -82,6 +82,28 @@ public sealed class SchemaRegistryClient : IDisposable
     public Task<RegisteredSchema> GetAsync(Guid id, CancellationToken cancellation = default) =>
         GetAsync(new SchemaIdentifier(-1, id), cancellation);
 
+    /// <summary>Returns the subjects that have the schema with an id, also in a deleted version. They are asked for each time.</summary>
+    /// <exception cref="SchemaRegistryException">There is no such schema, or the registry does not answer.</exception>
+    public Task<IReadOnlyList<string>> GetSubjectsAsync(int id, CancellationToken cancellation = default) =>
+        ReadSubjectsAsync(id, "").WaitAsync(cancellation);
+
+    /// <summary>Returns the subjects of all contexts that have the schema with a global id. They are asked for each time.</summary>
+    /// <exception cref="SchemaRegistryException">There is no such schema, or the registry does not answer.</exception>
+    public async Task<IReadOnlyList<string>> GetSubjectsAsync(Guid id, CancellationToken cancellation = default)
+    {
+        (string? Context, int Id)[] places = await http.SendAsync(HttpMethod.Get, $"schemas/guids/{id}/ids", static response =>
+                response
+                    .EnumerateArray()
+                    .Select(static each => (each.GetProperty("context").GetString(), each.GetProperty("id").GetInt32()))
+                    .ToArray()
+            )
+            .WaitAsync(cancellation);
+        List<string> subjects = [];
+        foreach ((string? context, int number) in places)
+            subjects.AddRange(await ReadSubjectsAsync(number, $"&subject={Escape($":{context}:")}").WaitAsync(cancellation));
+        return subjects;
+    }
+
     /// <summary>Returns the latest version of a subject. It is asked for once.</summary>
     /// <exception cref="SchemaRegistryException">The subject does not exist, or the registry does not answer.</exception>
     /// <exception cref="SchemaException">The schema is invalid.</exception>
@@ -142,29 +164,43 @@ public sealed class SchemaRegistryClient : IDisposable
     private static byte[] Write(ParsedSchema schema, IReadOnlyList<SchemaReference>? references) =>
         new SchemaDocument(schema.Type, schema.Text, references ?? []).Write();
 
+    private Task<IReadOnlyList<string>> ReadSubjectsAsync(int id, string query) =>
+        http.SendAsync<IReadOnlyList<string>>(HttpMethod.Get, $"schemas/ids/{id}/subjects?deleted=true{query}", static response =>
+            [.. response.EnumerateArray().Select(static subject => subject.GetString()).OfType<string>()]
+        );
+
     private async Task<RegisteredSchema> ReadAsync(string path, int id)
     {
         SchemaDocument response = await http.SendAsync(HttpMethod.Get, path, SchemaDocument.Read);
         List<ReferencedSchema> used = [];
-        await CollectAsync(response.References, used, new HashSet<string>(StringComparer.Ordinal));
+        Dictionary<string, string> subjects = new(StringComparer.Ordinal);
+        await CollectAsync(response.References, used, subjects);
         return new RegisteredSchema(
             response.Id ?? id,
             ParsedSchema.Parse(response.Type, response.Text, used, isNew: false),
             response.References
-        );
+        )
+        {
+            UsedSubjects = subjects.Values.Distinct().ToArray(),
+        };
     }
 
-    private async Task CollectAsync(IReadOnlyList<SchemaReference> references, List<ReferencedSchema> used, HashSet<string> names)
+    // The subjects are by the names of their references.
+    private async Task CollectAsync(
+        IReadOnlyList<SchemaReference> references,
+        List<ReferencedSchema> used,
+        Dictionary<string, string> subjects
+    )
     {
         foreach (SchemaReference reference in references)
         {
-            if (!names.Add(reference.Name))
+            if (!subjects.TryAdd(reference.Name, reference.Subject))
                 continue;
-            if (names.Count > Limits.References)
+            if (subjects.Count > Limits.References)
                 throw new SchemaException($"the schema uses more than {Limits.References} others");
             string path = $"subjects/{Escape(reference.Subject)}/versions/{reference.Version}?deleted=true";
             SchemaDocument response = await http.SendAsync(HttpMethod.Get, path, SchemaDocument.Read);
-            await CollectAsync(response.References, used, names);
+            await CollectAsync(response.References, used, subjects);
             used.Add(new ReferencedSchema(reference.Name, response.Text));
         }
     }

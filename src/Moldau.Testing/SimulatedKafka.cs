@@ -203,6 +203,9 @@ public sealed class SimulatedKafka
     /// <param name="times">The number of requests.</param>
     public void FailNext(ApiKey api, ErrorCode error, int times = 1) => requests.Fail(api, error, times);
 
+    /// <inheritdoc cref="RequestFaults.HidesDecisions"/>
+    internal void HideDecisions() => requests.HidesDecisions = true;
+
     /// <summary>Delays the answers to clients on all nodes.</summary>
     /// <param name="delay">The delay; zero ends it.</param>
     /// <param name="api">The API; null for all that have no delay of their own.</param>

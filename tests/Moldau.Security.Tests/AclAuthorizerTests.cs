@@ -244,6 +244,23 @@ public sealed class AclAuthorizerTests
         Assert.False(Allows(AclOperation.Read, "bills"));
     }
 
+    [Theory]
+    [InlineData("10.0.0.1", "10.0.0.2", true)]
+    [InlineData("10.0.0.1", "10.0.0.1", false)]
+    [InlineData("10.0.0.1", "10.0.0.0/8", false)]
+    [InlineData("10.0.0.0/8", "10.0.0.0/9", true)]
+    [InlineData("10.0.0.0/9", "10.0.0.0/8", false)]
+    [InlineData("10.0.0.0/8", "10.0.0.0", true)]
+    [InlineData("0.0.0.0/0", "*", false)]
+    [InlineData("*", "10.0.0.1", true)]
+    [InlineData("fd00::/8", "fd00::/9", true)]
+    [InlineData("fd00::1", "fd00:0::1", false)]
+    public void A_user_without_an_address_is_allowed_what_one_address_is(string allowed, string denied, bool isAllowed)
+    {
+        Add(Allow("t") with { Host = allowed }, Allow("t") with { Host = denied, Permission = AclPermission.Deny });
+        Assert.Equal(isAllowed, authorizer.WouldAllow(Principal.Parse("User:alice"), AclOperation.Read, ResourceType.Topic, "t"));
+    }
+
     [Fact]
     public void A_check_allocates_nothing()
     {

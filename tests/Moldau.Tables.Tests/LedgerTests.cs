@@ -129,7 +129,7 @@ public sealed class LedgerTests
     private static async Task AssertStillPausedAsync(Scene scene)
     {
         StoredTable table = await StoredAsync(scene);
-        Assert.Equal(("User:alice", AccessBasis.Acl), (table.Definition.Owner, table.OwnerBasis));
+        Assert.Equal("User:alice", table.Definition.Owner);
         Assert.Single(await scene.Admin.ListIgnoredAsync());
         await scene.UntilAsync(static status => status is { State: TableState.Paused, Problem.Cause: TableFailure.Access });
     }

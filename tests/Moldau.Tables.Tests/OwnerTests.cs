@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Client.Producing;
 using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Tables.Definitions;
@@ -76,10 +77,12 @@ public sealed class OwnerTests
             await scene.UntilTakenAsync();
         });
 
-    [Fact]
-    public Task A_role_a_prefix_and_one_address_give_access_and_a_denial_takes_it() =>
+    [Theory, InlineData(false), InlineData(true)]
+    public Task A_role_a_prefix_and_one_address_give_access_and_a_denial_takes_it(bool isKafka) =>
         RunWithAclsAsync(async scene =>
         {
+            if (isKafka)
+                scene.Kafka.HideDecisions();
             await AllowAsync(
                 scene,
                 new(ResourceType.User, "User:alice", "Role:etl", AclOperation.All),
@@ -116,15 +119,57 @@ public sealed class OwnerTests
             opensTopics: true
         );
 
-    // As on Apache Kafka, no broker has said whether the owner is a super user.
+    [Fact]
+    public Task The_audit_topic_does_not_open_when_its_last_ACL_is_removed() =>
+        RunWithAclsAsync(
+            async scene =>
+            {
+                await AllowAsync(scene, AliceReads);
+                await scene.CreateAsync(OfAlice);
+                scene.StartWorker();
+                await scene.UntilAsync(static status => status.State == TableState.Running);
+                await RevokeAsync(scene);
+                await UntilPausedAsync(scene);
+            },
+            opensTopics: true,
+            auditTopic: "t"
+        );
+
+    [Theory, InlineData(false), InlineData(true)]
+    public Task A_schema_that_the_registry_would_refuse_the_owner_gives_error_rows_until_an_ACL_allows_it(bool isReferenced) =>
+        RunWithAclsAsync(async scene =>
+        {
+            await AllowAsync(scene, AliceReads);
+            await scene.CreateAsync(OfAlice with { ValueFormat = ColumnFormat.Registry, ValueSchema = null });
+            byte[] own = scene.Registry.Register(MemoryTable.Record("{'name':'n','type':'int'}")),
+                foreign = scene.Registry.Register(
+                    "{'type':'record','name':'pay','fields':[{'name':'salary','type':'int'}]}",
+                    subject: isReferenced ? "pay" : ":.hr:pay-value"
+                );
+            if (isReferenced)
+                foreign = scene.Registry.Register(MemoryTable.Record("{'name':'p','type':'pay'}"), uses: "pay");
+            scene.StartWorker();
+            await scene.ProduceAsync(new ProducerRecord("t", (byte[])[.. own, 2]), new ProducerRecord("t", (byte[])[.. foreign, 2]));
+            await scene.UntilRowsAsync(1, errors: 1);
+            Assert.DoesNotContain("salary", await scene.ColumnsAsync(), StringComparison.Ordinal);
+            Assert.Contains(
+                "owner User:alice may",
+                (string?)(await scene.RowsAsync(errors: true))[0]["_kafka_error"],
+                StringComparison.Ordinal
+            );
+
+            await AllowAsync(scene, new AclEntry(ResourceType.Topic, "pay", "User:alice", AclOperation.Describe));
+            Assert.Equal(2, (await scene.RetryAsync()).Rows);
+            Assert.Contains("salary", await scene.ColumnsAsync(), StringComparison.Ordinal);
+        });
+
+    // As on Apache Kafka, no broker says whether the owner is a super user.
     [Fact]
     public Task An_owner_of_unknown_standing_is_reported_until_it_has_an_ACL_and_then_needs_it() =>
         RunWithAclsAsync(async scene =>
         {
-            await scene.CreateAsync();
-            StoredTable table = (await TableLedger.ReadAsync(scene.Kafka.Client, null, default)).Tables["t"];
-            table = table with { Change = TableChangeKind.Alter, Definition = table.Definition with { Owner = "User:alice" } };
-            await scene.Kafka.ProduceAsync(TableTopics.DefinitionRecord("t", table.ToBytes()));
+            scene.Kafka.HideDecisions();
+            await scene.CreateAsync(OfAlice);
             SimulatedService worker = scene.StartWorker();
             Assert.NotNull((await scene.WriteAsync("{'n':1}")).OwnerUnchecked);
 

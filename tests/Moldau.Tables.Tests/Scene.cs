@@ -68,7 +68,7 @@ internal sealed class Scene
         );
 
     /// <summary>Runs a test on a node with an authorizer, whose clients are all super users.</summary>
-    public static Task RunWithAclsAsync(Func<Scene, Task> test, bool opensTopics = false)
+    public static Task RunWithAclsAsync(Func<Scene, Task> test, bool opensTopics = false, string? auditTopic = null)
     {
         Dictionary<string, string> keys = new()
         {
@@ -76,6 +76,8 @@ internal sealed class Scene
             ["super.users"] = "User:ANONYMOUS",
             ["allow.everyone.if.no.acl.found"] = $"{opensTopics}",
         };
+        if (auditTopic is not null)
+            keys["moldau.audit.topic"] = auditTopic;
         return SimulatedKafka.RunAsync(..1, kafka => test(new Scene(kafka)), new SimulatedKafkaOptions { Nodes = 1, Configuration = keys });
     }
 

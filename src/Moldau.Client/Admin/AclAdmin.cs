@@ -1,6 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
+using Moldau.Security.Authorization;
 
 namespace Moldau.Client.Admin;
 
@@ -47,29 +48,9 @@ public sealed class AclAdmin
 
     /// <summary>Returns the entries that match a filter (DescribeAcls).</summary>
     /// <exception cref="KafkaException">The cluster has no authorizer, or does not allow the request.</exception>
-    public async Task<IReadOnlyList<AclEntry>> DescribeAsync(AclFilter filter, CancellationToken cancellation = default)
-    {
-        var request = new DescribeAclsRequest
-        {
-            ResourceTypeFilter = (sbyte)filter.ResourceType,
-            ResourceNameFilter = filter.ResourceName,
-            PatternTypeFilter = (sbyte)filter.Pattern,
-            PrincipalFilter = filter.Principal,
-            HostFilter = filter.Host,
-            Operation = (sbyte)filter.Operation,
-            PermissionType = (sbyte)filter.Permission,
-        };
-        DescribeAclsResponse response = await requests.AnyAsync(
-            "access control entries",
-            ApiKey.DescribeAcls,
-            _ => request,
-            static response => AdminRequests.Retriable(response.ErrorCode),
-            cancellation
-        );
-        ThrowIfFailed(response.ErrorCode, response.ErrorMessage, "access control entries");
-        return
+    public async Task<IReadOnlyList<AclEntry>> DescribeAsync(AclFilter filter, CancellationToken cancellation = default) =>
         [
-            .. from resource in response.Resources
+            .. from resource in (await DescribeAsync(filter, isQuestion: false, cancellation)).Resources
             from acl in resource.Acls
             select new AclEntry((ResourceType)resource.ResourceType, resource.ResourceName, acl.Principal, (AclOperation)acl.Operation)
             {
@@ -78,6 +59,56 @@ public sealed class AclAdmin
                 Permission = (AclPermission)acl.PermissionType,
             },
         ];
+
+    /// <summary>
+    /// Returns whether another principal may do an operation, for a service that acts for it. A Moldau broker asks the authorizer that
+    /// decides about requests. Apache Kafka cannot be asked, so that its ACLs are evaluated here. Needs Describe on the cluster.
+    /// </summary>
+    /// <param name="principal">The principal, such as <c>User:alice</c>.</param>
+    /// <param name="operation">The operation.</param>
+    /// <param name="type">The type of the resource.</param>
+    /// <param name="name">The name of the resource.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="KafkaException">The cluster has no authorizer, or does not allow the request.</exception>
+    public async Task<AccessDecision> CheckAsync(
+        string principal,
+        AclOperation operation,
+        ResourceType type,
+        string name,
+        CancellationToken cancellation = default
+    )
+    {
+        AclFilter ofResource = Matching(type, name);
+        DescribeAclsResponse response = await DescribeAsync(
+            ofResource with
+            {
+                Principal = principal,
+                Operation = operation,
+            },
+            isQuestion: true,
+            cancellation
+        );
+        if (OwnTags.DescribeAcls.Decision.In(response.UnknownTags) is [var isAllowed, ..])
+            return new AccessDecision(isAllowed != 0, IsExact: true);
+        // The entries of a user are its roles.
+        IEnumerable<AclEntry> entries = (await DescribeAsync(ofResource, cancellation)).Union(
+            await DescribeAsync(Matching(ResourceType.User, principal), cancellation)
+        );
+        var authorizer = new AclAuthorizer([], allowsWithoutAcls: false);
+        authorizer.Change([], [.. entries.Select(ToAcl)]);
+        authorizer.CompleteLoad();
+        return new AccessDecision(authorizer.WouldAllow(Principal.Parse(principal), operation, type, name), IsExact: false);
+
+        static AclFilter Matching(ResourceType type, string name) =>
+            new()
+            {
+                ResourceType = type,
+                ResourceName = name,
+                Pattern = PatternType.Match,
+            };
+
+        static Acl ToAcl(AclEntry entry) =>
+            new(entry.ResourceType, entry.ResourceName, entry.Pattern, entry.Principal, entry.Host, entry.Operation, entry.Permission);
     }
 
     /// <summary>Deletes the entries that match a filter and returns them (DeleteAcls).</summary>
@@ -170,6 +201,30 @@ public sealed class AclAdmin
             cancellation
         );
         return OperationsIn(response.ClusterAuthorizedOperations);
+    }
+
+    private async Task<DescribeAclsResponse> DescribeAsync(AclFilter filter, bool isQuestion, CancellationToken cancellation)
+    {
+        DescribeAclsResponse response = await requests.AnyAsync(
+            "access control entries",
+            ApiKey.DescribeAcls,
+            version => new DescribeAclsRequest
+            {
+                ResourceTypeFilter = (sbyte)filter.ResourceType,
+                ResourceNameFilter = filter.ResourceName,
+                PatternTypeFilter = (sbyte)filter.Pattern,
+                PrincipalFilter = filter.Principal,
+                HostFilter = filter.Host,
+                Operation = (sbyte)filter.Operation,
+                PermissionType = (sbyte)filter.Permission,
+                // Earlier versions have no tagged fields.
+                UnknownTags = isQuestion && version >= 2 ? [OwnTags.DescribeAcls.Decision.With([])] : null,
+            },
+            static response => AdminRequests.Retriable(response.ErrorCode),
+            cancellation
+        );
+        ThrowIfFailed(response.ErrorCode, response.ErrorMessage, "access control entries");
+        return response;
     }
 
     private static MetadataRequest OperationsRequest(string[] topics)

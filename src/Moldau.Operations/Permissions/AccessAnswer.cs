@@ -13,7 +13,7 @@ namespace Moldau.Operations.Permissions;
 /// <param name="Permissions">The permissions that concern the user, the operation and the resource.</param>
 internal sealed record AccessAnswer(bool IsAllowed, string Reason, IReadOnlyList<AclEntry> Permissions)
 {
-    /// <summary>Asks the cluster for its permissions, and decides as its brokers do.</summary>
+    /// <summary>Asks the authorizer, and explains its decision with the permissions of the cluster.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="user">The principal.</param>
     /// <param name="operation">The operation.</param>
@@ -28,8 +28,10 @@ internal sealed record AccessAnswer(bool IsAllowed, string Reason, IReadOnlyList
     {
         AclEntry[] memberships,
             entries;
+        AccessDecision decision;
         try
         {
+            decision = await cluster.Admin.Acls.CheckAsync(user.Text, operation, resource.Type, resource.Name, cluster.Cancellation);
             entries = [.. await MatchingAsync(cluster, resource)];
             memberships = [.. (await MatchingAsync(cluster, (ResourceType.User, user.Text))).Where(RoleEntries.IsMembership)];
         }
@@ -60,18 +62,25 @@ internal sealed record AccessAnswer(bool IsAllowed, string Reason, IReadOnlyList
         AclEntry[] deciding = [.. entries.Where(Decides)];
         // Without an address, entries for some addresses only do not count.
         bool isAllowed = Allows(deciding);
-        return new AccessAnswer(isAllowed, ReasonOf(isAllowed, deciding), deciding);
+        bool isExempt = decision is { IsAllowed: true, IsExact: true } && !isAllowed && !IsAllowedSomewhere(deciding);
+        return isExempt
+            ? new AccessAnswer(true, "the user is in super.users, or allow.everyone.if.no.acl.found opens the resource", deciding)
+            : new AccessAnswer(isAllowed, ReasonOf(isAllowed, deciding, decision.IsExact), deciding);
     }
 
-    private static string ReasonOf(bool isAllowed, AclEntry[] deciding)
+    private static bool IsAllowedSomewhere(AclEntry[] deciding) =>
+        deciding.Any(static entry => entry.Permission == AclPermission.Allow)
+        && !deciding.Any(static entry => entry is { Permission: AclPermission.Deny, Host: Acl.Wildcard });
+
+    private static string ReasonOf(bool isAllowed, AclEntry[] deciding, bool isExact)
     {
-        bool isAllowedSomewhere = deciding.Any(static entry => entry.Permission == AclPermission.Allow);
         if (isAllowed)
             return deciding.Any(static entry => entry.Permission == AclPermission.Deny)
                 ? "a permission allows it, except from some addresses"
                 : "a permission allows it, and none denies it";
         return deciding.Any(static entry => entry is { Permission: AclPermission.Deny, Host: Acl.Wildcard }) ? "a permission denies it"
-            : isAllowedSomewhere ? "it is allowed from some addresses only"
+            : IsAllowedSomewhere(deciding) ? "it is allowed from some addresses only"
+            : isExact ? "no permission allows it"
             : "no permission allows it. Users in super.users of the nodes may do it nevertheless, and everybody if allow.everyone.if.no.acl.found is set and the resource has no permissions";
     }
 

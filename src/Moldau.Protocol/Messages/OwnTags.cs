@@ -69,6 +69,29 @@ public static class OwnTags
         public static readonly OwnField Delays = new(0x4D51);
     }
 
+    /// <summary>The fields of DescribeAcls.</summary>
+    public static class DescribeAcls
+    {
+        /// <summary>
+        /// Without data in the request, whose filter is then a question to the authorizer; 1 or 0 in the response (docs/adr/0050).
+        /// </summary>
+        public static readonly OwnField Decision = new(0x4D4F);
+    }
+
+    /// <summary>The fields of IncrementalAlterConfigs.</summary>
+    public static class IncrementalAlterConfigs
+    {
+        /// <summary>Why an accepted value does not work yet, as UTF-8 in the result for its resource.</summary>
+        public static readonly OwnField Warning = new(0x4D4F);
+    }
+
+    /// <summary>The fields of a share partition in its snapshot, and in the response to ReadShareGroupStateSummary.</summary>
+    public static class ShareState
+    {
+        /// <summary>Present, without data, if a leader epoch of 0 is the one that the offsets belong to.</summary>
+        public static readonly OwnField HasEpoch = new(0x4D4F);
+    }
+
     /// <summary>The fields of the header of a metadata snapshot.</summary>
     public static class SnapshotHeader
     {

@@ -66,6 +66,16 @@ public sealed class AclAuthorizer(IEnumerable<Principal> superUsers, bool allows
         return index is { } current && AnyResource.IsAllowed(current.Of(caller, operation, type));
     }
 
+    /// <summary>
+    /// Returns whether a request of a principal would be allowed from at least one address. For services that act for a user who is not
+    /// connected. The audit log does not record it.
+    /// </summary>
+    public bool WouldAllow(Principal principal, AclOperation operation, ResourceType type, string name) =>
+        (index?.HostsOf(principal, type, name) ?? [])
+            .SelectMany(AddressRange.BoundsOf)
+            .Prepend("")
+            .Any(host => Decide(new Access(principal, host, this), operation, type, name));
+
     private bool IsPrivileged(Access caller) => caller.IsNode || superUsers.Contains(caller.Principal);
 
     private void Record(Access caller, AclOperation operation, ResourceType type, string name, bool isAllowed)

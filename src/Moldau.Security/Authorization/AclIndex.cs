@@ -96,6 +96,26 @@ internal sealed class AclIndex
         return false;
     }
 
+    /// <summary>Returns the hosts of the entries that may decide about a principal and a resource.</summary>
+    public HashSet<string> HostsOf(Principal principal, ResourceType type, string name)
+    {
+        HashSet<string> hosts = new(StringComparer.Ordinal);
+        List<string> principals = [Everyone, principal.Text];
+        foreach (Acl membership in memberships.Matching(ResourceType.User, principal.Text))
+        {
+            hosts.Add(membership.Host);
+            principals.Add(membership.Principal);
+        }
+
+        foreach (string each in principals)
+        {
+            foreach (Acl acl in byPrincipal.GetValueOrDefault(each, SortedAcls.Empty).Matching(type, name))
+                hosts.Add(acl.Host);
+        }
+
+        return hosts;
+    }
+
     /// <summary>Returns the entries that apply to an operation of a caller on resources of a type, whatever their names.</summary>
     public IEnumerable<Acl> Of(Access caller, AclOperation operation, ResourceType type)
     {

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
 
@@ -48,6 +49,19 @@ internal sealed record AddressRange
     {
         Span<byte> bytes = stackalloc byte[16];
         return address.TryWriteBytes(bytes, out int count) && count > 4 == isIPv6 && (Number(bytes[..count]) & mask) == network;
+    }
+
+    /// <summary>Returns the first address of an entry's host, and the first one after it. Between such addresses no decision changes.</summary>
+    public static IEnumerable<string> BoundsOf(string host) =>
+        (Parse(host) ?? Parse($"{host}/32")) is { } range
+            ? [range.TextOf(range.network), range.TextOf((range.network | ~range.mask) + 1)]
+            : [host];
+
+    private string TextOf(UInt128 number)
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        BinaryPrimitives.WriteUInt128BigEndian(bytes, number);
+        return new IPAddress(isIPv6 ? bytes : bytes[12..]).ToString();
     }
 
     private static UInt128 Number(ReadOnlySpan<byte> bytes)

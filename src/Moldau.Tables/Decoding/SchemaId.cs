@@ -57,6 +57,9 @@ internal readonly record struct SchemaId(int Number, Guid Global)
     public Task<RegisteredSchema> FetchAsync(SchemaRegistryClient registry, CancellationToken cancellation) =>
         Number < 0 ? registry.GetAsync(Global, cancellation) : registry.GetAsync(Number, cancellation);
 
+    public Task<IReadOnlyList<string>> FetchSubjectsAsync(SchemaRegistryClient registry, CancellationToken cancellation) =>
+        Number < 0 ? registry.GetSubjectsAsync(Global, cancellation) : registry.GetSubjectsAsync(Number, cancellation);
+
     public override string ToString() => Number < 0 ? Global.ToString() : Number.ToString();
 
     private static SchemaId? Read(ref ReadOnlySpan<byte> data)

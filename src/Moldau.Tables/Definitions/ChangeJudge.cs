@@ -163,7 +163,7 @@ internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger?
         StoredTable? before = entry.Table;
         if (!HasValidNames(after))
             throw new InvalidDataException("its name, topic or id is invalid");
-        if (before == after with { OwnerBasis = before?.OwnerBasis ?? default })
+        if (before == after)
             return entry with { Ignored = null };
         if (needsProofs && before is null && IsReleasedCreation(after) && await MayRunWithoutOwnerAsync(after, cancellation))
             return AcceptReleased(entry, after);
@@ -184,7 +184,7 @@ internal sealed class ChangeJudge(KafkaClient client, bool needsProofs, ILogger?
         // Such a table would keep running after its author has lost access.
         if (needsProofs && namesOwner && signature?.User is not null && after.Definition.Owner is null)
             return Ignore(entry, "it names no owner. Repeat it with --owner");
-        return Accept(entry, after with { OwnerBasis = namesOwner ? signature?.OwnerBasis ?? default : before!.OwnerBasis }, signature);
+        return Accept(entry, after, signature);
     }
 
     private LedgerEntry AcceptReleased(LedgerEntry entry, StoredTable table)

@@ -9,8 +9,7 @@ namespace Moldau.Tables.Definitions;
 
 /// <summary>Represents what a proof says about its author. A Moldau broker writes this; on Apache Kafka it is the author's own claim.</summary>
 /// <param name="User">The principal; null if it is unknown.</param>
-/// <param name="OwnerBasis">What gives the new owner access, if the change names one.</param>
-internal sealed record Signature(string? User, AccessBasis OwnerBasis);
+internal sealed record Signature(string? User);
 
 /// <summary>
 /// Proves that a principal with Read on a topic has made one change of its table (ADR 0033). The proof is a committed offset of the topic, in a
@@ -125,8 +124,8 @@ internal sealed class ChangeProof
         if (found is null || found.Error == ErrorCode.UnknownTopicOrPartition)
             return null;
         string metadata = ReadGrant.Check(table, found).Metadata ?? "";
-        return metadata.StartsWith(statement, StringComparison.Ordinal) && metadata[statement.Length..].Split('\n') is [var user, var basis]
-            ? new Signature(user.Length == 0 ? null : user, Enum.GetValues<AccessBasis>().FirstOrDefault(each => $"{each}" == basis))
+        return metadata.StartsWith(statement, StringComparison.Ordinal) && metadata[statement.Length..].Split('\n') is [var user, _]
+            ? new Signature(user.Length == 0 ? null : user)
             : null;
     }
 }

@@ -62,7 +62,7 @@ internal static class DefinitionCheck
     {
         try
         {
-            return new DecoderCache(new RowLayout(table), isKey, null).Given(IcebergType.StructOf([]));
+            return new DecoderCache(new RowLayout(table), isKey, registry: null, owner: null).Given(IcebergType.StructOf([]));
         }
         catch (SchemaDataException e)
         {

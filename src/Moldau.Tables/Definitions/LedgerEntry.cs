@@ -28,12 +28,7 @@ internal sealed record LedgerEntry(string Name)
         JsonObject json = JsonAccess.ParseObject(value);
         return new LedgerEntry(name)
         {
-            Table = json["table"] is JsonObject table
-                ? StoredTable.Parse(name, table) with
-                {
-                    OwnerBasis = json.Choice<AccessBasis>("ownerBasis"),
-                }
-                : null,
+            Table = json["table"] is JsonObject table ? StoredTable.Parse(name, table) : null,
             LastChange = json["change"] is { } change
                 ? new TableChange(change.Choice<TableChangeKind>("kind"), change.FindText("user"), change.FindTime("time") ?? default)
                 : null,
@@ -55,7 +50,8 @@ internal sealed record LedgerEntry(string Name)
         new JsonObject
         {
             ["table"] = Table?.ToJson(),
-            ["ownerBasis"] = Table?.OwnerBasis.ToString(),
+            // Earlier releases take an entry without it for damaged.
+            ["ownerBasis"] = Table is null ? null : "Unknown",
             ["change"] = LastChange is { } change
                 ? new JsonObject
                 {

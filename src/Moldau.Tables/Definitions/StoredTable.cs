@@ -2,17 +2,6 @@ using System.Text.Json.Nodes;
 
 namespace Moldau.Tables.Definitions;
 
-/// <summary>Specifies what gives an owner Read on a topic. Only a Moldau broker can tell, when it signs the change that names the owner.</summary>
-internal enum AccessBasis
-{
-    Unknown,
-    Acl,
-
-    /// <summary>An ACL, or <c>allow.everyone.if.no.acl.found</c> while the topic has none.</summary>
-    AclOrOpenTopic,
-    SuperUser,
-}
-
 /// <summary>Represents a record of the topic of definitions.</summary>
 /// <param name="Id">Distinguishes the table from earlier ones with its name.</param>
 /// <param name="Revision">Rises with each change.</param>
@@ -37,9 +26,6 @@ internal sealed record StoredTable(TableDefinition Definition, string Id, long R
 
     /// <summary>Gets the id that the topic had when the table was created or last resumed; null if the first release did that.</summary>
     public string? TopicId { get; init; }
-
-    /// <summary>Gets what gives the owner access. It comes from a proof, and is no part of the record.</summary>
-    public AccessBasis OwnerBasis { get; init; }
 
     /// <summary>Gets why the proof of this revision cannot be read; null if it was checked. It is no part of the record.</summary>
     public string? Doubt { get; init; }

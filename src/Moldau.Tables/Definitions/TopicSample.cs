@@ -109,7 +109,7 @@ internal sealed class TopicSample(List<ConsumedRecord> records)
     {
         if (DefinitionCheck.GivenOf(table, isKey) is { } given)
             return given;
-        var decoders = new DecoderCache(new RowLayout(table), isKey, registry);
+        var decoders = new DecoderCache(new RowLayout(table), isKey, registry, owner: null);
         IcebergType none = IcebergType.StructOf([]);
         foreach (
             Payload payload in PayloadsOf(isKey)

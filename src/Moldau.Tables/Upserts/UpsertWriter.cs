@@ -13,11 +13,7 @@ namespace Moldau.Tables.Upserts;
 /// </summary>
 internal sealed class UpsertWriter(LakeTable lake, RowLayout layout, long seed)
 {
-    private readonly KeyScan scan = new(
-        lake,
-        layout.DecodesKeys ? new DecoderCache(layout, isKey: true, lake.Context.Options.Registry) : null,
-        seed
-    );
+    private readonly KeyScan scan = new(lake, layout.DecodesKeys ? new DecoderCache(layout, isKey: true, lake.Context) : null, seed);
 
     public FailedKeys Failed { get; } = new(seed);
 

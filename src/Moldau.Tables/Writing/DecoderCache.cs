@@ -3,6 +3,7 @@ using Moldau.Client.Schemas;
 using Moldau.Schemas;
 using Moldau.Tables.Decoding;
 using Moldau.Tables.Iceberg;
+using Moldau.Tables.Working;
 
 namespace Moldau.Tables.Writing;
 
@@ -16,14 +17,24 @@ internal sealed class DecoderCache
     private readonly DecoderEntry text = DecoderEntry.Of(static () => RecordDecoder.Of(ColumnFormat.Text, null)!),
         bytes = DecoderEntry.Of(static () => RecordDecoder.Of(ColumnFormat.Bytes, null)!);
 
-    public DecoderCache(RowLayout layout, bool isKey, SchemaRegistryClient? registry)
+    /// <summary>Initializes the decoders of a worker, which uses only the schemas that the table's owner may see.</summary>
+    public DecoderCache(RowLayout layout, bool isKey, WorkerContext context)
+        : this(
+            layout,
+            isKey,
+            context.Options.Registry,
+            layout.Definition.Owner is { } owner ? new OwnerSchemas(context.Owners, owner) : null
+        ) { }
+
+    public DecoderCache(RowLayout layout, bool isKey, SchemaRegistryClient? registry, OwnerSchemas? owner)
     {
         TableDefinition table = layout.Definition;
         (IsKey, format, identity) = (isKey, isKey ? table.KeyFormat : table.ValueFormat, new KeyIdentity(layout.IsDebezium));
         registered = new RegisteredDecoders(
             registry,
             !layout.IsLegacy,
-            format == ColumnFormat.Auto && table.ValueFormat != ColumnFormat.Registry
+            format == ColumnFormat.Auto && table.ValueFormat != ColumnFormat.Registry,
+            owner
         );
         if (format is ColumnFormat.Json or ColumnFormat.Auto)
             Json = new JsonDecoders(layout, isKey, (isKey ? table.KeySchema : table.ValueSchema) ?? DefinitionSchema.Empty);

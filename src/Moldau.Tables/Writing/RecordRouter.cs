@@ -29,9 +29,9 @@ internal readonly record struct PendingCount(long Rows, long Errors, long Rescue
 /// <summary>Turns each record into a row of the table or of its errors. It never waits, and runs on a thread for computing.</summary>
 internal sealed class RecordRouter(WorkerContext context, RowLayout layout, TableWriter writer, ErrorTable errors)
 {
-    public DecoderCache Keys { get; } = new(layout, isKey: true, context.Options.Registry);
+    public DecoderCache Keys { get; } = new(layout, isKey: true, context);
 
-    public DecoderCache Values { get; } = new(layout, isKey: false, context.Options.Registry);
+    public DecoderCache Values { get; } = new(layout, isKey: false, context);
 
     public PendingCount Pending { get; set; }
 

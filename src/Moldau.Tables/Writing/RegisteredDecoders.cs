@@ -7,7 +7,8 @@ namespace Moldau.Tables.Writing;
 
 /// <summary>Holds the decoders of keys or values that name their schemas. Finding one never waits; <see cref="LoadAsync"/> does.</summary>
 /// <param name="isGuess">Whether the data may only look as if it had a schema, in a cluster that may have no registry.</param>
-internal sealed class RegisteredDecoders(SchemaRegistryClient? registry, bool mapsConnectTypes, bool isGuess)
+/// <param name="owner">Decides which schemas may be used; null if the registry is asked by the user who sees the result.</param>
+internal sealed class RegisteredDecoders(SchemaRegistryClient? registry, bool mapsConnectTypes, bool isGuess, OwnerSchemas? owner = null)
 {
     private const int EntriesMax = 256;
 
@@ -56,9 +57,7 @@ internal sealed class RegisteredDecoders(SchemaRegistryClient? registry, bool ma
         bool isDoubtful = id.Number < 0 && !payload.Header.HasValue;
         try
         {
-            schemas[id] = registry is null
-                ? Failure("the worker has no registry")
-                : ((await id.FetchAsync(registry, cancellation)).Schema, null);
+            schemas[id] = registry is null ? Failure("the worker has no registry") : await FetchAsync(registry);
         }
         catch (Exception e)
             when (e is SchemaException or SchemaRegistryException { IsServiceFailure: false }
@@ -67,6 +66,13 @@ internal sealed class RegisteredDecoders(SchemaRegistryClient? registry, bool ma
             )
         {
             schemas[id] = Failure(e.Message);
+        }
+
+        async Task<(ParsedSchema?, DecoderEntry?)> FetchAsync(SchemaRegistryClient source)
+        {
+            RegisteredSchema found = await id.FetchAsync(source, cancellation);
+            string? objection = owner is null ? null : await owner.FindObjectionAsync(source, id, found, cancellation);
+            return objection is null ? (found.Schema, null) : Failure(objection);
         }
 
         (ParsedSchema?, DecoderEntry?) Failure(string reason) =>

@@ -67,7 +67,7 @@ internal sealed class TopicGuard(WorkerContext context, StoredTable table, Uuid 
     {
         if (table.Definition.Owner is not { } owner)
             return;
-        OwnerVerdict verdict = await context.Owners.JudgeAsync(table, progress.Began, progress.Status, cancellation);
+        OwnerVerdict verdict = await context.Owners.JudgeAsync(table.Definition, progress.Began, progress.Status, cancellation);
         progress.Show(verdict);
         if (verdict.IsLost)
             throw new TableException(

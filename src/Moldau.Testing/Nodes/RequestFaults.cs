@@ -17,6 +17,9 @@ internal sealed class RequestFaults(TimeProvider time) : IRequestFilter
     private TimeSpan delayOfAll;
     private volatile bool isActive;
 
+    /// <summary>Gets or sets whether a question to the authorizer is answered with the ACLs, as Apache Kafka does.</summary>
+    public bool HidesDecisions { get; set; }
+
     /// <summary>Answers the next requests of an API with an error.</summary>
     public void Fail(ApiKey api, ErrorCode error, int times)
     {
@@ -57,10 +60,12 @@ internal sealed class RequestFaults(TimeProvider time) : IRequestFilter
         }
     }
 
-    public bool Concerns(RequestContext context) => isActive && !IsOfNode(context);
+    public bool Concerns(RequestContext context) => (isActive || HidesDecisions) && !IsOfNode(context);
 
     public async ValueTask<bool> PassAsync(RequestContext context)
     {
+        if (HidesDecisions && context.RequestMessage is DescribeAclsRequest question)
+            question.UnknownTags = null;
         TimeSpan delay;
         lock (gate)
             delay = delays.GetValueOrDefault(context.Handler.Key, delayOfAll);

@@ -71,7 +71,7 @@ internal sealed class TableChangeAudit(AuthorizerOptions authorizer, EventLog ev
             select partition.CommittedMetadata!;
     }
 
-    // DescribeConfigs hides super.users and allow.everyone.if.no.acl.found, as in Kafka, so a worker cannot find this out.
+    // Only for the workers of earlier releases, which evaluate the ACLs themselves. Later ones ask the authorizer (ADR 0050).
     private string BasisOf(string owner) =>
         owner.Length == 0 || !authorizer.IsEnabled ? ""
         : authorizer.SuperUsers.Contains(Principal.Parse(owner)) ? "SuperUser"

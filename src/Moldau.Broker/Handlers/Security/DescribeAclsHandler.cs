@@ -9,9 +9,10 @@ namespace Moldau.Broker.Handlers;
 
 /// <summary>DescribeAcls (key 29, v1-3): returns the access control entries that match a filter, by resource (KIP-140, KIP-290).</summary>
 /// <remarks>
+/// With Moldau's tagged field, the filter is a question to the authorizer, and the response has its decision instead (docs/adr/0050).
 /// Errors: SECURITY_DISABLED (no authorizer), INVALID_REQUEST (an unknown element in the filter), CLUSTER_AUTHORIZATION_FAILED.
 /// </remarks>
-internal sealed class DescribeAclsHandler(MetadataCache metadata, bool hasAuthorizer)
+internal sealed class DescribeAclsHandler(MetadataCache metadata, AclAuthorizer? authorizer)
     : ApiHandler<DescribeAclsRequest, DescribeAclsResponse>(ApiKey.DescribeAcls, 1, 3, ListenerKind.Both)
 {
     protected internal override ValueTask HandleAsync(RequestContext<DescribeAclsRequest, DescribeAclsResponse> context)
@@ -28,13 +29,37 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata, bool hasAuthor
             (AclPermission)request.PermissionType
         );
         response.ErrorMessage = null;
-        if (!hasAuthorizer)
+        if (authorizer is null)
             (response.ErrorCode, response.ErrorMessage) = ((short)ErrorCode.SecurityDisabled, "No Authorizer is configured on the broker");
         else if (!filter.IsValid)
             (response.ErrorCode, response.ErrorMessage) = ((short)ErrorCode.InvalidRequest, "The filter has an unknown element.");
+        else if (OwnTags.DescribeAcls.Decision.In(request.UnknownTags) is not null)
+            Decide(authorizer, request, response);
         else
             Describe(filter, response);
         return ValueTask.CompletedTask;
+    }
+
+    private static void Decide(AclAuthorizer authorizer, DescribeAclsRequest request, DescribeAclsResponse response)
+    {
+        (var type, var operation) = ((ResourceType)request.ResourceTypeFilter, (AclOperation)request.Operation);
+        if (
+            request is not { PrincipalFilter: { } principal, ResourceNameFilter: { } name }
+            || !principal.Contains(':')
+            || type == ResourceType.Any
+            || operation == AclOperation.Any
+        )
+            (response.ErrorCode, response.ErrorMessage) = (
+                (short)ErrorCode.InvalidRequest,
+                "A question needs a principal with its type, an operation and a resource."
+            );
+        else if (!authorizer.IsReady)
+            (response.ErrorCode, response.ErrorMessage) = ((short)ErrorCode.RequestTimedOut, "The node has not read all ACLs yet.");
+        else
+        {
+            bool isAllowed = authorizer.WouldAllow(Principal.Parse(principal), operation, type, name);
+            response.UnknownTags = [OwnTags.DescribeAcls.Decision.With([isAllowed ? (byte)1 : (byte)0])];
+        }
     }
 
     private void Describe(AclFilter filter, DescribeAclsResponse response)

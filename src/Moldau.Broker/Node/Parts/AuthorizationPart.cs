@@ -12,7 +12,7 @@ internal sealed class AuthorizationPart(NodeContext node, QuorumPart quorum) : N
 {
     private readonly AclAuthorizer? authorizer = node.Authorizer as AclAuthorizer;
 
-    public override IEnumerable<ApiHandler> Handlers => [new DescribeAclsHandler(node.Metadata, authorizer is not null)];
+    public override IEnumerable<ApiHandler> Handlers => [new DescribeAclsHandler(node.Metadata, authorizer)];
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => authorizer is null ? [] : [this];
 
