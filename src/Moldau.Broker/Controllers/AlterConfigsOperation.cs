@@ -1,5 +1,6 @@
 using Moldau.Metadata;
 using Moldau.Metadata.Control;
+using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -13,7 +14,7 @@ internal static class AlterConfigsOperation
     public static ControllerResult<AlterConfigsResponse> Replace(Controller core, ControllerContext context, AlterConfigsRequest request)
     {
         ResourceChanges[] asked = ConfigMessages.ChangesOf(request);
-        ControllerResult<ApiError[]> result = Run(asked, context.Access, ApiKey.AlterConfigs, valid =>
+        ControllerResult<ApiError[]> result = Run(asked, core.Image, context.Access, ApiKey.AlterConfigs, valid =>
             core.ReplaceConfigs(valid, request.ValidateOnly)
         );
         var response = new AlterConfigsResponse();
@@ -30,7 +31,7 @@ internal static class AlterConfigsOperation
     )
     {
         ResourceChanges[] asked = ConfigMessages.ChangesOf(request);
-        ControllerResult<ApiError[]> result = Run(asked, context.Access, ApiKey.IncrementalAlterConfigs, valid =>
+        ControllerResult<ApiError[]> result = Run(asked, core.Image, context.Access, ApiKey.IncrementalAlterConfigs, valid =>
             core.AlterConfigs(valid, request.ValidateOnly)
         );
         var response = new IncrementalAlterConfigsResponse();
@@ -42,6 +43,7 @@ internal static class AlterConfigsOperation
     // The broker that forwards a request has checked its form too, but the core must not depend on another node's checks.
     private static ControllerResult<ApiError[]> Run(
         ResourceChanges[] asked,
+        MetadataImage image,
         Access access,
         ApiKey api,
         Func<IReadOnlyList<ResourceChanges>, ControllerResult<IReadOnlyList<ApiError>>> change
@@ -52,6 +54,8 @@ internal static class AlterConfigsOperation
         {
             if (!errors[i].IsFailure)
                 errors[i] = ConfigAccess.Check(access, api, asked[i].Resource);
+            if (!errors[i].IsFailure)
+                errors[i] = ConfigAccess.CheckDeadLetterTopic(access, asked[i], image);
         }
 
         int[] valid = [.. Enumerable.Range(0, asked.Length).Where(i => !errors[i].IsFailure)];

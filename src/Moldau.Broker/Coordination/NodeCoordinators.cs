@@ -68,8 +68,9 @@ internal sealed class NodeCoordinators
             ShareStates,
             events
         );
-        ShareOffsets = new ShareOffsetEditor(Groups, ShareStates, scheduler);
-        Markers = new MarkerWriter(new PartitionFinder(partitions, metadata, options.NodeId), Groups, purgatory, scheduler, requestTimeout);
+        var finder = new PartitionFinder(partitions, metadata, options.NodeId);
+        ShareOffsets = new ShareOffsetEditor(Groups, ShareStates, finder, scheduler);
+        Markers = new MarkerWriter(finder, Groups, purgatory, scheduler, requestTimeout);
         Transactions = new TransactionCoordinator(
             transactions with
             {

@@ -37,28 +37,24 @@ internal static partial class ShareGroupLogMessages
     public static partial void ShareStateNotConfirmed(this ILogger logger, string groupId, string partition, string error, int times);
 
     [LoggerMessage(
-        3000,
+        3005,
         LogLevel.Warning,
-        "Share group {GroupId} could not process records {First} to {Last} of {Partition}, and they are not in its dead letter queue: {Reason}"
+        "Share group {GroupId} keeps {Records} records of {Partition} until it can write them to its dead letter topic, and stalls meanwhile: {Reason} ({Times} times since the last warning)"
     )]
-    public static partial void DeadLettersNotCopied(
+    public static partial void DeadLettersWaiting(
         this ILogger logger,
         string groupId,
+        long records,
         string partition,
-        long first,
-        long last,
-        string reason
+        string reason,
+        int times
     );
+
+    [LoggerMessage(3006, LogLevel.Warning, "Group {GroupId} was given a dead letter topic that does not work yet: {Reason}")]
+    public static partial void DeadLetterTopicUnusable(this ILogger logger, string groupId, string reason);
 
     [LoggerMessage(3001, LogLevel.Error, "The state of share group {GroupId} for {Partition} could not be loaded")]
     public static partial void SharePartitionNotLoaded(this ILogger logger, Exception error, string groupId, string partition);
-
-    [LoggerMessage(
-        3002,
-        LogLevel.Warning,
-        "Share group {GroupId} has lost the records of {Partition} from offset {Offset} to before {Next} that it had not processed: retention or DeleteRecords has removed them"
-    )]
-    public static partial void ShareRecordsLost(this ILogger logger, string groupId, string partition, long offset, long next);
 
     [LoggerMessage(
         3003,

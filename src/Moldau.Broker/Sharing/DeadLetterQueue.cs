@@ -1,13 +1,10 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Insight;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Scheduling;
 using Moldau.Client;
-using Moldau.Client.Waiting;
 using Moldau.Coordinators.Sharing.State;
-using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -15,10 +12,7 @@ using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Sharing;
 
-/// <summary>
-/// Writes records that a share group could not process to its dead letter topic (KIP-1191), with Kafka's headers. If that is not possible,
-/// they are reported in the log and not delivered again either. Thread-safe.
-/// </summary>
+/// <summary>Writes records that a share group could not process to its dead letter topic (KIP-1191), with Kafka's headers. Thread-safe.</summary>
 internal sealed class DeadLetterQueue(
     DeadLetterTopics topics,
     MetadataCache metadata,
@@ -28,13 +22,6 @@ internal sealed class DeadLetterQueue(
     ILogger logger
 )
 {
-    /// <summary>
-    /// How often a write is tried. The pauses double, and last 31 seconds in all: as long as the election of a leader may take.
-    /// </summary>
-    private const int Attempts = 6;
-
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
-
     /// <summary>How long the tier may take for records. After that their dead letters say that key and value were unreadable.</summary>
     private static readonly TimeSpan TierTime = TimeSpan.FromSeconds(30);
 
@@ -43,54 +30,41 @@ internal sealed class DeadLetterQueue(
     // Each line names other records.
     private readonly WarningLimiter warnings = new(scheduler.Time, TimeSpan.FromSeconds(1), burst: 100);
 
-    /// <summary>Gets the events, which name the records that a group without a dead letter topic gives up; null: none.</summary>
-    public EventLog? Events { get; init; }
+    private readonly WarningLimiter stalls = new(scheduler.Time, Limits.RepeatedWarning, burst: 10);
 
-    /// <summary>Reports records that have reached the delivery limit of a group without a dead letter topic.</summary>
-    public void ReportDiscarded(HostedSharePartition source, long records, long lastOffset, int deliveryLimit) =>
-        Events?.Add(
-            EventCatalog
-                .RecordsDiscarded.Of(source.Key.GroupId)
-                .With(EventField.Topic, source.Log.Name.Topic)
-                .With(EventField.Partition, source.Key.Partition)
-                .With(EventField.Records, records)
-                .With(EventField.Offset, lastOffset)
-                .With(EventField.Setting, "share.delivery.count.limit")
-                .With(EventField.Limit, deliveryLimit)
-        );
-
-    /// <summary>Writes records. Completes when they are committed, or when that has failed.</summary>
-    public async Task CopyAsync(HostedSharePartition source, DeliveryBatch dead, ShareSettings group, CancellationToken cancellation)
+    /// <summary>Writes records, and tells their partition of each batch that is committed.</summary>
+    /// <returns>Why some of them were not written; null if all were.</returns>
+    public async Task<string?> CopyAsync(
+        HostedSharePartition source,
+        DeliveryBatch dead,
+        ShareSettings group,
+        CancellationToken cancellation
+    )
     {
         string? reason;
         try
         {
-            reason = await CopyAllAsync(source, dead, group, cancellation);
-        }
-        catch (OutOfMemoryException)
-        {
-            // The records stay in the state of the coordinator, and are copied after the next load.
-            source.End();
-            throw;
+            reason = topics.Objection(group.DeadLetterTopic) ?? await CopyAllAsync(source, dead, group, cancellation);
         }
         catch (Exception e) when (e is not InvariantViolationException)
         {
             reason = e.Message;
         }
 
-        // If it was cancelled, the next leader copies them.
         if (reason is not null && !cancellation.IsCancellationRequested)
-            Report(source, dead, reason);
+            statistics.DeadLettersOf(source.Key.GroupId)?.Failed();
+        return reason;
     }
 
-    /// <summary>Logs records that were deleted from their partition before their copying began.</summary>
-    public void ReportDeleted(HostedSharePartition source, DeliveryBatch dead) =>
-        Report(source, dead, "they were deleted from the partition before they could be copied");
-
-    private void Report(HostedSharePartition source, DeliveryBatch dead, string reason)
+    /// <summary>Logs that the dead letters of a partition wait.</summary>
+    public void ReportWaiting(HostedSharePartition source, string reason)
     {
-        if (ShouldLog())
-            logger.DeadLettersNotCopied(source.Key.GroupId, source.Log.Name.ToString(), dead.FirstOffset, dead.LastOffset, reason);
+        long records = source.WaitingDeadLetters;
+        lock (stalls)
+        {
+            if (stalls.ShouldLog(out int times))
+                logger.DeadLettersWaiting(source.Key.GroupId, records, source.Log.Name.ToString(), reason, times);
+        }
     }
 
     private bool ShouldLog()
@@ -105,7 +79,6 @@ internal sealed class DeadLetterQueue(
         }
     }
 
-    // Returns why some of the records were not written; null if all were.
     private async Task<string?> CopyAllAsync(
         HostedSharePartition source,
         DeliveryBatch dead,
@@ -113,24 +86,25 @@ internal sealed class DeadLetterQueue(
         CancellationToken cancellation
     )
     {
+        (TopicImage? topic, string? refusal) = await topics.FindAsync(group.DeadLetterTopic);
+        if (topic is null)
+            return $"topic {group.DeadLetterTopic} could not be created: {refusal}";
+        DeadLetterCounts? counts = statistics.DeadLettersOf(source.Key.GroupId);
         DeadLetterExtent extent = DeadLetterExtent.Full;
         while (dead.FirstOffset <= dead.LastOffset)
         {
+            cancellation.ThrowIfCancellationRequested();
             DeadLetterBatch batch = await ReadAsync(source, dead, group, extent, cancellation);
-            DeadLetterCounts? counts = statistics.DeadLettersOf(source.Key.GroupId);
-            (ErrorCode error, string? reason) = await WriteAsync(source.Key.Partition, batch.Records, group, counts, cancellation);
+            counts?.Requested();
+            ErrorCode error = await ProduceAsync(topic, source.Key.Partition % topic.Partitions.Count, batch.Records);
             if (error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge && extent.After(batch) is { } smaller)
             {
                 extent = smaller;
                 continue;
             }
 
-            if (reason is not null)
-            {
-                counts?.Failed();
-                return reason;
-            }
-
+            if (error != ErrorCode.None)
+                return $"a write to topic {topic.Name} has failed with {error.KafkaName()}";
             counts?.Written(batch.Count);
             foreach ((long offset, string omitted) in group.CopiesRecords ? batch.Omissions : [])
             {
@@ -138,6 +112,7 @@ internal sealed class DeadLetterQueue(
                     logger.DeadLetterIncomplete(source.Key.GroupId, source.Log.Name.ToString(), offset, group.DeadLetterTopic, omitted);
             }
 
+            source.DeadLettersCopied(dead with { LastOffset = batch.Last });
             dead = dead with { FirstOffset = batch.Last + 1 };
             extent = extent.Next();
         }
@@ -194,41 +169,6 @@ internal sealed class DeadLetterQueue(
         if (read.Error != ErrorCode.None)
             cancellation.ThrowIfCancellationRequested();
         return read;
-    }
-
-    // Returns the error of the last attempt, and why the records were not written; null if they were.
-    private async Task<(ErrorCode Error, string? Reason)> WriteAsync(
-        int partition,
-        byte[] records,
-        ShareSettings group,
-        DeadLetterCounts? counts,
-        CancellationToken cancellation
-    )
-    {
-        if (topics.Objection(group.DeadLetterTopic) is { } objection)
-            return (ErrorCode.None, objection);
-        ErrorCode error = ErrorCode.None;
-        string reason = "";
-        for (int attempt = 0; attempt < Attempts; attempt++)
-        {
-            if (attempt > 0 && !await scheduler.PauseAsync(Backoff.WithoutJitter(FirstPause, TimeLimit.Longest, attempt - 1), cancellation))
-                break;
-            if (await topics.FindAsync(group.DeadLetterTopic) is not { } topic)
-            {
-                reason = $"topic {group.DeadLetterTopic} could not be created";
-                continue;
-            }
-
-            counts?.Requested();
-            error = await ProduceAsync(topic, partition % topic.Partitions.Count, records);
-            if (error == ErrorCode.None)
-                return (error, null);
-            reason = error.KafkaName();
-            if (error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord)
-                break;
-        }
-
-        return (error, reason);
     }
 
     private async Task<ErrorCode> ProduceAsync(TopicImage topic, int partition, byte[] records)

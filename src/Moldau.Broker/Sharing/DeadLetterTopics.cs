@@ -19,31 +19,33 @@ internal sealed class DeadLetterTopics(DynamicConfig config, MetadataCache metad
     private static readonly ConfigKey<bool> Enable = TopicKeys.ErrorsDeadletterqueueGroupEnable;
 
     /// <summary>Returns why a topic cannot be a dead letter queue; null if it can.</summary>
-    public string? Objection(string topic)
+    public string? Objection(string topic) => Objection(topic, config.Current.Values, metadata.Image);
+
+    /// <inheritdoc cref="Objection(string)"/>
+    public static string? Objection(string topic, ConfigValues node, MetadataImage image)
     {
-        ConfigValues node = config.Current.Values;
         string prefix = node.Get(ShareGroupKeys.ErrorsDeadletterqueueTopicNamePrefix) ?? "";
-        if (topic.Length == 0)
-            return "the group has no dead letter topic any more";
+        if (!ShareGroupSettings.HasDeadLetters(image))
+            return "share.version is below 2, so that such records are dropped";
         if (topic.StartsWith("__", StringComparison.Ordinal) || !topic.StartsWith(prefix, StringComparison.Ordinal))
             return $"the name of topic {topic} must begin with {ShareGroupKeys.ErrorsDeadletterqueueTopicNamePrefix.Name}={prefix}";
-        if (metadata.Image.Topics.Find(topic) is null)
+        if (image.Topics.Find(topic) is null)
             return node.Get(ShareGroupKeys.ErrorsDeadletterqueueAutoCreateTopicsEnable)
                 ? null
                 : $"topic {topic} does not exist, and {ShareGroupKeys.ErrorsDeadletterqueueAutoCreateTopicsEnable.Name} is false";
         return
-            metadata.Image.Configs.Of(ConfigResource.Topic(topic)).TryGetValue(Enable.Name, out string? text)
+            image.Configs.Of(ConfigResource.Topic(topic)).TryGetValue(Enable.Name, out string? text)
             && Enable.Takes(text)
             && Enable.Parse(text)
             ? null
             : $"topic {topic} does not have {Enable.Name}=true";
     }
 
-    /// <summary>Returns a topic, which is created if it does not exist; null if that has failed.</summary>
-    public async Task<TopicImage?> FindAsync(string name)
+    /// <summary>Returns a topic, which is created if it does not exist, or why that has failed.</summary>
+    public async Task<(TopicImage? Topic, string? Refusal)> FindAsync(string name)
     {
         if (metadata.Image.Topics.Find(name) is { } known)
-            return known;
+            return (known, null);
         var request = new CreateTopicsRequest { TimeoutMs = (int)PublicationWait.TotalMilliseconds };
         CreateTopicsRequest.CreatableTopic topic = request.Topics.Add();
         (topic.Name, topic.NumPartitions, topic.ReplicationFactor) = (name, -1, -1);
@@ -53,12 +55,11 @@ internal sealed class DeadLetterTopics(DynamicConfig config, MetadataCache metad
             new CreateTopicsRequest.CreatableTopicConfig { Name = TopicKeys.MessageTimestampType.Name, Value = "CreateTime" }
         );
         CreateTopicsResponse? response = await controller.SendOwnAsync(request);
-        if (
-            response is not { Topics: [var created] }
-            || (ErrorCode)created.ErrorCode is not (ErrorCode.None or ErrorCode.TopicAlreadyExists)
-        )
-            return null;
+        if (response is not { Topics: [var created] })
+            return (null, "no controller has answered");
+        if ((ErrorCode)created.ErrorCode is not (ErrorCode.None or ErrorCode.TopicAlreadyExists) and var error)
+            return (null, created.ErrorMessage ?? error.KafkaName());
         await metadata.HoldsWithinAsync(image => image.Topics.Find(name) is not null, PublicationWait, scheduler);
-        return metadata.Image.Topics.Find(name);
+        return metadata.Image.Topics.Find(name) is { } added ? (added, null) : (null, "this broker has not learned of it yet");
     }
 }

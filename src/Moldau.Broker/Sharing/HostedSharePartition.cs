@@ -23,6 +23,7 @@ internal sealed class HostedSharePartition(
     ShareStateClient states,
     ShareGroupSettings settings,
     DeadLetterQueue deadLetters,
+    ShareLossLog losses,
     IScheduler scheduler
 )
 {
@@ -32,13 +33,13 @@ internal sealed class HostedSharePartition(
     private readonly Lock gate = new();
     private readonly LeaderEpoch leaderEpoch = log.Leadership.Epoch;
     private readonly Dictionary<long, List<TaskCompletionSource<ErrorCode>>> awaitingWrite = [];
-    private readonly CancellationTokenSource ended = new();
     private readonly WorkCounter work = new();
     private readonly long created = scheduler.Time.GetTimestamp();
     private readonly ShareTierReads tier = new(log);
     private SharePartition? partition;
     private ShareStateLease? lease;
     private (Task<ErrorCode> Outcome, long AskedMs)? confirmation;
+    private volatile DeadLetterCopier? copier;
     private ITimer? expiry;
     private long expiresAtMs = long.MaxValue;
     private bool isReading,
@@ -55,6 +56,12 @@ internal sealed class HostedSharePartition(
 
     /// <summary>Gets the fetches that wait until records become free or arrive from the tier, or for the end of the load.</summary>
     public Watchers Watchers => tier.Watchers;
+
+    /// <summary>Gets why dead letters wait; null if their last write has not failed.</summary>
+    public DeadLetterFailure? DeadLetterFailure => copier?.Failure;
+
+    /// <summary>Gets the number of records that have to be copied to the dead letter queue.</summary>
+    public long WaitingDeadLetters => FindDeadLetters().Sum(static batch => batch.LastOffset - batch.FirstOffset + 1);
 
     /// <summary>Gets the error of the load that a fetch has to be told.</summary>
     public ErrorCode LoadError { get; private set; }
@@ -82,8 +89,6 @@ internal sealed class HostedSharePartition(
     {
         long askedMs = NowMs;
         LoadedSharePartition loaded = await loader.LoadAsync(key, log, leaderEpoch);
-        IReadOnlyList<DeliveryBatch> dead = [];
-        IReadOnlyList<DeliveryBatch> deleted = [];
         Change(() =>
         {
             LoadError = loaded.Error;
@@ -93,14 +98,13 @@ internal sealed class HostedSharePartition(
             {
                 (partition, lease) = (loaded.Partition, new ShareStateLease(loaded.State));
                 lease.Renew(lease.Saved, askedMs, NowMs);
-                deleted = MoveStart(log.LogStartOffset);
-                dead = partition!.TakeDeadLetters();
+                losses.Watch(key.GroupId);
+                partition!.LogStartMoved(log.LogStartOffset);
             }
         });
-        ReportDeleted(deleted);
         // The start may be later than in the state, from which the lag is computed.
         Changed();
-        CopyDeadLetters(dead);
+        CopyDeadLetters();
     }
 
     /// <summary>
@@ -201,23 +205,58 @@ internal sealed class HostedSharePartition(
     /// <summary>Begins to write what has changed, if anything has.</summary>
     public void Save()
     {
-        ShareWrite? next = null;
-        (long Records, long LastOffset)? discarded = null;
-        Change(() =>
+        ShareWrite? next = Change(() =>
         {
-            discarded = partition?.TakeDiscarded();
-            next = hasEnded ? null : partition?.TakeWrite();
-            if (next is not null)
+            ShareWrite? write = TakeWrite();
+            if (write is not null)
                 work.Begin();
+            return write;
         });
-        if (discarded is (> 0 and long records, long lastOffset))
-            deadLetters.ReportDiscarded(this, records, lastOffset, Limits.DeliveryLimit);
         if (next is not null)
             _ = SaveAllAsync(next);
     }
 
     /// <summary>Completes when no change has to be written, and no record to be copied to the dead letter queue.</summary>
-    public Task SettledAsync() => work.IdleAsync();
+    public async Task SettledAsync()
+    {
+        // Each causes the other.
+        do
+        {
+            await work.IdleAsync();
+            await (copier?.Idle ?? Task.CompletedTask);
+        } while (!work.IdleAsync().IsCompleted);
+    }
+
+    /// <summary>Has the coordinator confirm the state if the lease needs that. Completes when it has answered.</summary>
+    public Task RenewLeaseAsync() => Confirm()?.Outcome ?? Task.CompletedTask;
+
+    /// <summary>Returns the records that have to be copied to the dead letter queue.</summary>
+    public IReadOnlyList<DeliveryBatch> FindDeadLetters()
+    {
+        lock (gate)
+            return HasEnded ? [] : [.. partition?.DeadLetters ?? []];
+    }
+
+    /// <summary>Called when records have been copied to the dead letter queue.</summary>
+    public void DeadLettersCopied(DeliveryBatch batch)
+    {
+        Change(() => partition!.DeadLettersCopied(batch));
+        Changed();
+    }
+
+    /// <summary>Gives up the records that wait for the dead letter queue.</summary>
+    public void DropDeadLetters()
+    {
+        Change(() => partition!.DropDeadLetters());
+        Changed();
+    }
+
+    /// <summary>Tries at once to copy dead letters whose last write has failed.</summary>
+    public void RetryDeadLetters()
+    {
+        if (copier is { Failure: not null } failing)
+            failing.Wake();
+    }
 
     /// <summary>Ends the share partition. Acknowledgements that are not written yet fail.</summary>
     public void End()
@@ -231,7 +270,7 @@ internal sealed class HostedSharePartition(
             expiry?.Dispose();
         }
 
-        ended.Cancel();
+        _ = copier?.StopAsync();
         tier.Close();
         foreach (TaskCompletionSource<ErrorCode> each in waiting)
             each.TrySetResult(ErrorCode.NotLeaderOrFollower);
@@ -293,19 +332,16 @@ internal sealed class HostedSharePartition(
             Watchers.Wake();
     }
 
-    private void LogStartMoved(long logStart) => ReportDeleted(Change(() => MoveStart(logStart)));
+    private void LogStartMoved(long logStart) => Change(() => partition!.LogStartMoved(logStart));
 
-    // Called under the lock.
-    private IReadOnlyList<DeliveryBatch> MoveStart(long logStart)
+    // Called under the lock. Losses are reported before they are written: a crash between the two repeats the report, and does not lose it.
+    private ShareWrite? TakeWrite()
     {
-        loader.ReportLost(key, log, partition!.StartOffset, logStart);
-        return partition.LogStartMoved(logStart);
-    }
-
-    private void ReportDeleted(IReadOnlyList<DeliveryBatch> dead)
-    {
-        foreach (DeliveryBatch batch in dead)
-            deadLetters.ReportDeleted(this, batch);
+        if (hasEnded || partition is null)
+            return null;
+        foreach (ShareLoss loss in partition.TakeLosses())
+            losses.Add(key.GroupId, log.Name, loss, Limits);
+        return partition.TakeWrite();
     }
 
     private void Changed()
@@ -431,7 +467,6 @@ internal sealed class HostedSharePartition(
         ErrorCode error = await WriteAsync(write);
         bool goesOn = GoesOnAfter(error);
         List<TaskCompletionSource<ErrorCode>>? waiting = null;
-        IReadOnlyList<DeliveryBatch> dead = [];
         ShareWrite? next = Change(() =>
         {
             hasEnded |= !goesOn;
@@ -439,12 +474,11 @@ internal sealed class HostedSharePartition(
             // Those of the acknowledgements may have expired meanwhile.
             ExpireDue();
             awaitingWrite.Remove(write.Number, out waiting);
-            dead = hasEnded ? [] : partition.TakeDeadLetters();
-            return hasEnded ? null : partition.TakeWrite();
+            return TakeWrite();
         });
         foreach (TaskCompletionSource<ErrorCode> each in waiting ?? [])
             each.TrySetResult(error);
-        CopyDeadLetters(dead);
+        CopyDeadLetters();
         Watchers.Wake();
         if (!goesOn)
             End();
@@ -488,26 +522,17 @@ internal sealed class HostedSharePartition(
         Changed();
     }
 
-    private void CopyDeadLetters(IReadOnlyList<DeliveryBatch> dead)
+    private void CopyDeadLetters()
     {
-        foreach (DeliveryBatch batch in dead)
+        lock (gate)
         {
-            work.Begin();
-            _ = CopyAsync(batch);
+            if (hasEnded || !partition!.DeadLetters.Any())
+                return;
+            copier ??= new DeadLetterCopier(this, deadLetters, settings, scheduler);
         }
-    }
 
-    private async Task CopyAsync(DeliveryBatch batch)
-    {
-        try
-        {
-            await deadLetters.CopyAsync(this, batch, settings.Of(key.GroupId), ended.Token);
-        }
-        finally
-        {
-            Change(() => partition!.DeadLettersCopied(batch));
-            Changed();
-            work.End();
-        }
+        // One that fails has its own pace.
+        if (copier.Failure is null)
+            copier.Wake();
     }
 }

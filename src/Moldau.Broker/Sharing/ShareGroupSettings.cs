@@ -22,6 +22,9 @@ internal sealed class ShareGroupSettings(DynamicConfig config, MetadataCache met
     /// <summary>Gets how long groups wait for the tier.</summary>
     public TierTimeouts Tier { get; } = TierTimeouts.Of(config);
 
+    /// <summary>Returns whether <c>share.version</c> has dead letter queues.</summary>
+    public static bool HasDeadLetters(MetadataImage image) => image.Features.Level(FeatureCatalog.ShareVersion) >= WithDeadLetters;
+
     /// <summary>Returns the configuration of a group.</summary>
     public ShareSettings Of(string groupId)
     {
@@ -34,11 +37,7 @@ internal sealed class ShareGroupSettings(DynamicConfig config, MetadataCache met
     }
 
     private ShareSettings Read(MetadataImage image, IReadOnlyDictionary<string, string> own) =>
-        ShareSettings.From(
-            config.LayersOf(image.Configs).Group(own),
-            config.Current.Values,
-            image.Features.Level(FeatureCatalog.ShareVersion) >= WithDeadLetters
-        );
+        ShareSettings.From(config.LayersOf(image.Configs).Group(own), config.Current.Values, HasDeadLetters(image));
 
     private sealed record Known(ConfigurationsImage Configs, FeaturesImage Features, ShareSettings Default)
     {

@@ -64,13 +64,6 @@ internal sealed class SharePartitionLoader(
         return new ShareStateAnswer(error);
     }
 
-    /// <summary>Logs that a group passes over records, if the start of the log is beyond its own. Members cannot tell that.</summary>
-    public void ReportLost(SharePartitionKey key, IPartition log, long start, long logStart)
-    {
-        if (start < logStart)
-            logger.ShareRecordsLost(key.GroupId, log.Name.ToString(), start, logStart);
-    }
-
     /// <summary>Returns what a client gets for an error of the coordinator, as in Kafka.</summary>
     public static ErrorCode ErrorOf(ErrorCode error) =>
         error switch

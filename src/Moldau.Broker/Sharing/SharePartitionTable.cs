@@ -18,6 +18,7 @@ internal sealed class SharePartitionTable(
     ShareStateClient states,
     ShareGroupSettings settings,
     DeadLetterQueue deadLetters,
+    ShareLossLog losses,
     IScheduler scheduler
 ) : IMetadataObserver
 {
@@ -56,7 +57,7 @@ internal sealed class SharePartitionTable(
                     return error;
             }
 
-            var added = new HostedSharePartition(key, hosted!, loader, states, settings, deadLetters, scheduler);
+            var added = new HostedSharePartition(key, hosted!, loader, states, settings, deadLetters, losses, scheduler);
             if (!shares.TryAdd(key, added))
                 continue;
             share = added;
@@ -86,7 +87,9 @@ internal sealed class SharePartitionTable(
     {
         foreach ((SharePartitionKey key, HostedSharePartition share) in shares)
         {
-            if (share.HasEnded && shares.TryRemove(KeyValuePair.Create(key, share)))
+            if (!share.HasEnded)
+                share.RetryDeadLetters();
+            else if (shares.TryRemove(KeyValuePair.Create(key, share)))
                 share.End();
         }
     }

@@ -19,26 +19,22 @@ internal sealed class ShareStateCheck(ShareStateClient states, ILogger logger)
         if (leaderEpoch == 0)
             return ErrorCode.None;
         ShareStateAnswer answer = await states.AskAsync(new SummarizeShareState(key));
-        // Only the whole state has the records that were processed out of order.
-        if (answer is { Error: ErrorCode.None, State: { CompleteCount: > 0 } summary } && summary.LeaderEpoch < leaderEpoch)
-        {
-            answer = await states.AskAsync(new ReadShareState(key, summary.LeaderEpoch));
-            if (answer.State is { } whole)
-                answer = answer with { State = whole with { LeaderEpoch = summary.LeaderEpoch } };
-        }
-
         if (
-            answer is not { Error: ErrorCode.None, State: { LeaderEpoch: >= 0 } state }
-            || state.LeaderEpoch >= leaderEpoch
-            || log.EndOffsetForEpoch(new LeaderEpoch(state.LeaderEpoch)) is not { StartOffset: >= 0 and var epochEnd }
+            answer is not { Error: ErrorCode.None, State: { LeaderEpoch: >= 0, StartOffset: >= 0 } summary }
+            || summary.LeaderEpoch >= leaderEpoch
+            || log.EndOffsetForEpoch(new LeaderEpoch(summary.LeaderEpoch)) is not { StartOffset: >= 0 and var epochEnd }
         )
+            return answer.Error;
+        // Only the whole state has the records after the start: those that were processed, released or rejected.
+        answer = await states.AskAsync(new ReadShareState(key, summary.LeaderEpoch));
+        if (answer is not { Error: ErrorCode.None, State: { } state })
             return answer.Error;
         long end = state.Batches is [.., var last] ? last.LastOffset + 1 : state.StartOffset;
         if (end <= epochEnd)
             return ErrorCode.None;
 
-        // A reset of the group's offsets leaves the epoch 0 too, with a start anywhere in the log.
-        if (state is { LeaderEpoch: 0, Batches: [] } && end <= log.LogEndOffset)
+        // Apache Kafka and earlier releases do not tell a reset from a state that was read in epoch 0.
+        if (summary is { LeaderEpoch: 0, HasEpoch: false } && state.Batches is [] && end <= log.LogEndOffset)
         {
             logger.ShareStartInDoubt(key.GroupId, log.Name.ToString(), end, epochEnd);
             return ErrorCode.None;

@@ -53,7 +53,7 @@ internal sealed class DeadLetterCounts
     /// <summary>Gets the number of attempts to write.</summary>
     public long Requests => Interlocked.Read(ref requests);
 
-    /// <summary>Gets the number of writes that were given up.</summary>
+    /// <summary>Gets the number of attempts that have failed.</summary>
     public long Failures => Interlocked.Read(ref failures);
 
     public void Requested() => Interlocked.Increment(ref requests);

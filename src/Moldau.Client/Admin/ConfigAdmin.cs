@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -201,11 +202,19 @@ public sealed class ConfigAdmin
     /// <param name="validateOnly">Whether to check the changes without applying them.</param>
     /// <param name="cancellation">Stops waiting.</param>
     /// <exception cref="KafkaException">A value is invalid, or the resource does not exist.</exception>
-    public async Task AlterAsync(
+    public Task AlterAsync(
         ConfigResource resource,
         IReadOnlyCollection<ConfigChange> changes,
         bool validateOnly = false,
         CancellationToken cancellation = default
+    ) => AlterWithWarningAsync(resource, changes, validateOnly, cancellation);
+
+    /// <summary>As <see cref="AlterAsync"/>. Returns why an accepted value does not work yet; null if the broker says nothing.</summary>
+    internal async Task<string?> AlterWithWarningAsync(
+        ConfigResource resource,
+        IReadOnlyCollection<ConfigChange> changes,
+        bool validateOnly,
+        CancellationToken cancellation
     )
     {
         IncrementalAlterConfigsResponse response = await SendAsync(
@@ -240,6 +249,10 @@ public sealed class ConfigAdmin
             if (result.ErrorCode != 0)
                 throw KafkaException.Of((ErrorCode)result.ErrorCode, $"configuration of {Text(resource)}", result.ErrorMessage);
         }
+
+        return response.Responses is [var only] && OwnTags.IncrementalAlterConfigs.Warning.In(only.UnknownTags) is { } warning
+            ? Encoding.UTF8.GetString(warning)
+            : null;
     }
 
     /// <summary>

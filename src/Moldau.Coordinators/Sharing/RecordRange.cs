@@ -19,9 +19,6 @@ internal readonly record struct RecordRange(long First, long Last, DeliveryState
     /// <summary>Gets the number of the write that changes the state to <see cref="Next"/>.</summary>
     public long Write { get; init; }
 
-    /// <summary>Gets whether the records are on their way to the dead letter queue.</summary>
-    public bool IsCopying { get; init; }
-
     /// <summary>
     /// Gets how many records were delivered together before they are isolated from each other (<see cref="RecordAcquisition"/>); 0 until then.
     /// </summary>

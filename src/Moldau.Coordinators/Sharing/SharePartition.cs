@@ -27,7 +27,9 @@ public sealed class SharePartition
         writingStart;
     private long lastWrite;
     private bool isWriting;
-    private (long Records, long LastOffset) discarded;
+
+    // One for each cause.
+    private List<ShareLoss>? losses;
 
     /// <summary>Initializes a partition.</summary>
     /// <param name="startOffset">The first offset to deliver.</param>
@@ -59,6 +61,12 @@ public sealed class SharePartition
 
     /// <summary>Gets the number of ranges between the offsets whose records have the same state.</summary>
     public int RangeCount => ranges.All.Count;
+
+    /// <summary>Gets the records that have to be copied to the dead letter queue. The start does not pass them until then.</summary>
+    public IEnumerable<DeliveryBatch> DeadLetters =>
+        ranges
+            .All.Where(static range => range.State == DeliveryState.Archiving)
+            .Select(static range => new DeliveryBatch(range.First, range.Last, range.State, range.Deliveries));
 
     internal IReadOnlyList<RecordRange> Ranges => ranges.All;
 
@@ -199,7 +207,12 @@ public sealed class SharePartition
                 complete += range.Count;
         }
 
-        var write = new ShareWrite(lastWrite, start, (int)complete, DeliveryBatch.Combine(changed, acknowledged, start));
+        var write = new ShareWrite(
+            lastWrite,
+            start,
+            (int)Math.Min(complete, int.MaxValue),
+            DeliveryBatch.Combine(changed, acknowledged, start)
+        );
         (writing, writingStart, changed, acknowledged) = (changed, start, [], []);
         return write;
     }
@@ -222,47 +235,40 @@ public sealed class SharePartition
         PassCompleted();
     }
 
-    /// <summary>Called when records have been deleted from the log.</summary>
+    /// <summary>
+    /// Called when records have been deleted from the log. Those that wait for a delivery are lost. A member may still accept those that it
+    /// has locked, and rejected ones still get their dead letters.
+    /// </summary>
     /// <param name="logStart">The offset of the first record in the log.</param>
-    /// <returns>Those of them that were due for the dead letter queue, and are not being copied yet.</returns>
-    public IReadOnlyList<DeliveryBatch> LogStartMoved(long logStart)
+    public void LogStartMoved(long logStart)
     {
-        List<DeliveryBatch> dead =
-        [
-            .. ranges
-                .Between(StartOffset, logStart - 1)
-                .Where(static range => range is { Outcome: DeliveryState.Archiving, IsCopying: false })
-                .Select(static range => new DeliveryBatch(range.First, range.Last, range.Outcome, range.Deliveries)),
-        ];
-        ranges.MoveStart(logStart);
+        foreach (RecordRange range in ranges.Between(StartOffset, logStart - 1).Where(static range => range.IsFree))
+            Lose(ShareLossCause.Deleted, range.First, range.Last);
+        if (logStart > EndOffset)
+            Lose(ShareLossCause.Deleted, EndOffset, logStart - 1);
+        PassOver(StartOffset, logStart - 1, changed);
         PassCompleted();
-        return dead;
     }
 
-    /// <summary>Returns how many records have reached the delivery limit without a dead letter queue since the last call, and the last.</summary>
-    public (long Records, long LastOffset) TakeDiscarded()
+    /// <summary>Returns the records that were given up since the last call. They must be reported before the next write is sent.</summary>
+    public IReadOnlyList<ShareLoss> TakeLosses()
     {
-        (long, long) taken = discarded;
-        discarded = default;
-        return taken;
+        List<ShareLoss>? taken = losses;
+        losses = null;
+        return taken ?? (IReadOnlyList<ShareLoss>)[];
     }
 
-    /// <summary>Returns the records that have to be copied to the dead letter queue, each once.</summary>
-    public IReadOnlyList<DeliveryBatch> TakeDeadLetters()
+    /// <summary>Gives up the records that wait for the dead letter queue, because the group has none any more.</summary>
+    public void DropDeadLetters()
     {
-        List<DeliveryBatch> taken = [];
-        foreach (RecordRange range in ranges.All)
+        foreach (DeliveryBatch batch in DeadLetters.ToArray())
         {
-            if (range is { State: DeliveryState.Archiving, IsCopying: false })
-                taken.Add(new DeliveryBatch(range.First, range.Last, range.State, range.Deliveries));
+            Lose(ShareLossCause.DeadLettersUnset, batch.FirstOffset, batch.LastOffset);
+            DeadLettersCopied(batch);
         }
-
-        foreach (DeliveryBatch batch in taken)
-            ranges.Change(batch.FirstOffset, batch.LastOffset, static range => range with { IsCopying = true });
-        return taken;
     }
 
-    /// <summary>Called when records have been copied to the dead letter queue, or cannot be.</summary>
+    /// <summary>Called when records have been copied to the dead letter queue.</summary>
     public void DeadLettersCopied(in DeliveryBatch batch)
     {
         ranges.Change(batch.FirstOffset, batch.LastOffset, range =>
@@ -332,11 +338,21 @@ public sealed class SharePartition
     {
         DeliveryState next = limits.AfterRelease(range.Deliveries);
         if (next == DeliveryState.Archived)
-            discarded = (discarded.Records + range.Count, range.Last);
+            Lose(ShareLossCause.DeliveryLimit, range.First, range.Last);
         return next;
     }
 
-    // Markers, aborted records and offsets without a record.
+    private void Lose(ShareLossCause cause, long first, long last)
+    {
+        losses ??= [];
+        var loss = new ShareLoss(cause, last - first + 1, first, last);
+        if (losses.FindIndex(each => each.Cause == cause) is >= 0 and var index && losses[index] is var known)
+            losses[index] = new(cause, known.Records + loss.Records, Math.Min(known.FirstOffset, first), Math.Max(known.LastOffset, last));
+        else
+            losses.Add(loss);
+    }
+
+    // Markers, aborted and deleted records, and offsets without a record.
     private void PassOver(long first, long last, List<DeliveryBatch> passed)
     {
         if (first > last)

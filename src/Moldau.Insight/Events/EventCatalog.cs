@@ -600,12 +600,12 @@ public static class EventCatalog
         1134,
         "records-discarded",
         SubjectTypes.Group,
-        $"Share group {{subject}} has given up {{records}} records of {{topic}}-{{partition}}, the last at offset {{offset}}{WhichSetting}",
+        $"Share group {{subject}} has given up {{records}} records of {{topic}}-{{partition}}, [the first at offset {{firstOffset}} and ]the last at offset {{offset}}{WhichSetting}",
         "Records were delivered as often as a share group allows and never accepted, and the group has no dead letter queue."
     )
     {
         IsWarning = true,
-        DistinctBy = [Topic, Partition],
+        DistinctBy = [Topic, Partition, FirstOffset, Offset],
     };
 
     public static readonly EventKind LeaderUnclean = new(
@@ -619,6 +619,20 @@ public static class EventCatalog
         IsWarning = true,
         DistinctBy = [Partitions],
     };
+
+    public static readonly EventKind RecordsUndelivered = OfShareLoss(
+        1136,
+        "records-undelivered",
+        "they were deleted before a member had processed them",
+        "Retention or DeleteRecords has removed records that a share group had not processed. The number includes transaction markers."
+    );
+
+    public static readonly EventKind DeadLettersDropped = OfShareLoss(
+        1137,
+        "dead-letters-dropped",
+        "its dead letter topic was unset while they waited for it",
+        "Records that were rejected or delivered too often get no dead letter, because the group has no dead letter topic any more."
+    );
 
     /// <summary>Gets all kinds, by id.</summary>
     public static IReadOnlyList<EventKind> All { get; } =
@@ -685,6 +699,8 @@ public static class EventCatalog
         IsrShrunk,
         RecordsDiscarded,
         LeaderUnclean,
+        RecordsUndelivered,
+        DeadLettersDropped,
     ];
 
     /// <summary>Returns whether every broker records an event, so that a reader of several reports finds it in each.</summary>
@@ -699,6 +715,19 @@ public static class EventCatalog
 
     private static EventKind OfDamage(int id, string name, string template, string meaning) =>
         new(id, name, SubjectTypes.Topic, template, meaning) { DistinctBy = [EventField.File, FirstOffset, LastOffset] };
+
+    private static EventKind OfShareLoss(int id, string name, string cause, string meaning) =>
+        new(
+            id,
+            name,
+            SubjectTypes.Group,
+            $"Share group {{subject}} has lost {{records}} records of {{topic}}-{{partition}}, from offset {{firstOffset}} to {{lastOffset}}: {cause}",
+            meaning
+        )
+        {
+            IsWarning = true,
+            DistinctBy = [Topic, Partition, FirstOffset, LastOffset],
+        };
 
     private static EventKind OfTopic(int id, string name, string template, string meaning) =>
         OfChange(id, name, SubjectTypes.Topic, template, meaning);

@@ -14,4 +14,7 @@ public sealed record OutlookReport
 
     /// <summary>Gets or sets the last failure of each kind.</summary>
     public IReadOnlyList<WorkFailure> Failures { get; set; } = [];
+
+    /// <summary>Gets or sets the share groups whose dead letter topics cannot be written.</summary>
+    public IReadOnlyList<DeadLetterProblem> DeadLetters { get; set; } = [];
 }

@@ -54,8 +54,10 @@ internal static class RuleNames
     public const string GroupSlow = "group-slow";
     public const string GroupIdleMembers = "group-idle-members";
     public const string GroupRetention = "group-retention";
+    public const string DeadLettersBlocked = "dead-letters-blocked";
     public const string TransactionOpen = "transaction-open";
     public const string TransactionFailing = "transaction-failing";
+    public const string SchemaIdShared = "schema-id-shared";
     public const string TableFailing = "table-failing";
     public const string TableUnattended = "table-unattended";
     public const string TableBehind = "table-behind";

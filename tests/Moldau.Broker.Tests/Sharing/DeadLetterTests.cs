@@ -1,7 +1,9 @@
 using System.Text;
+using Moldau.Broker.Tests.Insight;
 using Moldau.Broker.Tests.Node;
 using Moldau.Broker.Tests.Partitions;
 using Moldau.Coordinators.Sharing;
+using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
@@ -151,7 +153,7 @@ public sealed class DeadLetterTests
         );
 
     [Fact]
-    public void Records_that_a_former_leader_has_not_copied_are_logged_if_they_were_deleted()
+    public void Records_that_a_former_leader_has_not_copied_get_dead_letters_also_if_they_were_deleted()
     {
         var log = new LoggedLines();
         Run(
@@ -168,8 +170,8 @@ public sealed class DeadLetterTests
                 );
                 ShareMember member = await ShareMember.ConnectAsync(world, "one");
                 Assert.Equal("", ShareMember.Acquired(await member.FetchAsync(topic, 1000)));
-                Assert.Equal("2", OffsetOf(Assert.Single(await CopiesAsync(world, 1))));
-                Assert.Contains("records 0 to 1 of t-0", Assert.Single(log.Of(3000)), StringComparison.Ordinal);
+                Assert.Equal(["0", "1", "2"], (await CopiesAsync(world, 3)).Select(OffsetOf));
+                Assert.Equal(2, log.Of(260).Count());
             },
             log
         );
@@ -230,6 +232,86 @@ public sealed class DeadLetterTests
                 Assert.Equal("0", OffsetOf(Assert.Single(await CopiesAsync(world, 1))));
             },
             ("default.replication.factor", "3")
+        );
+
+    [Theory]
+    [InlineData(null, null, "does not exist")]
+    [InlineData("errors.deadletterqueue.group.enable", "false", "does not have errors.deadletterqueue.group.enable=true")]
+    [InlineData("max.message.bytes", "70", "MESSAGE_TOO_LARGE")]
+    [InlineData("cleanup.policy", "compact", "INVALID_RECORD")]
+    public void Rejected_records_are_kept_without_members_until_the_topic_works(string? key, string? value, string reason)
+    {
+        var log = new LoggedLines();
+        Run(
+            async (world, topic) =>
+            {
+                if (key is not null)
+                    await world.CreateTopicAsync("dlq.t", 1, key == Enable.Item1 ? [(key, value!)] : [Enable, (key, value!)]);
+                await ProduceAsync(world, CompressionType.None, (null, [1]), (null, [2]), (null, [3]));
+                await (await RejectAsync(world, topic, 3, 0, 1)).CloseAsync();
+                await world.Scheduler.Delay(TimeSpan.FromMinutes(3));
+                DeadLetterProblem problem = Assert.Single((await world.ReportAsync()).Outlook!.DeadLetters);
+                Assert.Equal(("g", "dlq.t", 2), (problem.Group, problem.Topic, problem.Waiting));
+                Assert.Contains(reason, problem.Reason, StringComparison.Ordinal);
+                Assert.Contains(reason, log.Of(3005).Last(), StringComparison.Ordinal);
+
+                RawClient client = await world.ConnectAsync();
+                await client.AskAsync(new DeleteTopicsRequest { TopicNames = ["dlq.t"], TimeoutMs = 5000 }, 5);
+                await world.CreateTopicAsync("dlq.t", 1, Enable);
+                Assert.Equal(
+                    [
+                        [1],
+                        [2],
+                    ],
+                    (await CopiesAsync(world, 2)).Select(static copy => copy.Value)
+                );
+                Assert.Empty((await world.ReportAsync()).Outlook!.DeadLetters);
+            },
+            log,
+            ("errors.deadletterqueue.auto.create.topics.enable", "false")
+        );
+    }
+
+    [Fact]
+    public void A_group_stalls_behind_its_dead_letters_until_the_topic_is_unset()
+    {
+        var log = new LoggedLines();
+        Run(
+            async (world, topic) =>
+            {
+                Assert.Contains("topic dlq.t does not exist", Assert.Single(log.Of(3006)), StringComparison.Ordinal);
+                await world.ConfigureAsync(("share.partition.max.record.locks", "100"));
+                await world.ProduceAsync([.. Enumerable.Repeat("a", 100)]);
+                ShareMember member = await RejectAsync(world, topic, 100, 0, 99);
+                await world.ProduceAsync("b");
+                Assert.Equal("", ShareMember.Acquired(await member.FetchAsync(topic, 5000)));
+
+                await world.ConfigureAsync(("errors.deadletterqueue.topic.name", ""));
+                Assert.Equal("100-100 x1", ShareMember.Acquired(await member.FetchAsync(topic, 500)));
+                NodeReport report = await world.ReportAsync();
+                ClusterEvent dropped = Assert.Single(report.Events, static each => each.Is(EventCatalog.DeadLettersDropped));
+                Assert.Equal(100, dropped.Number(EventField.Records));
+                Assert.Contains("""moldau_share_lost_records_total{group="g",cause="dead_letters_unset"} 100""", report.Metrics);
+                Assert.Empty(report.Outlook!.DeadLetters);
+            },
+            log,
+            ("errors.deadletterqueue.auto.create.topics.enable", "false")
+        );
+    }
+
+    [Fact]
+    public void Dead_letters_of_a_state_that_was_deleted_are_not_written() =>
+        Run(
+            async (world, topic) =>
+            {
+                await world.ProduceAsync("a");
+                await (await RejectAsync(world, topic, 1, 0, 0)).CloseAsync();
+                var delete = new DeleteShareGroupStateRequest { GroupId = "g", Topics = [new() { TopicId = topic, Partitions = [new()] }] };
+                await (await world.ConnectAsync()).AskAsync(delete, 0);
+                await world.Scheduler.Delay(TimeSpan.FromMinutes(1));
+                Assert.Equal(0, Assert.Single((await world.ReportAsync()).Outlook!.DeadLetters).Waiting);
+            },
+            ("errors.deadletterqueue.auto.create.topics.enable", "false")
         );
 
     private static string OffsetOf(DecodedRecord copy) =>
@@ -298,6 +380,6 @@ public sealed class DeadLetterTests
                 );
                 await scenario(world, topic);
             },
-            [("errors.deadletterqueue.auto.create.topics.enable", "true"), .. settings]
+            [.. settings.Append(("errors.deadletterqueue.auto.create.topics.enable", "true")).DistinctBy(static each => each.Item1)]
         );
 }

@@ -58,7 +58,16 @@ public sealed class HostedSharePartitionTests
                     NullLogger.Instance
                 );
                 // There are no dead letters.
-                var share = new HostedSharePartition(new SharePartitionKey("g", topic, 0), log, loader, states, settings, null!, scheduler);
+                var share = new HostedSharePartition(
+                    new SharePartitionKey("g", topic, 0),
+                    log,
+                    loader,
+                    states,
+                    settings,
+                    null!,
+                    new ShareLossLog(world.Node.Context.Events),
+                    scheduler
+                );
                 await scheduler.Start("test", () => scenario(share, new DirectoryThreads(scheduler)));
             }
         );

@@ -23,14 +23,14 @@ public sealed class ShareLossTests
             await WriteAsync(kafka, 10);
             await kafka.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [First] = 9 });
             Assert.Equal(Offsets(9, 15), await ReadAsync(kafka));
-            Assert.Contains("from offset 5 to before 9", Assert.Single(warnings), StringComparison.Ordinal);
+            Assert.Contains("has lost 4 records of orders-0, from offset 5 to 8", Assert.Single(warnings), StringComparison.Ordinal);
         });
 
     [Theory, InlineData(false), InlineData(true)]
     public Task Records_at_the_offsets_of_truncated_ones_are_delivered(bool isOutOfOrder) =>
         RunAsync(async kafka =>
         {
-            await ElectUncleanlyAsync(kafka, released: isOutOfOrder ? 5 : -1);
+            await ElectUncleanlyAsync(kafka, () => ReadAsync(kafka, released: isOutOfOrder ? 5 : -1));
             // The state is loaded and dropped before there are new records.
             Assert.Empty(await ReadAsync(kafka));
             await WriteAsync(kafka, 20);
@@ -38,18 +38,48 @@ public sealed class ShareLossTests
             Assert.Contains("was truncated to offset 5", Assert.Single(warnings), StringComparison.Ordinal);
         });
 
-    [Fact]
-    public Task A_start_that_a_reset_may_have_set_stays_and_the_advice_delivers_the_records() =>
+    [Theory, InlineData(false), InlineData(true)]
+    public Task New_records_are_delivered_if_the_log_has_grown_again_before_a_member_fetches(bool isReset) =>
         RunAsync(async kafka =>
         {
-            await ElectUncleanlyAsync(kafka, released: -1);
+            await ElectUncleanlyAsync(kafka, () => isReset ? ResetAsync(kafka, 15) : ReadAsync(kafka));
             await WriteAsync(kafka, 20);
-            Assert.Equal(Offsets(15, 25), await ReadAsync(kafka));
-            Assert.Contains("from offset 5 on", Assert.Single(warnings), StringComparison.Ordinal);
-
-            await kafka.Client.Admin.ShareGroups.AlterOffsetsAsync(Group, [new ShareGroupOffset(First, 5)]);
             Assert.Equal(Offsets(5, 25), await ReadAsync(kafka));
         });
+
+    [Fact]
+    public Task New_records_do_not_inherit_the_deliveries_of_truncated_ones() =>
+        RunAsync(async kafka =>
+        {
+            await kafka.Client.Admin.Configs.AlterAsync(
+                new ConfigResource(ConfigResourceType.Group, Group),
+                [new("errors.deadletterqueue.topic.name", ConfigOperation.Set, "dlq.absent")]
+            );
+            await ElectUncleanlyAsync(kafka, () => ReadAsync(kafka, acknowledgement: Acknowledgement.Reject));
+            await WriteAsync(kafka, 20);
+            Assert.Equal(Offsets(5, 25), await ReadAsync(kafka));
+        });
+
+    [Fact]
+    public Task A_reset_beyond_the_end_of_the_first_epoch_is_no_truncation() =>
+        RunAsync(async kafka =>
+        {
+            await kafka.StopNodeAsync(1);
+            await kafka.StartNodeAsync(1);
+            await WriteAsync(kafka, 20);
+            await ResetAsync(kafka, 15);
+            await kafka.AdvanceAsync(TimeSpan.FromSeconds(30));
+            await kafka.StopNodeAsync(2);
+            await kafka.StartNodeAsync(2);
+            Assert.Equal(Offsets(15, 25), await ReadAsync(kafka));
+            Assert.Empty(warnings);
+        });
+
+    private static async Task ResetAsync(SimulatedKafka kafka, long offset) =>
+        Assert.Equal(
+            ErrorCode.None,
+            Assert.Single(await kafka.Client.Admin.ShareGroups.AlterOffsetsAsync(Group, [new ShareGroupOffset(First, offset)])).Error
+        );
 
     // The group has processed five records, which both replicas have.
     private Task RunAsync(Func<SimulatedKafka, Task> scenario) =>
@@ -86,12 +116,12 @@ public sealed class ShareLossTests
     }
 
     // The group processes ten records that the next leader does not have.
-    private static async Task ElectUncleanlyAsync(SimulatedKafka kafka, long released)
+    private static async Task ElectUncleanlyAsync(SimulatedKafka kafka, Func<Task> process)
     {
         kafka.Kill(2);
         await UntilAsync(static partition => partition.Isr is [1]);
         await WriteAsync(kafka, 10);
-        await ReadAsync(kafka, released);
+        await process();
         kafka.Kill(1);
         await kafka.StartNodeAsync(2);
         await UntilAsync(static partition => partition.LeaderId == 2);
@@ -112,8 +142,12 @@ public sealed class ShareLossTests
             await producer.ProduceAsync(new ProducerRecord(Topic, "order"u8.ToArray()));
     }
 
-    // Accepts what a new member gets within 20 polls, except for one record.
-    private static async Task<List<long>> ReadAsync(SimulatedKafka kafka, long released = -1)
+    // Acknowledges what a new member gets within 20 polls, except for one record.
+    private static async Task<List<long>> ReadAsync(
+        SimulatedKafka kafka,
+        long released = -1,
+        Acknowledgement acknowledgement = Acknowledgement.Accept
+    )
     {
         List<long> offsets = [];
         await using var consumer = new ShareConsumer(
@@ -127,7 +161,7 @@ public sealed class ShareLossTests
             {
                 offsets.Add(record.Offset);
                 if (record.Offset != released)
-                    consumer.Acknowledge(record);
+                    consumer.Acknowledge(record, acknowledgement);
             }
         }
 

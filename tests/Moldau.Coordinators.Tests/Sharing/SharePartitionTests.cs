@@ -250,19 +250,23 @@ public sealed class SharePartitionTests
             new(0, 3, [AcknowledgeType.Accept, AcknowledgeType.Reject, AcknowledgeType.Reject, AcknowledgeType.Gap]),
         ];
         Assert.Equal(ErrorCode.None, partition.Acknowledge(0, "a", mixed, limits, out _));
-        Assert.Empty(partition.TakeDeadLetters());
+        Assert.Empty(partition.DeadLetters);
         partition.TakeWrite();
         partition.WriteEnded(isSaved: true);
-        DeliveryBatch dead = Assert.Single(partition.TakeDeadLetters());
+        DeliveryBatch dead = Assert.Single(partition.DeadLetters);
         Assert.Equal(new DeliveryBatch(1, 2, DeliveryState.Archiving, 1), dead);
-        Assert.Empty(partition.TakeDeadLetters());
         Assert.Equal(1, partition.StartOffset);
 
         var reloaded = new SharePartition(1, [dead]);
-        Assert.Equal(dead, Assert.Single(reloaded.TakeDeadLetters()));
+        Assert.Equal(dead, Assert.Single(reloaded.DeadLetters));
         partition.DeadLettersCopied(dead);
         Assert.Equal(4, partition.StartOffset);
         Assert.Equal(4, partition.TakeWrite()!.StartOffset);
+        Assert.Empty(partition.TakeLosses());
+
+        reloaded.DropDeadLetters();
+        Assert.Equal(3, reloaded.StartOffset);
+        Assert.Equal([new ShareLoss(ShareLossCause.DeadLettersUnset, 2, 1, 2)], reloaded.TakeLosses());
     }
 
     [Fact]
@@ -358,19 +362,25 @@ public sealed class SharePartitionTests
     }
 
     [Fact]
-    public void Acknowledgements_of_deleted_records_move_nothing_back()
+    public void Deleted_records_are_lost_unless_they_were_processed_or_a_member_still_accepts_them()
     {
-        var partition = new SharePartition(0, []);
+        var partition = new SharePartition(0, [new DeliveryBatch(12, 13, DeliveryState.Acknowledged, 1)]);
         Fetch(partition, "a", 10, (0, 9));
         Acknowledge(partition, "a", 0, 2);
         partition.TakeWrite();
-        partition.LogStartMoved(5);
-        partition.WriteEnded(isSaved: true);
-        Assert.Equal(5, partition.StartOffset);
-        Assert.Equal(ErrorCode.None, Acknowledge(partition, "a", 3, 4));
-        Assert.Equal(ErrorCode.None, Acknowledge(partition, "a", 4, 6));
         partition.LogStartMoved(20);
+        partition.WriteEnded(isSaved: true);
+        Assert.Equal([new ShareLoss(ShareLossCause.Deleted, 8, 10, 19)], partition.TakeLosses());
+
+        Assert.Equal(ErrorCode.None, Acknowledge(partition, "a", 3, 6));
+        partition.TakeWrite();
+        partition.WriteEnded(isSaved: true);
+        partition.Release("a", Limits);
+        partition.LogStartMoved(20);
+        Assert.Equal([new ShareLoss(ShareLossCause.Deleted, 3, 7, 9)], partition.TakeLosses());
         Assert.Equal((20L, 20L), (partition.StartOffset, partition.EndOffset));
+        partition.LogStartMoved(20);
+        Assert.Empty(partition.TakeLosses());
     }
 
     private static Acknowledgement Accept(long first, long last) => new(first, last, [AcknowledgeType.Accept]);

@@ -10,6 +10,24 @@ public sealed class ShareStateTests
     private static readonly SharePartitionKey Key = new("g", Topic, 0);
 
     [Fact]
+    public void A_state_remembers_in_snapshots_that_it_was_written_in_epoch_0_until_a_reset()
+    {
+        StateDriver driver = Start();
+        driver.Ask(new InitializeShareState(Key, 0, 5));
+        driver.Ask(new ReadShareState(Key, 0));
+        Assert.False(driver.Ask(new SummarizeShareState(Key)).State!.HasEpoch);
+        for (int start = 6; start < 600; start++)
+        {
+            driver.Ask(new WriteShareState(Key, 0, 0, start, 0, []));
+            Assert.True(driver.Ask(new SummarizeShareState(Key)).State!.HasEpoch);
+        }
+
+        Assert.NotEqual(0, driver.Ask(new SummarizeShareState(Key)).State!.SnapshotEpoch);
+        driver.Ask(new InitializeShareState(Key, 1, 5));
+        Assert.False(driver.Ask(new SummarizeShareState(Key)).State!.HasEpoch);
+    }
+
+    [Fact]
     public void A_partition_without_a_state_can_neither_be_read_nor_written()
     {
         StateDriver driver = Start();

@@ -259,6 +259,71 @@ public sealed class LossDiagnosisTests(MoldauCli cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_queue_names_its_deleted_jobs_and_the_dead_letter_topic_that_it_waits_for()
+    {
+        await kafka.CreateTopicAsync(Topic);
+        await WriteAsync(shop, 30, static _ => new ProducerRecord(Topic, Noise(10)));
+        await kafka.Client.Admin.ShareGroups.AlterOffsetsAsync(Group, [new ShareGroupOffset(Orders, 5)], Cancellation);
+        await TrimAsync(28);
+        var set = await cli.RunAsync(
+            "config",
+            "set",
+            "group",
+            "errors.deadletterqueue.topic.name=dlq.t",
+            "--name",
+            Group,
+            "--bootstrap",
+            Bootstrap
+        );
+        Assert.Contains("topic dlq.t does not exist", set.Succeeded().Errors, StringComparison.Ordinal);
+        await using var consumer = new ShareConsumer(
+            shop,
+            new ShareConsumerOptions { GroupId = Group, AcknowledgementMode = AcknowledgementMode.Explicit }
+        );
+        consumer.Subscribe([Topic]);
+        int rejected = 0;
+        await UntilAsync(async () =>
+        {
+            foreach (SharedRecord record in await consumer.PollAsync(TimeSpan.FromMilliseconds(100), Cancellation))
+            {
+                consumer.Acknowledge(record, Acknowledgement.Reject);
+                rejected++;
+            }
+
+            await consumer.CommitAsync(Cancellation);
+            return rejected == 2;
+        });
+        await ExpectAsync(Bootstrap, RuleNames.RecordsDropped, ["Share group billing has lost at least 23 records", "retention"]);
+        (Finding finding, _) = await ExpectAsync(Bootstrap, RuleNames.DeadLettersBlocked, ["dlq.t does not exist", "keeps 2 records"]);
+
+        (await cli.RunAsync([.. finding.Remedies[1].Command!.Arguments, "--bootstrap", Bootstrap])).Succeeded();
+        await ExpectAsync(Bootstrap, RuleNames.RecordsDropped, ["has given up at least 2 records", "was unset"]);
+
+        await kafka.Client.Admin.Configs.AlterAsync(
+            new ConfigResource(ConfigResourceType.Group, Group),
+            [new ConfigChange("errors.deadletterqueue.topic.name", ConfigOperation.Set, "dlq.t")]
+        );
+        (await cli.RunAsync([.. finding.Remedies[0].Command!.Arguments, "--bootstrap", Bootstrap])).Succeeded();
+        Assert.DoesNotContain((await ExamineAsync(Bootstrap)).Findings, static each => each.Rule == RuleNames.DeadLettersBlocked);
+    }
+
+    [Fact]
+    public async Task A_topic_of_another_registry_with_one_id_for_two_schemas_is_a_finding()
+    {
+        await kafka.CreateTopicAsync("_schemas", 1, new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
+        foreach ((string subject, string type) in new[] { ("a-value", "int"), ("b-value", "long") })
+            await kafka.ProduceAsync(
+                "_schemas",
+                $$"""{"keytype":"SCHEMA","subject":"{{subject}}","version":1,"magic":1}""",
+                $$"""{"id":7,"schema":"\"{{type}}\""}"""
+            );
+        (Finding finding, _) = await ExpectAsync(Bootstrap, RuleNames.SchemaIdShared, ["id 7", "of a-value", "version 1 of b-value"]);
+        Assert.Equal(Severity.Warning, finding.Severity);
+        var shown = await cli.RunAsync([.. finding.Remedies[0].Command!.Arguments, "--max", "2", "--bootstrap", Bootstrap]);
+        Assert.Contains("long", shown.Succeeded().Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_member_that_commits_the_offset_of_its_last_record_gets_a_hint()
     {
         await kafka.CreateTopicAsync(Topic);

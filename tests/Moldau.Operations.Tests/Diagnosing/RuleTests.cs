@@ -324,6 +324,26 @@ public sealed class RuleTests
         Assert.Contains(key, TopicKeys.All);
     }
 
+    [Fact]
+    public void Schema_registries_may_share_their_transactional_id()
+    {
+        var fenced = new ClusterEvent
+        {
+            Kind = EventCatalog.ProducerFenced.Name,
+            SubjectType = SubjectTypes.Transaction,
+            Subject = "moldau-schema-registry",
+            Count = 50,
+            LastMs = NowMs,
+        };
+        var report = new NodeReport
+        {
+            Node = 1,
+            NowMs = NowMs,
+            Events = [fenced],
+        };
+        Assert.Empty(Doctor.Diagnose(Of([]) with { Insight = new ClusterInsight([report], []) }).Findings);
+    }
+
     [Theory]
     [InlineData(5, "pay-7", false)]
     [InlineData(3, "pay-7", false)]

@@ -1,5 +1,6 @@
 using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Coordination.Runtime;
+using Moldau.Broker.Partitions;
 using Moldau.Coordinators.Groups;
 using Moldau.Coordinators.Groups.Share;
 using Moldau.Coordinators.Sharing;
@@ -14,7 +15,7 @@ namespace Moldau.Broker.Coordination.Sharing;
 /// and that the group has no members. Thread-safe.
 /// </summary>
 /// <remarks>A change ends when no leader relies on the former states any more: after <see cref="Limits.ShareStateLease"/>.</remarks>
-internal sealed class ShareOffsetEditor(GroupCoordinator groups, ShareStateClient states, IScheduler scheduler)
+internal sealed class ShareOffsetEditor(GroupCoordinator groups, ShareStateClient states, PartitionFinder logs, IScheduler scheduler)
 {
     /// <summary>Returns the states of partitions; null for all that the group has.</summary>
     public async Task<(ErrorCode Error, IReadOnlyList<(SharePartitionKey Key, ShareStateAnswer Answer)> States)> DescribeAsync(
@@ -50,6 +51,12 @@ internal sealed class ShareOffsetEditor(GroupCoordinator groups, ShareStateClien
             .. offsets.Select(offset => new InitializeShareState(offset.Key, begun.StateEpoch, offset.StartOffset)),
         ]);
         SharePartitionKey[] changed = [.. keys.Where((_, i) => answers[i].Error == ErrorCode.None)];
+        // The reset holds if this fails. Only an unclean election before the next fetch is then a warning, and is not undone.
+        await states.AskAsync([
+            .. offsets
+                .Where((offset, i) => answers[i].Error == ErrorCode.None && offset.StartOffset > 0)
+                .Select(offset => EpochRequest(offset.Key, begun.StateEpoch, offset.StartOffset)),
+        ]);
         ErrorCode ended = await groups.Shards.ExecuteAsync(
             groupId,
             (shard, now, token) => shard.Share.OffsetsChanged(now, groupId, changed, token),
@@ -102,6 +109,12 @@ internal sealed class ShareOffsetEditor(GroupCoordinator groups, ShareStateClien
         foreach (Task deletion in running)
             await deletion;
     }
+
+    // Records the leader epoch that a new start belongs to. A read stores its epoch, unless the state has that number already.
+    private ShareStateRequest EpochRequest(SharePartitionKey key, int stateEpoch, long start) =>
+        logs.LeaderOf(key.TopicId, key.Partition).Epoch is var epoch && epoch == 0
+            ? new WriteShareState(key, stateEpoch, epoch, start, 0, [])
+            : new ReadShareState(key, epoch);
 
     private Task<SharePartitionSelection> ExecuteAsync(string groupId, ShardOperation<GroupShard> operation) =>
         groups.Shards.ExecuteAsync(groupId, operation, static error => new SharePartitionSelection(error, []));

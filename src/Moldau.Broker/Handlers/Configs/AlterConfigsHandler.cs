@@ -36,6 +36,9 @@ internal sealed class AlterConfigsHandler(ControllerRoutes controller, NodeConfi
             ) ?? []
         );
         for (int i = 0; i < asked.Length; i++)
+        {
             ConfigMessages.Add(context.Response, asked[i].Resource, merged[i]);
+            local.Warn(asked[i], merged[i], request.ValidateOnly, context);
+        }
     }
 }

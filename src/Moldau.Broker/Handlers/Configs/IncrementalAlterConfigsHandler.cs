@@ -1,3 +1,4 @@
+using System.Text;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Requests;
 using Moldau.Metadata;
@@ -41,6 +42,11 @@ internal sealed class IncrementalAlterConfigsHandler(ControllerRoutes controller
             ) ?? []
         );
         for (int i = 0; i < asked.Length; i++)
+        {
             ConfigMessages.Add(context.Response, asked[i].Resource, merged[i]);
+            // Version 0 has no tagged fields.
+            if (local.Warn(asked[i], merged[i], request.ValidateOnly, context) is { } warning && context.Version > 0)
+                context.Response.Responses[i].UnknownTags = [OwnTags.IncrementalAlterConfigs.Warning.With(Encoding.UTF8.GetBytes(warning))];
+        }
     }
 }

@@ -2,6 +2,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
+using Moldau.Broker.Sharing;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Control;
@@ -43,6 +44,22 @@ internal sealed class NodeConfigChanges(int nodeId, NodeLogger logger, DynamicCo
         }
 
         return results;
+    }
+
+    /// <summary>Returns why a change that the controller has accepted does not work yet, and logs that; null if it works.</summary>
+    public string? Warn(ResourceChanges asked, ApiError result, bool validateOnly, RequestContext origin)
+    {
+        if (
+            result.IsFailure
+            || !ServesBroker(origin)
+            || ConfigAccess.DeadLetterTopicIn(asked) is not { } topic
+            || DeadLetterTopics.Objection(topic, config.Current.Values, metadata.Image) is not { } objection
+        )
+            return null;
+        if (!validateOnly)
+            logger.DeadLetterTopicUnusable(asked.Resource.Name, objection);
+        return $"the dead letter topic does not work yet: {objection}"
+            + (ShareGroupSettings.HasDeadLetters(metadata.Image) ? ". Rejected records wait for it, and the group then stalls" : "");
     }
 
     private static bool ServesBroker(RequestContext origin) => (origin.Connection.Listener.Kind & ListenerKind.Broker) != 0;

@@ -69,7 +69,14 @@ internal sealed class ReportAccess(Access reader)
     // Limits are values of configs, and the messages of the log quote some.
     private OutlookReport Filter(OutlookReport outlook)
     {
-        OutlookReport shown = outlook with { Obstacles = [.. outlook.Obstacles.Where(Sees)] };
+        OutlookReport shown = outlook with
+        {
+            Obstacles = [.. outlook.Obstacles.Where(Sees)],
+            DeadLetters =
+            [
+                .. outlook.DeadLetters.Select(each => SeesGroup(each.Group) ? each : each with { Topic = null, Reason = HiddenOfGroup }),
+            ],
+        };
         return SeesCluster
             ? shown
             : shown with

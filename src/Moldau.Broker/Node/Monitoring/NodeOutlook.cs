@@ -24,6 +24,7 @@ internal sealed class NodeOutlook(NodeContext node, StoragePart storage, IReadOn
             Resources = [.. parts.SelectMany(static part => part.Resources), .. ProducerIds(logs), State(node.Memory.State)],
             Obstacles = obstacles.Of(logs),
             Failures = node.Logger.Failures?.Read() ?? [],
+            DeadLetters = [.. parts.OfType<SharingPart>().SelectMany(static part => part.DeadLetterProblems)],
         };
     }
 

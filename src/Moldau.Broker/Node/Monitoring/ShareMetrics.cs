@@ -6,7 +6,7 @@ using Moldau.Coordinators.Sharing;
 namespace Moldau.Broker.Node.Monitoring;
 
 /// <summary>Measures what share groups do on this node, under the names of Kafka's ShareGroupMetrics and SharePartitionMetrics.</summary>
-internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatistics statistics)
+internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatistics statistics, ShareLossLog losses)
 {
     private const string Group = "kafka.server.ShareGroupMetrics.",
         Partition = "kafka.server.SharePartitionMetrics.";
@@ -52,31 +52,57 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
         yield return OfDeadLetters(
             "FailedProduceRequestsPerSec",
             "{request}",
-            "Writes to a dead letter topic that were given up.",
+            "Writes to a dead letter topic that have failed, and are tried again.",
             static counts => counts.Failures
         );
         yield return OfPartition(
-            "InFlightMessageCount",
+            $"{Partition}InFlightMessageCount",
             MetricKind.Gauge,
             "{record}",
             "Records from the first one that the group has not processed to the last one that was delivered.",
             static share => share.InFlight().Records
         );
         yield return OfPartition(
-            "InFlightBatchCount",
+            $"{Partition}InFlightBatchCount",
             MetricKind.Gauge,
             "{range}",
             "Ranges of such records that are in the same state.",
             static share => share.InFlight().Ranges
         );
         yield return OfPartition(
-            "AcquisitionLockTimeoutPerSec",
+            $"{Partition}AcquisitionLockTimeoutPerSec",
             MetricKind.Counter,
             "{record}",
             "Records that a member has not acknowledged in time.",
             static share => share.ExpiredLocks
         );
+        yield return OfPartition(
+            "moldau.share.waiting_dead_letters",
+            MetricKind.Gauge,
+            "{record}",
+            "Records that are not in the dead letter topic yet, and hold back the start of the group.",
+            static share => share.WaitingDeadLetters
+        );
+        yield return new MetricFamily(
+            "moldau.share.lost_records",
+            MetricKind.Counter,
+            "{record}",
+            "Records that a share group has lost to retention, or has given up without a dead letter.",
+            sink =>
+            {
+                foreach ((string group, ShareLossCause cause, long records) in losses.Counts)
+                    sink.Add(records, [new MetricLabel("group", group), new MetricLabel("cause", LabelOf(cause))]);
+            }
+        );
     }
+
+    private static string LabelOf(ShareLossCause cause) =>
+        cause switch
+        {
+            ShareLossCause.Deleted => "deleted",
+            ShareLossCause.DeliveryLimit => "delivery_limit",
+            _ => "dead_letters_unset",
+        };
 
     private MetricFamily OfDeadLetters(string name, string unit, string help, Func<DeadLetterCounts, long> value) =>
         new($"{Group}DeadLetterQueue{name}", MetricKind.Counter, unit, help, sink =>
@@ -86,7 +112,7 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
         });
 
     private MetricFamily OfPartition(string name, MetricKind kind, string unit, string help, Func<HostedSharePartition, long> value) =>
-        new($"{Partition}{name}", kind, unit, help, sink =>
+        new(name, kind, unit, help, sink =>
         {
             foreach (HostedSharePartition share in partitions.All)
                 sink.Add(

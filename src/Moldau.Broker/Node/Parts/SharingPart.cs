@@ -18,6 +18,7 @@ internal sealed class SharingPart(NodeContext node, StoragePart storage, Coordin
 {
     private readonly ShareFetchStops stops = new();
     private readonly ShareStatistics statistics = new(node.Scheduler.Time);
+    private readonly ShareLossLog losses = new(node.Events);
     private PartitionFinder? finder;
     private ShareGroupSettings? settings;
     private SharePartitionTable? shares;
@@ -25,7 +26,10 @@ internal sealed class SharingPart(NodeContext node, StoragePart storage, Coordin
     private ShareSessionTable? sessions;
 
     /// <summary>Gets the metrics.</summary>
-    public ShareMetrics Metrics => new(shares!, statistics);
+    public ShareMetrics Metrics => new(shares!, statistics, losses);
+
+    /// <summary>Gets the groups whose dead letter topics do not work.</summary>
+    public IReadOnlyList<DeadLetterProblem> DeadLetterProblems => shares is null ? [] : DeadLetterOutlook.Of(node, shares);
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => [shares!];
 
@@ -73,10 +77,8 @@ internal sealed class SharingPart(NodeContext node, StoragePart storage, Coordin
                 statistics,
                 node.Scheduler,
                 node.Logger
-            )
-            {
-                Events = node.Events,
-            },
+            ),
+            losses,
             node.Scheduler
         );
         return Task.CompletedTask;

@@ -21,6 +21,12 @@ public sealed record ShareState
     /// <summary>Gets the leader epoch of the last leader that has read the state.</summary>
     public int LeaderEpoch { get; init; }
 
+    /// <summary>
+    /// Gets whether a <see cref="LeaderEpoch"/> of 0 is known to be the epoch that the offsets belong to. A reset leaves that number too,
+    /// with a start anywhere in the log, until the state is updated. Apache Kafka and earlier releases do not tell.
+    /// </summary>
+    public bool HasEpoch { get; init; }
+
     /// <summary>Gets the offset below which nothing is delivered any more; <see cref="NotBegun"/> if the group has not begun.</summary>
     public long StartOffset { get; init; }
 
@@ -42,12 +48,16 @@ public sealed record ShareState
     /// <summary>Gets the number of updates since the snapshot.</summary>
     internal int Updates { get; init; }
 
+    /// <summary>Returns the tagged fields that a snapshot or a summary of the state has; null if it needs none.</summary>
+    public List<UnknownTag>? OwnFields() => HasEpoch && LeaderEpoch == 0 ? [OwnTags.ShareState.HasEpoch.With([])] : null;
+
     internal static ShareState From(ShareSnapshotValue value, long offset) =>
         new()
         {
             SnapshotEpoch = value.SnapshotEpoch,
             StateEpoch = value.StateEpoch,
             LeaderEpoch = value.LeaderEpoch,
+            HasEpoch = OwnTags.ShareState.HasEpoch.In(value.UnknownTags) is not null,
             StartOffset = value.StartOffset,
             CompleteCount = value.DeliveryCompleteCount,
             Batches = [.. value.StateBatches.Select(Read)],
@@ -62,6 +72,7 @@ public sealed record ShareState
         return this with
         {
             LeaderEpoch = update.LeaderEpoch == -1 ? LeaderEpoch : update.LeaderEpoch,
+            HasEpoch = true,
             StartOffset = start,
             CompleteCount = update.DeliveryCompleteCount,
             Batches = DeliveryBatch.Combine(Batches, update.StateBatches.Select(Read), start),
@@ -86,6 +97,7 @@ public sealed record ShareState
                 DeliveryCompleteCount = CompleteCount,
                 CreateTimestamp = CreatedMs,
                 WriteTimestamp = WrittenMs,
+                UnknownTags = OwnFields(),
                 StateBatches =
                 [
                     .. Batches.Select(static batch => new ShareSnapshotValue.StateBatch

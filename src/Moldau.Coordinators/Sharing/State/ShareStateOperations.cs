@@ -110,6 +110,7 @@ internal sealed class ShareStateOperations(ShareStateConfig config, ShareStateTa
         ShareState next = state with
         {
             Batches = DeliveryBatch.Combine(state.Batches, added, state.StartOffset),
+            HasEpoch = true,
             Updates = state.Updates + 1,
         };
         if (state.Updates < config.UpdatesPerSnapshot)

@@ -7,6 +7,7 @@ using Moldau.Operations.Clusters;
 using Moldau.Operations.Health;
 using Moldau.Operations.Insight;
 using Moldau.Protocol;
+using Moldau.Registry;
 
 namespace Moldau.Operations.Diagnosing.Observing;
 
@@ -69,6 +70,9 @@ internal sealed record Evidence(ClusterStatus Status, DoctorOptions Options)
 
     /// <summary>Gets the topics that are written as tables; null if there are none.</summary>
     public WatchedTables? Tables { get; init; }
+
+    /// <summary>Gets the versions of schemas that have the id of another one.</summary>
+    public IReadOnlyList<IdConflict> SchemaConflicts { get; init; } = [];
 
     /// <summary>Gets the delegation tokens that the user may see, without their secrets.</summary>
     public IReadOnlyList<DelegationToken> Tokens { get; init; } = [];

@@ -31,6 +31,7 @@ internal static class Examination
             Settings = await SettingsAsync(probe, chosen),
             Chosen = chosen,
             BrokerConfigs = await BrokerConfigsAsync(probe),
+            SchemaConflicts = await SchemaSearch.FindConflictsAsync(probe),
             Tables = await WatchedTables.FindAsync(probe),
             Plan = await SeesAllTopicsAsync(probe) ? await PlanAsync(probe) : null,
         };

@@ -2,6 +2,7 @@ using Moldau.Client.Admin;
 using Moldau.Insight;
 using Moldau.Operations.Alerts;
 using Moldau.Operations.Diagnosing.Observing;
+using Moldau.Registry.Hosting;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
@@ -114,6 +115,8 @@ internal static class TransactionRules
     private static string? AdviceFor(Evidence evidence, ClusterEvent each, long count) =>
         each.Is(EventCatalog.TransactionTimedOut) ? "Its producer has died or hangs, or needs a longer transaction.timeout.ms."
         : each.Is(EventCatalog.MarkerFailing) ? "Bring back the leader and the replicas of that partition. The coordinator keeps trying."
+        // Schema registries share their id on purpose, and take it from each other to write (docs/adr/0014).
+        : each.Subject == SchemaTopic.TransactionalId ? null
         : each.Is(EventCatalog.ProducerFenced) && count - TimeoutsOf(evidence, each.Subject) >= FencedMin
             ? "Two processes seem to share this transactional.id. Give each its own."
         : null;

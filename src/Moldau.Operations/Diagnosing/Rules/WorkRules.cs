@@ -14,14 +14,7 @@ internal static class WorkRules
     private const int FlapsMin = 3;
 
     public static IEnumerable<Finding> Apply(Evidence evidence) =>
-        [
-            .. Failures(evidence),
-            .. Elections(evidence),
-            .. Discarded(evidence),
-            .. Flapping(evidence),
-            .. Scrubs(evidence),
-            .. Balancing(evidence),
-        ];
+        [.. Failures(evidence), .. Elections(evidence), .. Flapping(evidence), .. Scrubs(evidence), .. Balancing(evidence)];
 
     private static IEnumerable<Finding> Failures(Evidence evidence) =>
         from report in evidence.Insight.Reports
@@ -57,33 +50,6 @@ internal static class WorkRules
                         + "'moldau storage detach' turns the copy into a cluster from which you can read them."
                 ),
                 new Remedy("Let producers send them again. Consumers that had read them may skip the records that get their offsets."),
-            ]
-        );
-
-    private static IEnumerable<Finding> Discarded(Evidence evidence) =>
-        from each in evidence.EventsOf(EventCatalog.RecordsDiscarded)
-        group each by each.Subject into same
-        let last = same.Last()
-        let severity = evidence.SeverityOfLoss(last.LastMs, Severity.Warning)
-        where severity is not null
-        let topic = last.Text(EventField.Topic) ?? ""
-        select new Finding(
-            RuleNames.RecordsDropped,
-            severity.Value,
-            Subject.Group(last.Subject),
-            $"Share group {last.Subject} has given up at least {Numbers.Of(same.Sum(static each => each.Count - 1 + (each.Number(EventField.Records) ?? 1)), "record")}, "
-                + $"last {evidence.Ago(last.LastMs)} at offset {last.Text(EventField.Offset)} of {topic}-{last.Text(EventField.Partition)}: no member has accepted them in "
-                + $"{last.Text(EventField.Limit)} deliveries ({last.Text(EventField.Setting)}), and the group has no dead letter queue.",
-            [
-                new Remedy(
-                    "Its members fail on them, or need longer than share.record.lock.duration.ms. This shows the record.",
-                    ShellCommand
-                        .Of("consume", topic)
-                        .With("--partition", last.Number(EventField.Partition) ?? 0)
-                        .With("--from", last.Number(EventField.Offset) ?? 0)
-                        .With("--max", 1)
-                ),
-                new Remedy("To keep such records, give the group a topic in errors.deadletterqueue.topic.name."),
             ]
         );
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Operations.Formats;
+using Moldau.Output;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Configs;
@@ -33,12 +34,14 @@ internal static class ConfigSetCommand
     {
         bool dryRun = session.Parsed.GetValue(DryRun);
         Dictionary<string, string> values = KeyValueParser.ParseConfigs("set", session.Parsed.GetValue(Values)!);
-        await session.Admin.Configs.AlterAsync(
+        string? warning = await session.Admin.Configs.AlterWithWarningAsync(
             ResourceArguments.Of(session.Parsed),
             [.. values.Select(static pair => new ConfigChange(pair.Key, ConfigOperation.Set, pair.Value))],
             dryRun,
             session.Cancellation
         );
+        if (warning is not null)
+            Terminal.Warning(warning);
         var report = new ResultReport(session.Json, dryRun ? "could set" : "set");
         foreach (string key in values.Keys)
             report.Add(key, ErrorCode.None, null);

@@ -36,6 +36,7 @@ internal sealed class SummaryExchange()
                 partition.LeaderEpoch = state.LeaderEpoch;
                 partition.StartOffset = state.StartOffset;
                 partition.DeliveryCompleteCount = state.CompleteCount;
+                partition.UnknownTags = state.OwnFields();
             }
         }
     }
@@ -73,6 +74,7 @@ internal sealed class SummaryExchange()
         {
             StateEpoch = partition.StateEpoch,
             LeaderEpoch = partition.LeaderEpoch,
+            HasEpoch = OwnTags.ShareState.HasEpoch.In(partition.UnknownTags) is not null,
             StartOffset = partition.StartOffset,
             CompleteCount = partition.DeliveryCompleteCount,
         };
