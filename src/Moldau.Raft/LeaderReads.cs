@@ -5,11 +5,12 @@ namespace Moldau.Raft;
 
 /// <summary>
 /// Answers requests for the read index (Raft dissertation, section 6.4): the high watermark of a leader that had no successor when the
-/// request arrived. Nothing is written to the log.
+/// request arrived. Nothing is written to the log for them.
 /// </summary>
 /// <remarks>
 /// The voters are asked with BeginQuorumEpoch. Their fetches would not do: one that arrives now may have been sent before a pause of the
-/// leader, and before the election of another one.
+/// leader, and before the election of another one. A commit of a record that was appended after the request does, which serves a leader
+/// that cannot connect to the voters while they fetch from it.
 /// </remarks>
 internal sealed class LeaderReads(Quorum quorum)
 {
@@ -26,8 +27,7 @@ internal sealed class LeaderReads(Quorum quorum)
     {
         if (quorum.Role is not LeaderRole leader)
             return;
-        // Until a record of this epoch is committed, the leader does not know what its predecessors have committed.
-        while (leader.Reads.IsOpen && leader.HighWatermark >= 0 && HasMajority(leader.Reads))
+        while (leader.Reads.IsOpen && IsConfirmed(leader))
         {
             foreach (long token in leader.Reads.EndRound())
                 Respond(token, ErrorCode.None, leader.HighWatermark);
@@ -35,6 +35,13 @@ internal sealed class LeaderReads(Quorum quorum)
 
         if (leader.Reads.IsOpen)
             Ask(leader.Reads, schedule);
+    }
+
+    private bool IsConfirmed(LeaderRole leader)
+    {
+        long logEnd = leader.Reads.LogEnd ??= quorum.Log.EndOffset;
+        // Until a record of this epoch is committed, the leader does not know what its predecessors have committed.
+        return leader.HighWatermark > logEnd || (leader.HighWatermark >= 0 && HasMajority(leader.Reads));
     }
 
     private bool HasMajority(ReadRounds reads) =>

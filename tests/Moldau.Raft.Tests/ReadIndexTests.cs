@@ -33,6 +33,18 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
+    public void Only_the_commit_of_a_record_from_after_the_read_confirms_a_leader()
+    {
+        Script script = Committed();
+        script.Append(1);
+        script.Receive(Read);
+        script.Append(1);
+        script.Flush();
+        Assert.Empty(Answers(script.Receive(Script.Fetch(2, 4, 1), token: 9)));
+        Assert.Equal([(1, ErrorCode.None, 5)], Answers(script.Receive(Script.Fetch(2, 5, 1), token: 10)));
+    }
+
+    [Fact]
     public void A_response_to_a_request_from_before_the_read_does_not_confirm_a_leader()
     {
         Script script = Committed();

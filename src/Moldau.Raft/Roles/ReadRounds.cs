@@ -14,6 +14,9 @@ internal sealed class ReadRounds
     /// <summary>Gets whether a round is in progress.</summary>
     public bool IsOpen => current.Count > 0;
 
+    /// <summary>Gets or sets the end of the leader's log when the round began; null until the leader has noted it.</summary>
+    public long? LogEnd { get; set; }
+
     /// <summary>Adds the token of a request to the next round. Returns false if there are too many.</summary>
     public bool TryAdd(long token)
     {
@@ -42,7 +45,7 @@ internal sealed class ReadRounds
     public List<long> EndRound()
     {
         List<long> ended = current;
-        (current, next) = (next, []);
+        (current, next, LogEnd) = (next, [], null);
         asked.Clear();
         confirmed.Clear();
         return ended;
