@@ -34,9 +34,17 @@ public enum InsightParts
     /// <summary>Bounded resources, and background work that is blocked or fails.</summary>
     Outlook = 256,
 
-    /// <summary>Everything.</summary>
+    /// <summary>The brokers that the node cannot reach. It asks them for this report, which can take seconds.</summary>
+    Peers = 512,
+
+    /// <summary>Everything that the node knows without asking others.</summary>
     All = Events | Clients | Partitions | Gauges | Metrics | Tier | Integrity | Settings | Outlook,
 }
+
+/// <summary>Represents a broker that another one cannot reach on the listener between brokers.</summary>
+/// <param name="Broker">The id of the broker.</param>
+/// <param name="Reason">The error of the connection.</param>
+public sealed record UnreachedBroker(int Broker, string Reason);
 
 /// <summary>Represents the answer of one node. Parts that were not asked for are empty.</summary>
 public sealed record NodeReport
@@ -79,6 +87,9 @@ public sealed record NodeReport
 
     /// <summary>Gets or sets resources and background work; null if they were not asked for, or the release of the node reports none.</summary>
     public OutlookReport? Outlook { get; set; }
+
+    /// <summary>Gets or sets the brokers that the node cannot reach; null if they were not asked for, or its release reports none.</summary>
+    public IReadOnlyList<UnreachedBroker>? Unreached { get; set; }
 
     /// <summary>Gets or sets the delays, which every report has; null if the node does not take part in demotion.</summary>
     public IReadOnlyList<DelayReport>? Delays { get; set; }

@@ -332,6 +332,12 @@ public sealed class PartitionState
     public bool HasEnoughInSync(int minInSyncReplicas) => Isr.Count >= Math.Min(minInSyncReplicas, Replicas.Count);
 
     /// <summary>
+    /// Returns the followers of the maximal ISR, which are the only possible successors in a clean election. Null if this node does not
+    /// lead, or has too few replicas in sync: replicas outside the ISR are eligible then (KIP-966).
+    /// </summary>
+    public BrokerId[]? InSyncFollowers() => CanAdvance ? [.. Replicas.Where(id => inSync.Find(id) is { IsInSync: true })] : null;
+
+    /// <summary>
     /// Gets whether a write with <c>acks=all</c> that is committed may be confirmed. Replicas that are about to join the ISR count, as in
     /// Kafka.
     /// </summary>

@@ -30,13 +30,15 @@ internal sealed class BrokerSession(TimeProvider time, ConfigValues values)
     /// <summary>Gets whether the session has ended. If there is a controller, other brokers lead the partitions of this one.</summary>
     public bool HasEnded => Volatile.Read(ref prolonged) is var since and not long.MinValue && time.GetElapsedTime(since) > session;
 
+    /// <summary>Gets whether heartbeats have failed for so long that clients may soon be sent to other brokers.</summary>
+    public bool IsInterrupted =>
+        Volatile.Read(ref prolonged) is var since and not long.MinValue && time.GetElapsedTime(since) > Interruption;
+
     /// <summary>
     /// Gets whether requests may arrive that clients have sent while this node was cut off, and have given up since. The network repeats
     /// what it could not deliver, in intervals that grow with the interruption.
     /// </summary>
-    public bool MayGetOldRequests =>
-        Volatile.Read(ref prolonged) is var since and not long.MinValue
-        && (time.GetElapsedTime(since) > Interruption || time.GetTimestamp() < Volatile.Read(ref oldUntil));
+    public bool MayGetOldRequests => IsInterrupted || time.GetTimestamp() < Volatile.Read(ref oldUntil);
 
     private TimeSpan Interruption => isWatched ? ShortInterruption : certain;
 

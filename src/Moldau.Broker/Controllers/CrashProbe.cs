@@ -24,10 +24,26 @@ internal sealed class CrashProbe(ITransport transport, IScheduler scheduler, str
     private readonly CancellationTokenSource stopping = new();
 
     /// <summary>Returns whether the host of a broker refuses a connection to it.</summary>
-    public async Task<bool> IsRefusedAsync(BrokerRegistration broker)
+    public async Task<bool> IsRefusedAsync(BrokerRegistration broker) =>
+        (MetadataCache.EndpointOf(broker, listener) ?? broker.Listeners.FirstOrDefault()) is { } endpoint && await IsRefusedAsync(endpoint);
+
+    /// <summary>Returns whether connections to all listeners of a broker are refused.</summary>
+    public async Task<bool> AreAllRefusedAsync(BrokerRegistration broker)
     {
-        if ((MetadataCache.EndpointOf(broker, listener) ?? broker.Listeners.FirstOrDefault()) is not { } endpoint)
-            return false;
+        foreach (Endpoint endpoint in broker.Listeners)
+        {
+            if (!await IsRefusedAsync(endpoint))
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>Ends the probes in progress.</summary>
+    public void Stop() => stopping.Cancel();
+
+    private async Task<bool> IsRefusedAsync(Endpoint endpoint)
+    {
         for (int attempt = 0; attempt < Attempts; attempt++)
         {
             if (attempt > 0 && !await scheduler.PauseAsync(Backoff.WithoutJitter(FirstPause, ConnectTimeout, attempt), stopping.Token))
@@ -54,7 +70,4 @@ internal sealed class CrashProbe(ITransport transport, IScheduler scheduler, str
 
         return false;
     }
-
-    /// <summary>Ends the probes in progress.</summary>
-    public void Stop() => stopping.Cancel();
 }

@@ -8,7 +8,8 @@ namespace Moldau.Broker.Controllers;
 
 /// <summary>
 /// Confirms that this broker has not been replaced as a leader, for answers and deletions that would be wrong otherwise. It asks the KRaft
-/// quorum what is committed, and waits until that is published here (docs/adr/0035). Concurrent checks share a round trip. Thread-safe.
+/// quorum what is committed, and waits until that is published here (docs/adr/0035). Failing that, the ISR of a partition can confirm its
+/// leader (docs/adr/0048). Concurrent checks share a round trip. Thread-safe.
 /// </summary>
 /// <param name="readIndex">Returns the offset below which the metadata are needed; null if the quorum has not answered.</param>
 /// <param name="metadata">The published metadata.</param>
@@ -29,10 +30,23 @@ internal sealed class LeadershipCheck(
     /// <summary>The time is counted in steps, so that a pause of the process or a leap of a test's clock does not use it up.</summary>
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>The steps for which only the quorum is asked. Unlike the ISR, it also knows of unclean elections.</summary>
+    private const int HeadStart = 5;
+
     private readonly Lock gate = new();
     private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning);
     private TaskCompletionSource<bool>? nextRound;
     private volatile bool isAwaitingMetadata;
+
+    private enum Witness
+    {
+        None,
+        Quorum,
+        Isr,
+    }
+
+    /// <summary>Gets or sets what asks the ISR of a partition. It returns null for a confirmation, and otherwise why there is none.</summary>
+    public Func<TopicPartition, LeaderEpoch, Task<string?>>? AskIsr { get; set; }
 
     /// <summary>Gets what tells whether this node is the whole cluster, so that nobody can replace it.</summary>
     public Func<bool> IsAlone { get; init; } = static () => false;
@@ -43,29 +57,16 @@ internal sealed class LeadershipCheck(
     /// <summary>Returns whether this node has published all metadata that were committed before the call; false if that is unknown.</summary>
     /// <param name="cancellation">Ends the wait.</param>
     /// <param name="patience">How long to wait; null for the default.</param>
-    public async Task<bool> CatchUpAsync(CancellationToken cancellation, TimeSpan? patience = null)
-    {
-        if (IsAlone())
-            return true;
-        Task<bool>? round = null;
-        // Controllers of Apache Kafka and of earlier releases answer without asking the voters. They fence no broker that has a session.
-        for (double steps = (patience ?? Patience) / Step; steps > 0 && !session.MayHaveEnded; steps--)
+    public async Task<bool> CatchUpAsync(CancellationToken cancellation, TimeSpan? patience = null) =>
+        await FindWitnessAsync(askIsr: null, patience ?? Patience, cancellation) == Witness.Quorum;
+
+    /// <summary>Returns whether no leader of a later epoch served a partition before the call; false if that is unknown.</summary>
+    public async Task<bool> IsLatestAsync(TopicPartition partition, LeaderEpoch epoch, CancellationToken cancellation) =>
+        await FindWitnessAsync(AskIsr is { } ask ? () => ask(partition, epoch) : null, Patience, cancellation) switch
         {
-            round ??= JoinNextRound();
-            if (await round.EndsWithinAsync(Step, Scheduler))
-            {
-                if (await round)
-                    return !session.MayHaveEnded || Unconfirmed();
-                round = null;
-                await Scheduler.PauseAsync(Step, cancellation);
-            }
-
-            if (cancellation.IsCancellationRequested)
-                return false;
-        }
-
-        return Unconfirmed();
-    }
+            Witness.Quorum => IsCurrent(partition, epoch),
+            var witness => witness == Witness.Isr,
+        };
 
     /// <summary>Returns whether the published metadata have a leader epoch of a partition as its current one.</summary>
     public bool IsCurrent(TopicPartition partition, LeaderEpoch epoch) =>
@@ -79,25 +80,58 @@ internal sealed class LeadershipCheck(
         TopicPartition partition,
         (BrokerId Leader, LeaderEpoch Epoch) known,
         CancellationToken cancellation
-    ) => known.Leader == nodeId && await CatchUpAsync(cancellation) && IsCurrent(partition, known.Epoch);
+    ) => known.Leader == nodeId && await IsLatestAsync(partition, known.Epoch, cancellation);
 
-    // Logs the cause, and returns false.
-    private bool Unconfirmed()
+    private async Task<Witness> FindWitnessAsync(Func<Task<string?>>? askIsr, TimeSpan patience, CancellationToken cancellation)
+    {
+        if (IsAlone())
+            return Witness.Quorum;
+        Task<bool>? round = null;
+        Task<string?>? isr = null;
+        for (int step = 0; step < patience / Step && !cancellation.IsCancellationRequested; step++)
+        {
+            // Controllers of Apache Kafka and of earlier releases answer without asking the voters. They fence no broker that has a session.
+            bool asksQuorum = !session.MayHaveEnded;
+            if (!asksQuorum || step >= HeadStart)
+                isr ??= askIsr?.Invoke();
+            if (asksQuorum)
+            {
+                round ??= JoinNextRound();
+                if (await round.EndsWithinAsync(Step, Scheduler))
+                {
+                    if (await round && !session.MayHaveEnded)
+                        return Witness.Quorum;
+                    round = null;
+                    await Scheduler.PauseAsync(Step, cancellation);
+                }
+            }
+
+            if (isr is not null && (asksQuorum ? isr.IsCompleted : await isr.EndsWithinAsync(Step, Scheduler)) && await isr is null)
+                return Witness.Isr;
+            if (!asksQuorum && isr is null or { IsCompletedSuccessfully: true, Result: not null })
+                break;
+        }
+
+        if (!cancellation.IsCancellationRequested)
+            ReportFailure(isr);
+        return Witness.None;
+    }
+
+    private void ReportFailure(Task<string?>? isr)
     {
         int times;
         lock (gate)
         {
             if (!warnings.ShouldLog(out times))
-                return false;
+                return;
         }
 
-        Logger.LeadershipUnconfirmed(
-            times,
+        string ofQuorum =
             session.MayHaveEnded ? "the controller has accepted no heartbeat within half of broker.session.timeout.ms"
-                : isAwaitingMetadata ? "it has not applied the latest metadata in time"
-                : "no leader of the KRaft quorum has answered in time"
-        );
-        return false;
+            : isAwaitingMetadata ? "it has not applied the latest metadata in time"
+            : "no leader of the KRaft quorum has answered in time";
+        string? ofIsr = isr is { IsCompletedSuccessfully: true } ? isr.Result : null;
+        Logger.LeadershipUnconfirmed(times, isr is null ? ofQuorum : $"{ofQuorum}, and {ofIsr ?? "the ISR has not answered in time"}");
     }
 
     // Not the round in progress, whose answer may be from before the call.

@@ -42,6 +42,16 @@ internal sealed class ProducerIdAllocator(IControllerChannel controller, int nod
         return await fetch;
     }
 
+    /// <summary>Requests a block if there is no id, without waiting for it.</summary>
+    public void Stock()
+    {
+        lock (gate)
+        {
+            if (next == end && reserve is null)
+                Fetch();
+        }
+    }
+
     /// <inheritdoc/>
     public ProducerId Take()
     {

@@ -24,7 +24,7 @@ internal sealed class FailureLog(TimeProvider time)
         new("Applying the configuration", [8, 9, 40, 42, 44, 83, 91, 9104]),
         new("A coordinator", [63, 64, 65]),
         new("Verifying transactions", [67]) { MustLast = true },
-        new("Replication", [70, 9501]) { MustLast = true },
+        new("Replication", [70, 9501, 9503]) { MustLast = true },
         new("Replication", [74, 110]) { IsLoss = true },
         new("Authentication", [94, 210, 3020]),
         new("Authentication", [3021]) { MustLast = true },

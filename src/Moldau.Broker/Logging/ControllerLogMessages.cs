@@ -43,7 +43,7 @@ internal static partial class ControllerLogMessages
         9501,
         LogLevel.Warning,
         "This broker cannot confirm that it still leads its partitions ({Times} times since the last such line): {Cause}. "
-            + "Until it can, it refuses stable offset fetches and reads beyond the end of a log, and deletes nothing from tiered storage"
+            + "Until it can, it refuses stable offset fetches, reads beyond the end of a log and the end of _schemas, and deletes nothing from tiered storage"
     )]
     public static partial void LeadershipUnconfirmed(this ILogger logger, int times, string cause);
 
@@ -53,4 +53,15 @@ internal static partial class ControllerLogMessages
         "Demoted replicas have lost the leadership or left the ISR of {Partitions} partitions, up to metadata offset {Offset}"
     )]
     public static partial void ReplicasDemoted(this ILogger logger, int partitions, long offset);
+
+    [LoggerMessage(
+        9503,
+        LogLevel.Warning,
+        "This broker reaches no controller, and may have been replaced by broker {Peer}: {Reason}. "
+            + "It does not serve the partitions that this other broker could lead, and sends clients to other brokers"
+    )]
+    public static partial void BrokerMayBeReplaced(this ILogger logger, int peer, string reason);
+
+    [LoggerMessage(9504, LogLevel.Information, "This broker knows the leaders of its partitions again")]
+    public static partial void BrokerInTouch(this ILogger logger);
 }

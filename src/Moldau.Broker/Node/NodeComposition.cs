@@ -34,6 +34,8 @@ internal static class NodeComposition
         ListenersPart? listeners = null;
         CoordinatorsPart? coordinators = null;
         Add(new ControllerChannelPart(node, quorum, controller, () => listeners!.Table));
+        if (roles.IsBroker)
+            Add(new PeersPart(node, storage));
         ReplicationPart? replication = roles.IsBroker ? new ReplicationPart(node, storage) : null;
         PartitionsPart? partitions = replication is null
             ? null

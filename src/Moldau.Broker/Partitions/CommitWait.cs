@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 
@@ -27,6 +28,7 @@ internal static class CommitWait
     /// <param name="deadline">The timestamp of the deadline.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <param name="needsReplicas">Whether the wait ends with NOT_ENOUGH_REPLICAS_AFTER_APPEND while too few replicas are in sync.</param>
+    /// <param name="needsStanding">Whether the wait ends with NOT_LEADER_OR_FOLLOWER while the leadership is doubtful.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public static async ValueTask<ErrorCode> WaitForCommitAsync(
         this IPartition partition,
@@ -35,7 +37,8 @@ internal static class CommitWait
         Purgatory purgatory,
         long deadline,
         CancellationToken cancellation,
-        bool needsReplicas = false
+        bool needsReplicas = false,
+        bool needsStanding = false
     )
     {
         while (true)
@@ -52,6 +55,8 @@ internal static class CommitWait
                 return result;
             if (needsReplicas && !partition.HasEnoughAfterAppend)
                 return ErrorCode.NotEnoughReplicasAfterAppend;
+            if (needsStanding && partition.Standing == Standing.Doubtful)
+                return ErrorCode.NotLeaderOrFollower;
             if (waiter is not null && !await purgatory.WaitAsync(waiter, deadline, cancellation))
                 return partition.CommitOf(offset, epoch) ?? ErrorCode.RequestTimedOut;
         }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Demoting;
 using Moldau.Metadata.Image;
@@ -147,6 +148,15 @@ internal sealed class HostedPartition : IPartition
             lock (gate)
                 return (state.Leader, state.LeaderEpoch);
         }
+    }
+
+    public Standing Standing => applied is { } known && replication.Peers is { } peers ? peers.StandingOf(known) : Standing.Current;
+
+    /// <inheritdoc cref="PartitionState.InSyncFollowers"/>
+    public BrokerId[]? InSyncFollowers()
+    {
+        lock (gate)
+            return state.InSyncFollowers();
     }
 
     public ErrorCode CheckLeader(int clientEpoch, bool leaderOnly = true)
@@ -315,6 +325,8 @@ internal sealed class HostedPartition : IPartition
     public AppendResult Append(Memory<byte> records, in AppendContext context)
     {
         if (context.LeaderEpoch < 0 || Volatile.Read(ref leadingEpoch) != context.LeaderEpoch)
+            return Refusal(ErrorCode.NotLeaderOrFollower);
+        if (context.Origin == AppendOrigin.Client && Standing == Standing.Doubtful)
             return Refusal(ErrorCode.NotLeaderOrFollower);
         if (context.Origin == AppendOrigin.Client && Damage.MustWait(records.Span))
             return Refusal(ErrorCode.KafkaStorageError);

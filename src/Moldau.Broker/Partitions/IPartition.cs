@@ -1,3 +1,4 @@
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
@@ -46,6 +47,9 @@ internal interface IPartition
 
     /// <summary>Gets the leader and its epoch.</summary>
     (BrokerId Leader, LeaderEpoch Epoch) Leadership { get; }
+
+    /// <summary>Gets how far <see cref="Leadership"/> can be relied on. A change wakes the <see cref="Watchers"/>.</summary>
+    Standing Standing { get; }
 
     /// <inheritdoc cref="PartitionState.CheckLeader"/>
     ErrorCode CheckLeader(int clientEpoch, bool leaderOnly = true);

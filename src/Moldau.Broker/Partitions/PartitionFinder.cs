@@ -1,3 +1,4 @@
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -39,14 +40,17 @@ internal sealed class PartitionFinder(IPartitionTable partitions, MetadataCache 
 
     /// <summary>
     /// Returns the leader of a partition for clients that have asked the wrong node (KIP-951): as the replica here knows it, or else as in
-    /// the metadata; -1 if it is unknown.
+    /// the metadata; -1 if it is unknown or doubtful.
     /// </summary>
     public (BrokerId Leader, LeaderEpoch Epoch) LeaderOf(string topic, int partition) =>
-        partitions.Find(topic, partition)?.Leadership ?? LeaderIn(metadata.Image.Topics.Find(topic), partition);
+        LeaderOf(partitions.Find(topic, partition)) ?? LeaderIn(metadata.Image.Topics.Find(topic), partition);
 
     /// <inheritdoc cref="LeaderOf(string, int)"/>
     public (BrokerId Leader, LeaderEpoch Epoch) LeaderOf(Uuid topicId, int partition) =>
-        partitions.Find(topicId, partition)?.Leadership ?? LeaderIn(metadata.Image.Topics.Find(topicId), partition);
+        LeaderOf(partitions.Find(topicId, partition)) ?? LeaderIn(metadata.Image.Topics.Find(topicId), partition);
+
+    private static (BrokerId Leader, LeaderEpoch Epoch)? LeaderOf(IPartition? hosted) =>
+        hosted is { Standing: Standing.Doubtful } ? (BrokerId.None, LeaderEpoch.None) : hosted?.Leadership;
 
     private static (BrokerId Leader, LeaderEpoch Epoch) LeaderIn(TopicImage? topic, int partition) =>
         topic?.Partition(partition) is { } known

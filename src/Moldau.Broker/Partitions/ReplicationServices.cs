@@ -1,3 +1,4 @@
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Demoting;
 using Moldau.Metadata.Image;
@@ -27,6 +28,9 @@ internal sealed record ReplicationServices(
 
     /// <summary>Gets what returns the demotions in effect.</summary>
     public Func<DemotionSet> Demotions { get; init; } = static () => DemotionSet.Empty;
+
+    /// <summary>Gets what knows whether this broker may have been replaced; null if it never is.</summary>
+    public PeerWatch? Peers { get; init; }
 
     /// <summary>Gets the current time in milliseconds of a monotonic clock.</summary>
     public long NowMs => Time is null ? 0 : Time.MonotonicMs;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
@@ -39,7 +40,7 @@ internal sealed class SharePartitionTable(
         share = null;
         ErrorCode error = partitions.Find(key.TopicId, key.Partition, out IPartition? hosted);
         if (error == ErrorCode.None)
-            error = isStopped ? ErrorCode.NotLeaderOrFollower : hosted!.CheckLeader(-1);
+            error = isStopped || hosted!.Standing == Standing.Doubtful ? ErrorCode.NotLeaderOrFollower : hosted.CheckLeader(-1);
         if (error != ErrorCode.None)
             return error;
         while (true)

@@ -68,7 +68,8 @@ internal sealed class SegmentExpiry(TieredPartition partition)
 
     // A leader that has been replaced does not know the current retention, nor which segments its successor relies on.
     private async Task<bool> LeadsAsync(LeaderEpoch epoch, CancellationToken cancellation) =>
-        await services.Leadership.LeadsAsync(partition.Hosted.Name, partition.Hosted.Leadership, cancellation)
+        await services.Leadership.CatchUpAsync(cancellation)
+        && services.Leadership.IsCurrent(partition.Hosted.Name, epoch)
         && partition.Hosted.CheckLeader(epoch) == ErrorCode.None;
 
     private IEnumerable<RemoteSegment> Deletable(TierView view, LeaderEpoch epoch) =>

@@ -37,6 +37,9 @@ internal sealed record ClusterStatus(
     /// <summary>Gets why brokers that count as alive have not described their log directories.</summary>
     public IReadOnlyDictionary<int, BrokerFailure> Failures { get; init; } = new Dictionary<int, BrokerFailure>();
 
+    /// <summary>Gets the brokers that cannot reach each other. They are looked for only if there is no other fault.</summary>
+    public IReadOnlyList<BrokenLink> BrokenLinks { get; init; } = [];
+
     /// <summary>Gets <c>min.insync.replicas</c> of the topics that have a replica out of sync.</summary>
     public IReadOnlyDictionary<string, int> MinIsr { get; init; } = new Dictionary<string, int>();
 
@@ -87,9 +90,13 @@ internal sealed record ClusterStatus(
         problems.AddRange(HealthProblems.Of(brokers.Damage));
         if ((await quorum).Error is { } error)
             problems.Insert(0, $"the KRaft quorum has no leader, or does not answer{FailureText.OfForwarded(error)}");
+        // Only to back the claim of health: any other fault explains more, and a broker that is down would make all others wait.
+        IReadOnlyList<BrokenLink> links = problems.Count == 0 ? await BrokenLink.FindAsync(session, [.. view.Directories.Keys]) : [];
+        problems.AddRange(links.Select(static link => $"{link}"));
         return new ClusterStatus(view, (await quorum).Found, partitions, lags, problems)
         {
             Failures = brokers.Failures,
+            BrokenLinks = links,
             MinIsr = minIsr,
             QuorumFailure = (await quorum).Error,
         };

@@ -13,6 +13,9 @@ internal interface ICoordinatorLog
     /// <summary>Gets whether this node has led without interruption and the log can be used. Once false, it stays false.</summary>
     bool IsLed { get; }
 
+    /// <summary>Gets whether this node may have been replaced without learning of it. Clients should look for the coordinator again.</summary>
+    bool IsInDoubt => false;
+
     /// <summary>Gets whether <c>min.insync.replicas</c> replicas are in sync. Nothing is committed without them.</summary>
     bool HasEnoughReplicas { get; }
 

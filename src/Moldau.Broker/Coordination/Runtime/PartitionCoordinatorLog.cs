@@ -1,3 +1,4 @@
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
@@ -16,6 +17,8 @@ internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpo
 
     // No record is below 0, so that only the leadership decides.
     public bool IsLed => !partition.IsOffline && partition.CommitOf(0, since) == ErrorCode.None;
+
+    public bool IsInDoubt => partition.Standing == Standing.Doubtful;
 
     public bool HasEnoughReplicas => partition.HasEnoughAfterAppend;
 

@@ -274,7 +274,7 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
 
     private void Execute<T>(ShardOperation<TShard> operation, PendingRequest<T> request)
     {
-        if (state == ShardState.Ended || IsOver)
+        if (state == ShardState.Ended || IsOver || Leadership.Log.IsInDoubt)
         {
             request.Fail(ErrorCode.NotCoordinator);
             return;

@@ -16,7 +16,7 @@ namespace Moldau.Broker.Handlers;
 /// Errors by topic: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, INVALID_REQUEST (a cursor below 0, or at a topic that is not
 /// requested), TOPIC_AUTHORIZATION_FAILED.
 /// </remarks>
-internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Func<int> maxPartitions)
+internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, LeaderDirections leaders, Func<int> maxPartitions)
     : ApiHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(ApiKey.DescribeTopicPartitions, 0, 0)
 {
     protected internal override ValueTask HandleAsync(
@@ -82,7 +82,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Fun
     }
 
     // False if the page ends within the topic.
-    private static bool AddTopic(
+    private bool AddTopic(
         RequestContext<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse> context,
         MetadataImage image,
         TopicImage topic,
@@ -106,21 +106,21 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Fun
                 return false;
             }
 
-            AddPartition(answer.Partitions.Add(), image, number, partition, context.Connection.Listener.Name);
+            AddPartition(answer.Partitions.Add(), image, number, partition, context);
         }
 
         return true;
     }
 
-    private static void AddPartition(
+    private void AddPartition(
         DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition entry,
         MetadataImage image,
         int number,
         PartitionRegistration partition,
-        string listener
+        RequestContext context
     )
     {
-        ErrorCode error = TopicMetadataWriter.Availability(image, partition.Leader, listener);
+        ErrorCode error = leaders.Check(context, image, partition);
         entry.ErrorCode = (short)error;
         entry.PartitionIndex = number;
         entry.LeaderId = error == ErrorCode.None ? partition.Leader : PartitionRegistration.NoLeader;
@@ -130,7 +130,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Fun
         // Empty, not null: clients take null for a broker that does not support eligible leader replicas.
         TopicMetadataWriter.AddAll(entry.EligibleLeaderReplicas = [], partition.Elr);
         TopicMetadataWriter.AddAll(entry.LastKnownElr = [], partition.LastKnownElr);
-        TopicMetadataWriter.AddOffline(entry.OfflineReplicas, image, partition, listener);
+        TopicMetadataWriter.AddOffline(entry.OfflineReplicas, image, partition, context.Connection.Listener.Name);
     }
 
     private static void AddFailed(

@@ -21,6 +21,7 @@ internal sealed class MetadataHandler(
     MetadataCache metadata,
     TopicAutoCreation autoCreation,
     string clusterId,
+    LeaderDirections leaders,
     RecentlyFenced? failed = null
 ) : ApiHandler<MetadataRequest, MetadataResponse>(ApiKey.Metadata, 0, 13)
 {
@@ -43,7 +44,7 @@ internal sealed class MetadataHandler(
         }
 
         AddCluster(context, image);
-        var topics = new TopicMetadataWriter(image, context.Connection.Listener.Name, context.Version);
+        var topics = new TopicMetadataWriter(image, leaders, context);
         if (request.Topics is null || (context.Version == 0 && request.Topics.Count == 0))
         {
             Access access = context.Access with { IsQuiet = true };

@@ -1,3 +1,4 @@
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Requests;
 using Moldau.Insight;
 using Moldau.Protocol;
@@ -26,6 +27,9 @@ internal sealed class NodeReportResponder(
     /// <summary>The threads that create reports (<see cref="IScheduler.RunBlockingOn"/>), so that logins do not wait for them.</summary>
     public const string ReportThreads = "reports";
 
+    /// <summary>Gets what asks the other brokers; null on a node that is no broker.</summary>
+    public PeerWatch? Peers { get; init; }
+
     public async ValueTask AnswerAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context, InsightParts parts)
     {
         DescribeClusterResponse response = context.Response;
@@ -42,7 +46,11 @@ internal sealed class NodeReportResponder(
 
         response.ClusterId = clusterId;
         var reader = new ReportAccess(context.Access);
-        await scheduler.RunBlockingOn(ReportThreads, () => InsightTag.Answer(response, reader.Filter(report(parts))));
+        IReadOnlyList<UnreachedBroker>? unreached =
+            parts.HasFlag(InsightParts.Peers) && Peers is not null ? await Peers.FindUnreachedAsync() : null;
+        await scheduler.RunBlockingOn(ReportThreads, () =>
+            InsightTag.Answer(response, reader.Filter(report(parts) with { Unreached = unreached }))
+        );
     }
 
     private async Task<(ErrorCode, string?)> ObeyAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)

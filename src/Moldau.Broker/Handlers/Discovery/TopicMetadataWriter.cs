@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Moldau.Broker.Publishing;
+using Moldau.Broker.Requests;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -7,8 +8,8 @@ using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Handlers;
 
-/// <summary>Writes the metadata of a topic into a Metadata response, for clients of one listener.</summary>
-internal readonly struct TopicMetadataWriter(MetadataImage image, string listener, short version)
+/// <summary>Writes the metadata of a topic into a Metadata response, for the client of a request.</summary>
+internal readonly struct TopicMetadataWriter(MetadataImage image, LeaderDirections leaders, RequestContext context)
 {
     public void Write(MetadataResponse.MetadataResponseTopic answer, TopicImage topic)
     {
@@ -18,9 +19,9 @@ internal readonly struct TopicMetadataWriter(MetadataImage image, string listene
         foreach ((int number, PartitionRegistration partition) in topic.Partitions)
         {
             MetadataResponse.MetadataResponsePartition entry = answer.Partitions.Add();
-            ErrorCode error = Availability(image, partition.Leader, listener);
+            ErrorCode error = leaders.Check(context, image, partition);
             // Clients before v6 do not know LISTENER_NOT_FOUND.
-            if (error == ErrorCode.ListenerNotFound && version < 6)
+            if (error == ErrorCode.ListenerNotFound && context.Version < 6)
                 error = ErrorCode.LeaderNotAvailable;
             entry.ErrorCode = (short)error;
             entry.PartitionIndex = number;
@@ -28,7 +29,7 @@ internal readonly struct TopicMetadataWriter(MetadataImage image, string listene
             entry.LeaderEpoch = partition.LeaderEpoch;
             AddAll(entry.ReplicaNodes, partition.Replicas);
             AddAll(entry.IsrNodes, partition.Isr);
-            AddOffline(entry.OfflineReplicas, image, partition, listener);
+            AddOffline(entry.OfflineReplicas, image, partition, context.Connection.Listener.Name);
         }
     }
 

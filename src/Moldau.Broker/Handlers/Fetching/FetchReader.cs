@@ -52,12 +52,7 @@ internal readonly record struct FetchOrigin(
 /// Reads the partitions of a Fetch request. The result refers to a region of a log file, and no record is read into memory. Allocates only
 /// for aborted transactions.
 /// </summary>
-internal sealed class FetchReader(
-    PartitionFinder partitions,
-    ReplicationThrottle? throttle = null,
-    BrokerSession? session = null,
-    LeadershipCheck? leadership = null
-)
+internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottle? throttle = null, LeadershipCheck? leadership = null)
 {
     /// <summary>
     /// Reads a partition into <see cref="FetchTarget.Result"/>. The file region of the records stays open until it has been sent or
@@ -118,17 +113,23 @@ internal sealed class FetchReader(
     {
         if (leadership is null)
             return;
-        bool isCaughtUp = await leadership.CatchUpAsync(cancellation);
+        List<(FetchTarget, IPartition, Task<bool>)> checks = [];
         for (FetchTarget? target = plan.First; target is not null; target = target.Next)
         {
-            if (target.Result is not { IsBeyondEnd: true, Source: { } partition })
-                continue;
+            if (target.Result is { IsBeyondEnd: true, Source: { } partition })
+                checks.Add((target, partition, leadership.IsLatestAsync(partition.Name, target.Result.EndEpoch, cancellation)));
+        }
+
+        foreach ((FetchTarget target, IPartition partition, Task<bool> check) in checks)
+        {
+            bool isLatest = await check;
             // A consumer that sends no epoch may take a follower for the leader that it was a moment ago.
             bool isRoleKnown = target.CurrentLeaderEpoch >= 0 || partition.CheckLeader(-1) == ErrorCode.None;
-            if (isCaughtUp && isRoleKnown && !partition.IsGone && leadership.IsCurrent(partition.Name, target.Result.EndEpoch))
+            if (isLatest && isRoleKnown && !partition.IsGone)
                 continue;
+            bool knowsLeader = isLatest || partition.IsGone || partition.Leadership.Epoch != target.Result.EndEpoch;
             target.Result = FetchResult.Failed(ErrorCode.NotLeaderOrFollower);
-            if (isCaughtUp)
+            if (knowsLeader)
                 AddLeader(target, byId);
         }
     }
@@ -205,7 +206,7 @@ internal sealed class FetchReader(
             partition.Damage.Sent(origin.ReplicaId, target.FetchOffset);
     }
 
-    private ErrorCode ErrorOf(FetchTarget target, in FetchOrigin origin, in BegunRead begun, ErrorCode error) =>
+    private static ErrorCode ErrorOf(FetchTarget target, in FetchOrigin origin, in BegunRead begun, ErrorCode error) =>
         error switch
         {
             ErrorCode.None when begun.HasNegativeSize && target.FetchOffset < begun.End => ErrorCode.UnknownServerError,
@@ -226,7 +227,8 @@ internal sealed class FetchReader(
 
     // A node that is cut off, or whose metadata log hangs with the disk, does not learn of new leaders. A consumer that has waited for
     // records in vain may find some at another node. Without a successor it comes back, and continues.
-    private bool MayHaveSuccessor(IPartition partition) => partition.HasOtherReplicas && (partition.IsHanging || session?.HasEnded == true);
+    private static bool MayHaveSuccessor(IPartition partition) =>
+        partition.HasOtherReplicas && (partition.IsHanging || partition.Standing != Standing.Current);
 
     // An id without a topic is answered as such.
     private ErrorCode Check(Access access, FetchTarget target, bool byId, IPartition? partition)

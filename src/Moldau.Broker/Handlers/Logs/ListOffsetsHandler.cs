@@ -1,4 +1,5 @@
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Scheduling;
@@ -20,7 +21,8 @@ namespace Moldau.Broker.Handlers;
 /// REPLICA_NOT_AVAILABLE: the tier cannot be reached.
 /// OFFSET_NOT_AVAILABLE (LEADER_NOT_AVAILABLE before v5): a new leader does not know the committed end yet, and its answer could be below
 /// an earlier one.
-/// Other errors: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, KAFKA_STORAGE_ERROR,
+/// NOT_LEADER_OR_FOLLOWER also while the leadership is doubtful, and for the end of <c>_schemas</c> if it is not confirmed.
+/// Other errors: UNKNOWN_TOPIC_OR_PARTITION, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, KAFKA_STORAGE_ERROR,
 /// UNSUPPORTED_VERSION (a special offset that the version does not have), INVALID_REQUEST (a duplicate partition), UNKNOWN_SERVER_ERROR (an
 /// unknown isolation level, as in Kafka), TOPIC_AUTHORIZATION_FAILED.
 /// </remarks>
@@ -28,7 +30,8 @@ internal sealed class ListOffsetsHandler(
     PartitionFinder partitions,
     Purgatory purgatory,
     IScheduler scheduler,
-    TierTimeouts? timeouts = null
+    TierTimeouts? timeouts = null,
+    LeadershipCheck? leadership = null
 ) : ApiHandler<ListOffsetsRequest, ListOffsetsResponse>(ApiKey.ListOffsets, 1, 11)
 {
     private const int Consumer = -1,
@@ -62,6 +65,8 @@ internal sealed class ListOffsetsHandler(
                     : !isLevelKnown ? ErrorCode.UnknownServerError
                     : isDuplicate ? ErrorCode.InvalidRequest
                     : Check(context, topic.Name, asked, out hosted);
+                if (error == ErrorCode.None && !await IsLeaderAsync(context, hosted!, asked.Timestamp))
+                    error = ErrorCode.NotLeaderOrFollower;
                 partition.ErrorCode = (short)error;
                 if (error != ErrorCode.None)
                     continue;
@@ -75,6 +80,20 @@ internal sealed class ListOffsetsHandler(
 
         if (tiered is not null)
             await ListTieredAsync(context, tiered);
+    }
+
+    // Registries read up to the end of their topic before they answer. With an old end they would deny ids that others have issued.
+    private async ValueTask<bool> IsLeaderAsync(
+        RequestContext<ListOffsetsRequest, ListOffsetsResponse> context,
+        IPartition hosted,
+        long timestamp
+    )
+    {
+        if (context.Request.ReplicaId != Consumer)
+            return true;
+        bool needsConfirmation = leadership is not null && timestamp == Latest && hosted.Name.Topic == RegistryTopic.Name;
+        return hosted.Standing != Standing.Doubtful
+            && (!needsConfirmation || await leadership!.LeadsAsync(hosted.Name, hosted.Leadership, context.Cancellation));
     }
 
     // All at once, because each may wait for the store.

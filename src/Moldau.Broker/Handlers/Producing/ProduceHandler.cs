@@ -425,7 +425,14 @@ internal sealed class ProduceHandler(
         for (int i = 0; i < pending.Count; i++)
         {
             (IPartition partition, ProduceResponse.PartitionProduceResponse answer, long end, LeaderEpoch epoch) = pending[i];
-            ErrorCode error = await partition.WaitForCommitAsync(end, epoch, purgatory, deadline, CancellationToken.None);
+            ErrorCode error = await partition.WaitForCommitAsync(
+                end,
+                epoch,
+                purgatory,
+                deadline,
+                CancellationToken.None,
+                needsStanding: true
+            );
             // The timeout bounds the wait for followers. Here only the flush of this node is missing.
             if (error == ErrorCode.RequestTimedOut && timeout < Limits.OwnFlushWait && partition.HighWatermarkAfterFlush >= end)
             {
@@ -443,7 +450,7 @@ internal sealed class ProduceHandler(
             answer.LogStartOffset = -1;
             answer.LogAppendTimeMs = -1;
             if (error == ErrorCode.NotLeaderOrFollower)
-                AddLeader(context, answer, partition.Leadership);
+                AddLeader(context, answer, partitions.LeaderOf(partition.Name.Topic, answer.Index));
         }
     }
 

@@ -67,10 +67,11 @@ internal sealed class NodeHealth(NodeContext node, bool isBroker, Func<NodeState
         MetadataImage image = node.Metadata.Image;
         if (image.Cluster.Broker(nodeId) is not { } broker)
             problems.Add("the broker is not registered");
-        // A broker that is cut off from the controllers does not learn that it was fenced. It stays ready, because without an active
-        // controller no broker could be ready otherwise.
         else if (broker.Fenced)
             problems.Add("the broker is fenced: the controller does not get its heartbeats");
+        // Without a controller, a broker stays ready while another one vouches for it.
+        else if (node.Peers is { IsCutOff: true })
+            problems.Add("the broker is cut off: it reaches no controller, and the other brokers may have replaced it");
         else if (broker.InControlledShutdown)
             problems.Add("the broker is shutting down");
         if (!awaitsReplicas)

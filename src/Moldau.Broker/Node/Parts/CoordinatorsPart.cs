@@ -12,13 +12,14 @@ using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Node.Parts;
 
 /// <summary>The coordinators, and the APIs of groups, transactions and the state of share partitions.</summary>
-internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, TopicsPart topics) : NodePart
+internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, TopicsPart topics) : NodePart, IMetadataObserver
 {
     private ProducerIdAllocator? producerIds;
     private TransactionChannels? channels;
@@ -27,7 +28,7 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
     /// <summary>Gets the coordinators. Set by the start.</summary>
     public NodeCoordinators Coordinators { get; private set; } = null!;
 
-    public override IEnumerable<IMetadataObserver> MetadataObservers => Coordinators.MetadataObservers;
+    public override IEnumerable<IMetadataObserver> MetadataObservers => [.. Coordinators.MetadataObservers, this];
 
     public override IEnumerable<ApiHandler> Handlers
     {
@@ -45,7 +46,7 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             var overlaps = new CommitOverlaps(node.Events, node.Scheduler.Time);
             return
             [
-                new FindCoordinatorHandler(Coordinators, node.Metadata, creation, node.Options.NodeId),
+                new FindCoordinatorHandler(Coordinators, node.Metadata, creation, topics.Leaders, node.Options.NodeId),
                 .. GroupHandlerList.All(groups, known, protocols, Coordinators.ShareOffsets, finder, node.Leadership, tables, overlaps),
                 .. GroupHandlerList.Share(groups, protocols, Coordinators.ShareOffsets, latest, node.Metadata),
                 .. GroupHandlerList.Streams(groups, protocols, topics.ApplicationCreation),
@@ -75,6 +76,17 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
                 ),
             ];
         }
+    }
+
+    // The first idempotent producer may come while no controller runs. A single node always has its controller.
+    public void MetadataChanged(MetadataDelta delta, MetadataImage image)
+    {
+        if (
+            image.Cluster.Broker(node.Options.NodeId) is { Fenced: false } self
+            && self.Epoch == node.BrokerEpoch
+            && !node.Leadership.IsAlone()
+        )
+            producerIds!.Stock();
     }
 
     /// <summary>Returns <c>transaction.partition.verification.enable</c>.</summary>

@@ -61,7 +61,7 @@ internal sealed class PartitionsPart(
                 ),
                 new FetchHandler(
                     sessions,
-                    new FetchReader(finder, leaderThrottle, node.Session, node.Leadership),
+                    new FetchReader(finder, leaderThrottle, node.Leadership),
                     new FetchResponseWriter(node.Metadata, leaderThrottle, node.Events),
                     new FetchWait(node.Purgatory, TierTimeouts.Of(node.DynamicConfig)),
                     () => node.Options.Values.Get(ReplicationKeys.FetchMaxBytes),
@@ -76,7 +76,7 @@ internal sealed class PartitionsPart(
                     AnyReplica = new AnyReplicaFetch(replicas, node.Options.NodeId),
                     ColdCache = node.ColdCache,
                 },
-                new ListOffsetsHandler(finder, node.Purgatory, node.Scheduler, TierTimeouts.Of(node.DynamicConfig)),
+                new ListOffsetsHandler(finder, node.Purgatory, node.Scheduler, TierTimeouts.Of(node.DynamicConfig), node.Leadership),
                 new DeleteRecordsHandler(finder, node.Purgatory, node.Scheduler),
                 new OffsetForLeaderEpochHandler(finder, node.Leadership),
                 new DescribeProducersHandler(finder),
@@ -134,6 +134,7 @@ internal sealed class PartitionsPart(
             new ReplicationServices(new PublishedBrokers(node.Metadata), isrChanges!.Request, node.Scheduler.Time, LagMs)
             {
                 Demotions = () => node.Metadata.Demotions,
+                Peers = node.Peers,
             },
             node.Events,
             node.Scheduler,

@@ -24,11 +24,16 @@ internal sealed class TopicsPart(
     /// <summary>Gets the creation of topics for applications of Kafka Streams. Set by the start.</summary>
     public ApplicationTopicCreation ApplicationCreation { get; private set; } = null!;
 
+    /// <summary>Gets what decides whether clients are sent to a leader.</summary>
+    public LeaderDirections Leaders => new(node.Peers, node.Options.NodeId);
+
     public override IEnumerable<ApiHandler> Handlers =>
         [
-            new MetadataHandler(node.Metadata, AutoCreation, storage.Identity.ClusterId, failed),
+            new MetadataHandler(node.Metadata, AutoCreation, storage.Identity.ClusterId, Leaders, failed),
             CreateDescribeCluster(storage.Identity.ClusterId),
-            new DescribeTopicPartitionsHandler(node.Metadata, () => node.Options.Values.Get(TopicDefaultKeys.MaxRequestPartitionSizeLimit)),
+            new DescribeTopicPartitionsHandler(node.Metadata, Leaders, () =>
+                node.Options.Values.Get(TopicDefaultKeys.MaxRequestPartitionSizeLimit)
+            ),
             new DescribeConfigsHandler(node.Metadata, node.DynamicConfig, node.Logger, node.Options.NodeId),
             new ListConfigResourcesHandler(node.Metadata),
             .. ControllerHandlerList.ForClients(
@@ -66,7 +71,12 @@ internal sealed class TopicsPart(
     }
 
     private DescribeClusterHandler CreateDescribeCluster(string clusterId) =>
-        new(node.Metadata, clusterId, () => quorum.Raft, new NodeReportResponder(clusterId, reporter.Report, integrity, node.Scheduler))
+        new(
+            node.Metadata,
+            clusterId,
+            () => quorum.Raft,
+            new NodeReportResponder(clusterId, reporter.Report, integrity, node.Scheduler) { Peers = node.Peers }
+        )
         {
             Points = backup?.Backup.Member is { } member ? new RestorePointResponder(clusterId, member, node.Scheduler) : null,
             Plans = backup?.Returns is { } returns ? new RestorePlanResponder(clusterId, returns.Chooser) : null,

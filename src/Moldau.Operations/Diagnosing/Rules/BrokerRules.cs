@@ -22,7 +22,7 @@ internal static class BrokerRules
     {
         ClusterStatus status = evidence.Status;
         Finding[] brokers = [.. OfBrokers(status)];
-        return [.. OfPermission(status), .. OfQuorum(status, brokers), .. brokers];
+        return [.. OfPermission(status), .. OfQuorum(status, brokers), .. brokers, .. OfLinks(status)];
     }
 
     /// <summary>Returns the brokers about which there is a finding, which also names their partitions.</summary>
@@ -68,6 +68,22 @@ internal static class BrokerRules
                 );
         }
     }
+
+    private static IEnumerable<Finding> OfLinks(ClusterStatus status) =>
+        from link in status.BrokenLinks
+        group link by link.To ?? link.From into links
+        select new Finding(
+            RuleNames.BrokerAddress,
+            Severity.Critical,
+            Subject.Broker(links.Key),
+            $"The network between the brokers is broken, so that writes with acks=all and transactions may wait: {string.Join("; ", links)}.",
+            [
+                new Remedy(
+                    "Check the network and firewalls, and the entry for inter.broker.listener.name in advertised.listeners.",
+                    ShellCommand.Of("config describe", "broker").With("--name", $"{links.Key}").With("--all")
+                ),
+            ]
+        );
 
     private static IEnumerable<Finding> OfBrokers(ClusterStatus status)
     {

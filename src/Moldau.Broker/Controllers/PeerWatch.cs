@@ -1,0 +1,196 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
+using Moldau.Broker.Peers;
+using Moldau.Broker.Publishing;
+using Moldau.Client;
+using Moldau.Insight;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker.Controllers;
+
+/// <summary>Specifies how far a broker can rely on its metadata of a partition. Later values are worse.</summary>
+internal enum Standing
+{
+    /// <summary>The controller answers, or all replicas that could lead do and have not heard of a fencing.</summary>
+    Current,
+
+    /// <summary>No controller answers, and a replica that could lead has crashed. The broker goes on, as Apache Kafka does.</summary>
+    Unconfirmed,
+
+    /// <summary>The broker was fenced, or may have been. It does not act as the leader, and sends clients to other brokers.</summary>
+    Doubtful,
+}
+
+/// <summary>
+/// Finds out whether the controllers are down or this broker is cut off, by asking the other brokers while its heartbeats fail
+/// (docs/adr/0048). Only availability depends on it: stale answers are prevented by <see cref="LeadershipCheck"/>. Thread-safe.
+/// </summary>
+/// <param name="brokers">Connections to all registered brokers, with a short timeout.</param>
+/// <param name="probe">Tells crashed brokers from unreachable ones.</param>
+/// <param name="metadata">The published metadata.</param>
+/// <param name="session">The session of this broker.</param>
+/// <param name="nodeId">This node's <c>node.id</c>.</param>
+/// <param name="scheduler">Measures the time.</param>
+/// <param name="logger">The log.</param>
+internal sealed class PeerWatch(
+    BrokerChannel brokers,
+    CrashProbe probe,
+    MetadataCache metadata,
+    BrokerSession session,
+    int nodeId,
+    IScheduler scheduler,
+    ILogger logger
+) : BackgroundLoop(scheduler, "peer watch")
+{
+    /// <summary>The time that a broker has to answer. The first questions end before a session of the default length does.</summary>
+    public static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(4);
+
+    private static readonly TimeSpan SessionCheck = TimeSpan.FromSeconds(1),
+        QuestionInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly Dictionary<int, Task<Answer>> questions = [];
+    private readonly Dictionary<int, Answer> answers = [];
+
+    // What follows from each broker whose answer is not Standing.Current.
+    private volatile ImmutableSortedDictionary<int, Standing> doubts = ImmutableSortedDictionary<int, Standing>.Empty;
+
+    private enum Contact
+    {
+        ListsThisBroker,
+        OmitsThisBroker,
+        Crashed,
+        Silent,
+    }
+
+    /// <summary>Raised when the standing of partitions has changed.</summary>
+    public event Action? Changed;
+
+    /// <summary>Gets whether no other broker vouches for this one, although some may be running.</summary>
+    public bool IsCutOff =>
+        session.IsInterrupted
+        && doubts is var known
+        && known.ContainsValue(Standing.Doubtful)
+        && Peers.All(peer => known.ContainsKey(peer.Id));
+
+    private IEnumerable<BrokerRegistration> Peers => metadata.Image.Cluster.Brokers.Values.Where(broker => broker.Id != nodeId);
+
+    /// <summary>Returns the standing of a partition, which depends on the replicas that the controller may elect.</summary>
+    public Standing StandingOf(PartitionRegistration partition)
+    {
+        ImmutableSortedDictionary<int, Standing> known = doubts;
+        Standing worst = Standing.Current;
+        if (known.IsEmpty || !session.IsInterrupted)
+            return worst;
+        foreach ((int peer, Standing standing) in known)
+        {
+            if (standing > worst && (partition.Isr.Contains(peer) || partition.Elr.Contains(peer)))
+                worst = standing;
+        }
+
+        return worst;
+    }
+
+    /// <summary>Asks all unfenced brokers now, and returns those that do not answer.</summary>
+    public async Task<IReadOnlyList<UnreachedBroker>> FindUnreachedAsync()
+    {
+        List<UnreachedBroker> unreached = [];
+        foreach (
+            (int peer, Task<Answer> question) in Peers.Where(static peer => !peer.Fenced).Select(peer => (peer.Id, AskAsync(peer))).ToList()
+        )
+        {
+            if (await question is { Contact: Contact.Crashed or Contact.Silent } answer)
+                unreached.Add(new UnreachedBroker(peer, answer.Reason));
+        }
+
+        return unreached;
+    }
+
+    /// <inheritdoc/>
+    public override Task StopAsync()
+    {
+        probe.Stop();
+        return base.StopAsync();
+    }
+
+    // No turn waits for an answer, so that a silent broker delays nothing that the others tell.
+    protected override Task<NextTurn> TurnAsync(CancellationToken stopped)
+    {
+        bool isInterrupted = session.IsInterrupted;
+        if (isInterrupted)
+        {
+            foreach (BrokerRegistration peer in Peers)
+                Continue(peer);
+        }
+        else
+        {
+            questions.Clear();
+            answers.Clear();
+        }
+
+        Publish();
+        return Task.FromResult(Peers.Any() ? NextTurn.Within(isInterrupted ? QuestionInterval : SessionCheck) : NextTurn.WhenWoken);
+    }
+
+    private void Continue(BrokerRegistration peer)
+    {
+        if (questions.TryGetValue(peer.Id, out Task<Answer>? question))
+        {
+            if (!question.IsCompleted)
+                return;
+            answers[peer.Id] = question.GetAwaiter().GetResult();
+        }
+
+        questions[peer.Id] = AskAsync(peer);
+    }
+
+    private void Publish()
+    {
+        ImmutableSortedDictionary<int, Standing> before = doubts,
+            next = before.Clear();
+        foreach ((int peer, Answer answer) in answers)
+        {
+            Standing standing = answer.Contact switch
+            {
+                Contact.OmitsThisBroker => Standing.Doubtful,
+                // Until the session ends, the silence may be that of a controller whose successor is being elected.
+                Contact.Silent when session.HasEnded => Standing.Doubtful,
+                Contact.Crashed when session.HasEnded => Standing.Unconfirmed,
+                _ => Standing.Current,
+            };
+            if (standing != Standing.Current)
+                next = next.Add(peer, standing);
+            if (standing == Standing.Doubtful && before.GetValueOrDefault(peer) != standing)
+                logger.BrokerMayBeReplaced(peer, answer.Reason);
+        }
+
+        if (next.SequenceEqual(before))
+            return;
+        doubts = next;
+        if (before.ContainsValue(Standing.Doubtful) && !next.ContainsValue(Standing.Doubtful))
+            logger.BrokerInTouch();
+        Changed?.Invoke();
+    }
+
+    // Metadata without topics needs no permission, and Apache Kafka answers it too. It lists the brokers that are not fenced.
+    private async Task<Answer> AskAsync(BrokerRegistration peer)
+    {
+        try
+        {
+            MetadataResponse response = await brokers.SendAsync(new BrokerId(peer.Id), new MetadataRequest { Topics = [] });
+            return response.Brokers.Any(broker => broker.NodeId == nodeId)
+                ? new Answer(Contact.ListsThisBroker, "")
+                : new Answer(Contact.OmitsThisBroker, "it lists this broker as fenced");
+        }
+        catch (KafkaException failure)
+        {
+            // A firewall between the nodes may refuse connections too, but leaves the listeners of clients open.
+            bool hasCrashed = ConnectionRefusal.IsCauseOf(failure) && await probe.AreAllRefusedAsync(peer);
+            return new Answer(hasCrashed ? Contact.Crashed : Contact.Silent, failure.Message);
+        }
+    }
+
+    private readonly record struct Answer(Contact Contact, string Reason);
+}

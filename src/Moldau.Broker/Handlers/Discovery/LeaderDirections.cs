@@ -1,0 +1,25 @@
+using Moldau.Broker.Controllers;
+using Moldau.Broker.Requests;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+
+namespace Moldau.Broker.Handlers;
+
+/// <summary>Decides whether a client is sent to the leader that the metadata of this broker have.</summary>
+/// <param name="peers">Knows which metadata may be outdated; null on a node that is no broker.</param>
+/// <param name="self">This node's <c>node.id</c>.</param>
+internal sealed class LeaderDirections(PeerWatch? peers, int self)
+{
+    /// <summary>
+    /// Returns NONE, LISTENER_NOT_FOUND or LEADER_NOT_AVAILABLE. If the partition is doubtful, this broker does not name itself, and closes
+    /// the connection after the response: clients keep asking a broker to which they are connected.
+    /// </summary>
+    public ErrorCode Check(RequestContext context, MetadataImage image, PartitionRegistration partition)
+    {
+        bool isDoubtful = peers?.StandingOf(partition) == Standing.Doubtful;
+        context.IsLastAnswer |= isDoubtful;
+        return isDoubtful && partition.Leader == self
+            ? ErrorCode.LeaderNotAvailable
+            : TopicMetadataWriter.Availability(image, partition.Leader, context.Connection.Listener.Name);
+    }
+}
