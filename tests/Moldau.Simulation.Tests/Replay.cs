@@ -137,6 +137,7 @@ internal static class Replay
             ["memory-unguarded"] = Memory.MemoryScenarios.PlayUnguarded,
             ["node"] = NodeScenario.Play,
             ["plans"] = Backups.PlanScenario.Play,
+            ["outage"] = static (seed, lines) => Outages.OutageScenario.Play(seed, lines).Hash,
             ["points"] = Backups.PointScenario.Play,
             ["power-3-1"] = static (seed, lines) => PowerFailureScenario.Play(seed, 3, 1, lines),
             ["power-5-1"] = static (seed, lines) => PowerFailureScenario.Play(seed, 5, 1, lines),

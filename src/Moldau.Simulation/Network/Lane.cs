@@ -6,7 +6,7 @@ namespace Moldau.Simulation.Network;
 /// One direction of a connection: packets in flight, then bytes that wait for the receiver. The sender waits while both together fill the
 /// window. Packets never overtake each other: an arrival takes the first one in flight, whichever was scheduled.
 /// </summary>
-internal sealed class Lane(SimulatedWorld world, Link link)
+internal sealed class Lane(SimulatedWorld world, Link link, int channel)
 {
     private static readonly byte[] End = [];
 
@@ -20,6 +20,9 @@ internal sealed class Lane(SimulatedWorld world, Link link)
     private IOException? receiverFailure;
     private TaskCompletionSource? readable;
     private TaskCompletionSource? writable;
+
+    /// <summary>Gets its channel on the <see cref="Link"/>.</summary>
+    public int Channel => channel;
 
     /// <summary>Called when bytes reach a receiver that has closed.</summary>
     public Action? Unwanted { get; set; }
@@ -107,7 +110,7 @@ internal sealed class Lane(SimulatedWorld world, Link link)
     private void Launch(byte[] packet)
     {
         inFlight.Enqueue(packet);
-        link.Carry(packet.Length, Arrive);
+        link.Carry(channel, packet.Length, Arrive);
     }
 
     private void Arrive()

@@ -35,6 +35,17 @@ public sealed class SimulatedNetwork
     /// <summary>Lets nothing arrive from one host at the other until <see cref="Unblock"/>; the other way is left as it is.</summary>
     public void Block(SimulatedHost from, SimulatedHost to) => SetBlocked(from, to, true);
 
+    /// <summary>
+    /// Lets nothing pass on the connections from one host to a listener of another, in either direction, until <see cref="Heal"/>.
+    /// Connections that the second host opens are left as they are.
+    /// </summary>
+    public void Block(SimulatedHost from, SimulatedHost to, int port)
+    {
+        World.Note(TraceEvent.Fault, $"{from.Name} to {to.Name}:{port} is blocked");
+        LinkOf(from, to).Block(port);
+        LinkOf(to, from).Block(-port);
+    }
+
     /// <summary>Lets arrive what waited, and what comes.</summary>
     public void Unblock(SimulatedHost from, SimulatedHost to) => SetBlocked(from, to, false);
 
@@ -50,7 +61,20 @@ public sealed class SimulatedNetwork
             Cut(side);
     }
 
-    /// <summary>Ends <see cref="Reject"/>.</summary>
+    /// <summary>Resets the connections from one host to a listener of another, and refuses new ones until <see cref="Heal"/>.</summary>
+    public void Reject(SimulatedHost from, SimulatedHost to, int port)
+    {
+        World.Note(TraceEvent.Fault, $"{from.Name} to {to.Name}:{port} is rejected");
+        LinkOf(from, to).RejectedPorts.Add(port);
+        foreach (
+            SimulatedConnection side in connections
+                .Where(c => c.Owner.Host == from && c.Peer.Owner.Host == to && c.Outgoing.Channel == port)
+                .ToArray()
+        )
+            Cut(side);
+    }
+
+    /// <summary>Ends <see cref="Reject(SimulatedHost, SimulatedHost)"/>.</summary>
     public void Admit(SimulatedHost from, SimulatedHost to)
     {
         World.Note(TraceEvent.Fault, $"{from.Name} to {to.Name} is admitted");
@@ -62,6 +86,8 @@ public sealed class SimulatedNetwork
     {
         foreach (Link link in links.Values.ToArray())
         {
+            link.OpenChannels();
+            link.RejectedPorts.Clear();
             if (link.Blocked)
                 SetBlocked(link.From, link.To, false);
             (link.ExtraLatency, link.Rejects) = (TimeSpan.Zero, false);
@@ -97,7 +123,7 @@ public sealed class SimulatedNetwork
             done.TrySetException(new IOException($"{host}:{port} does not answer"))
         );
         Link there = LinkOf(from.Host, to);
-        there.Carry(0, () => Arrive(from, to, port, there, done));
+        there.Carry(port, 0, () => Arrive(from, to, port, there, done));
         using CancellationTokenRegistration registration = cancellation.Register(() => done.TrySetCanceled(cancellation));
         try
         {
@@ -145,7 +171,8 @@ public sealed class SimulatedNetwork
         if (side.IsDone)
             return;
         Remove(side, reason);
-        LinkOf(side.Owner.Host, side.Peer.Owner.Host).Carry(0, () => Remove(side.Peer, "the peer reset the connection"));
+        LinkOf(side.Owner.Host, side.Peer.Owner.Host)
+            .Carry(side.Outgoing.Channel, 0, () => Remove(side.Peer, "the peer reset the connection"));
     }
 
     /// <summary>Closes one side in order.</summary>
@@ -195,18 +222,19 @@ public sealed class SimulatedNetwork
         Link back = LinkOf(to, from.Host);
         if (
             there.Rejects
+            || there.RejectedPorts.Contains(port)
             || !listeners.TryGetValue((to.Index, port), out SimulatedListener? listener)
             || (listener.Local.Address.Equals(IPAddress.Loopback) && to != from.Host)
         )
         {
             World.Note(TraceEvent.Connection, $"{from.Host.Name} is refused at {to.Name}:{port}");
             var refusal = new SocketException((int)SocketError.ConnectionRefused);
-            back.Carry(0, () => done.TrySetException(new IOException($"{to.Name}:{port} refused the connection", refusal)));
+            back.Carry(-port, 0, () => done.TrySetException(new IOException($"{to.Name}:{port} refused the connection", refusal)));
             return;
         }
 
-        Lane forth = new(World, there);
-        Lane home = new(World, back);
+        Lane forth = new(World, there, port);
+        Lane home = new(World, back, -port);
         IPEndPoint client = new(from.Host.Address, EphemeralPort());
         IPEndPoint server = new(to.Address, port);
         SimulatedConnection near = new(this, from, forth, home, client, server);
@@ -217,7 +245,7 @@ public sealed class SimulatedNetwork
         World.Note(TraceEvent.Connection, $"{client} is connected to {to.Name}:{port}");
         connections.Add(near);
         connections.Add(far);
-        back.Carry(0, () =>
+        back.Carry(-port, 0, () =>
         {
             if (!done.TrySetResult(near))
                 near.Abort();

@@ -19,7 +19,7 @@ internal sealed class ChangingVoters(SimulatedProcess process, SimulatedCluster 
     /// <summary>Formats the directories of all nodes, for a quorum that some of the controllers begin with.</summary>
     public static async Task FormatAsync(SimulatedProcess process, SimulatedCluster cluster)
     {
-        int first = cluster.ControllerIds.Count - process.Random.Below(2);
+        int first = Math.Max(1, cluster.ControllerIds.Count - process.Random.Below(2));
         InitialController[] voters =
         [
             .. cluster

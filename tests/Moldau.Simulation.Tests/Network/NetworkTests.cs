@@ -195,6 +195,35 @@ public sealed class NetworkTests
             }
         );
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_cut_of_one_listener_spares_other_listeners_and_the_opposite_direction(bool rejects) =>
+        Each(
+            async (world, server) =>
+            {
+                (IConnection client, IConnection far) = await Connect(world, server);
+                server.Process!.Transport.Listen("server", Port + 1);
+                world.Driver.Transport.Listen("", Port);
+                if (rejects)
+                    world.Network.Reject(world.Driver.Host, server, Port);
+                else
+                    world.Network.Block(world.Driver.Host, server, Port);
+
+                await world.Driver.Transport.ConnectAsync("server", Port + 1, default);
+                await server.Process.Transport.ConnectAsync(world.Driver.Host.Name, Port, default);
+                if (!rejects)
+                    await Send(far, [9]);
+                Task<byte[]> receive = Receive(client, 1);
+                await Fails(world.Driver.Transport.ConnectAsync("server", Port, default), rejects ? "refused" : "does not answer");
+                Assert.Equal((rejects, rejects), (receive.IsCompleted, receive.Exception is not null));
+                world.Network.Heal();
+                await world.Driver.Transport.ConnectAsync("server", Port, default);
+                if (!rejects)
+                    Assert.Equal([9], await receive);
+            }
+        );
+
     [Fact]
     public void A_slow_link_delays_its_messages() =>
         Each(

@@ -1,0 +1,88 @@
+using System.Collections.Concurrent;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Lies;
+using Moldau.Simulation.Tests.Nodes;
+
+namespace Moldau.Simulation.Tests.Outages;
+
+/// <summary>Tests clusters of which only a part fails. <c>MOLDAU_SEEDS</c> or <c>MOLDAU_MINUTES</c> sets the number of seeds.</summary>
+public sealed class OutageTests
+{
+    private const string Broker = SimulatedCluster.Broker,
+        Controller = SimulatedCluster.Controller,
+        Both = SimulatedCluster.Both;
+
+    [Fact]
+    public void Clients_work_without_controllers_and_whenever_the_cluster_is_healthy()
+    {
+        ConcurrentBag<string> seen = [];
+
+        (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
+            ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
+            : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
+
+        string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail";
+        IEnumerable<string> counts = seen.CountBy(static each => each)
+            .Select(static each => $"{each.Key}: {each.Value}")
+            .Order(StringComparer.Ordinal);
+        TestContext.Current.TestOutputHelper?.WriteLine($"{summary}. {string.Join("; ", counts)}");
+        IEnumerable<string> lines = failures
+            .Take(20)
+            .Select(static failure => $"{failure.Value.Message}{Environment.NewLine}  {Replay.Command(failure.Key, "outage")}");
+        Assert.True(failures.Count == 0, $"{summary}:{Environment.NewLine}{string.Join(Environment.NewLine, lines)}");
+
+        void Play(ulong seed)
+        {
+            foreach (string each in OutageScenario.Play(seed).Seen)
+                seen.Add(each);
+        }
+    }
+
+    [Fact]
+    public void The_same_seed_has_the_same_outages() => Assert.Equal(OutageScenario.Play(1).Hash, OutageScenario.Play(1).Hash);
+
+    [Fact]
+    public void An_isr_that_confirms_nothing_is_found() =>
+        AssertFound(
+            "cannot join a group and fetch its offsets",
+            ([Controller, Broker, Broker, Broker], OutageKind.NoControllers),
+            new MessageLie(ApiKey.OffsetForLeaderEpoch) { Asked = static request => ((OffsetForLeaderEpochRequest)request).Topics.Clear() }
+        );
+
+    [Fact]
+    public void Offsets_that_nobody_confirms_are_found() =>
+        AssertFound(
+            "was acknowledged, and",
+            ([Both, Both, Both], OutageKind.CutOffBrokers),
+            new MessageLie(ApiKey.OffsetFetch) { Asked = static request => ((OffsetFetchRequest)request).RequireStable = false }
+        );
+
+    // Nobody confirms the end of a log for a replica.
+    [Fact]
+    public void A_registry_that_relies_on_a_replaced_leader_is_found() =>
+        AssertFound(
+            "a registry denies the id",
+            ([Both, Both, Both], OutageKind.CutOffBrokers),
+            new MessageLie(ApiKey.ListOffsets) { Asked = static request => ((ListOffsetsRequest)request).ReplicaId = 0 }
+        );
+
+    [Fact]
+    public void A_status_that_does_not_ask_the_brokers_for_each_other_is_found() =>
+        AssertFound(
+            "with a healthy status",
+            ([Both, Both, Both], OutageKind.ClosedListener),
+            new MessageLie(ApiKey.DescribeCluster)
+            {
+                Answered = static (_, response) => ((DescribeClusterResponse)response).UnknownTags = null,
+            }
+        );
+
+    // No seed is kept, because each change of a node's scheduling would shift it.
+    private static void AssertFound(string finding, (IReadOnlyList<string>, OutageKind) outage, MessageLie lie)
+    {
+        (ulong Seed, Exception Failure)? found = Seeds.PlayUntilFailure(1, 30, seed => OutageScenario.Play(seed, only: outage, lie: lie));
+        Assert.Contains(finding, found?.Failure.Message, StringComparison.Ordinal);
+    }
+}
