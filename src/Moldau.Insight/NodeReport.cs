@@ -37,8 +37,11 @@ public enum InsightParts
     /// <summary>The brokers that the node cannot reach. It asks them for this report, which can take seconds.</summary>
     Peers = 512,
 
+    /// <summary>What is decided about all partitions, whichever topics the reader may describe.</summary>
+    Survey = 1024,
+
     /// <summary>Everything that the node knows without asking others.</summary>
-    All = Events | Clients | Partitions | Gauges | Metrics | Tier | Integrity | Settings | Outlook,
+    All = Events | Clients | Partitions | Gauges | Metrics | Tier | Integrity | Settings | Outlook | Survey,
 }
 
 /// <summary>Represents a broker that another one cannot reach on the listener between brokers.</summary>
@@ -90,6 +93,9 @@ public sealed record NodeReport
 
     /// <summary>Gets or sets the brokers that the node cannot reach; null if they were not asked for, or its release reports none.</summary>
     public IReadOnlyList<UnreachedBroker>? Unreached { get; set; }
+
+    /// <summary>Gets or sets the facts about all partitions; null if they were not asked for, or the release of the node reports none.</summary>
+    public SurveyReport? Survey { get; set; }
 
     /// <summary>Gets or sets the delays, which every report has; null if the node does not take part in demotion.</summary>
     public IReadOnlyList<DelayReport>? Delays { get; set; }

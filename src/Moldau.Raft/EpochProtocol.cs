@@ -33,6 +33,7 @@ internal sealed class EpochProtocol(Quorum quorum, LeaderDiscovery discovery)
 
     public bool HandleAnswer(int voterId, RaftBeginEpochResponse response)
     {
+        (quorum.Role as LeaderRole)?.Change?.Confirmation?.Answered(voterId, response.Error);
         if (discovery.TryHandle(response) is { } handled)
             return handled;
         if (response.Error != ErrorCode.None)

@@ -7,7 +7,8 @@ namespace Moldau.Raft;
 /// <summary>
 /// The leader's side of changes of the voter set and of kraft.version (KIP-853). A change that is allowed (<see cref="VoterChangeRules"/>)
 /// is appended, applies from then on, and is complete when it is committed by a majority of the new set. Before a voter is added or
-/// updated, the leader asks it at its endpoint for the versions that it supports.
+/// updated, the leader asks it at its endpoint for the versions that it supports. Before one is added or removed, a majority of the new
+/// set has to be confirmed (<see cref="VoterConfirmation"/>).
 /// </summary>
 internal sealed class LeaderVoterChanges(Quorum quorum, LeaderFetches fetches)
 {
@@ -26,7 +27,7 @@ internal sealed class LeaderVoterChanges(Quorum quorum, LeaderFetches fetches)
     /// <summary>Handles the versions of the voter that is being added or updated.</summary>
     public bool HandleAnswer(int nodeId, RaftVersionsResponse response)
     {
-        if (quorum.Role is not LeaderRole { Change: { IsProposed: false } change } leader || Asked(change)?.Id != nodeId)
+        if (quorum.Role is not LeaderRole { Change: { } change } leader || Asked(change)?.Id != nodeId)
             return true;
         if (response.Error != ErrorCode.None)
         {
@@ -53,8 +54,12 @@ internal sealed class LeaderVoterChanges(Quorum quorum, LeaderFetches fetches)
         }
         else if (change.Request is RaftAddVoterRequest && !VoterChangeRules.IsCaughtUp(voter.Key, leader, quorum.NowMs))
             Fail(leader, VoterChangeRules.Lagging(voter.Key));
-        else if (change.Request is RaftAddVoterRequest)
-            Propose(change, new VotersChange(quorum.Voters.Current.With(voter)));
+        else if (change.Request is RaftAddVoterRequest add)
+            change.Confirmation = new(quorum.Voters.Current.With(voter), quorum.NowMs, quorum.Log.EndOffset)
+            {
+                Added = voter,
+                IsAutoJoin = !add.AckWhenCommitted,
+            };
         else if (quorum.Voters.KRaftVersion > 0)
             Propose(change, new VotersChange(quorum.Voters.Current.WithUpdated(voter)));
         else
@@ -70,7 +75,7 @@ internal sealed class LeaderVoterChanges(Quorum quorum, LeaderFetches fetches)
     /// <summary>Called when a request to a node has failed.</summary>
     public void Unanswered(int nodeId)
     {
-        if (quorum.Role is LeaderRole { Change: { IsProposed: false } change } leader && Asked(change) is { } voter && voter.Id == nodeId)
+        if (quorum.Role is LeaderRole { Change: { } change } leader && Asked(change) is { } voter && voter.Id == nodeId)
             Fail(
                 leader,
                 new VoterChangeRefusal(ErrorCode.RequestTimedOut, $"Aborted voter change for {voter.Key} since it cannot be reached")
@@ -90,15 +95,18 @@ internal sealed class LeaderVoterChanges(Quorum quorum, LeaderFetches fetches)
     }
 
     /// <summary>
-    /// Completes a committed change, answers one that takes too long, and lets a leader resign that is not a voter any more.
+    /// Proposes a confirmed change, completes a committed one, answers one that takes too long, and lets a leader resign that is not a
+    /// voter any more.
     /// </summary>
-    public void Poll()
+    public void Poll(Schedule schedule)
     {
         if (quorum.Role is not LeaderRole leader)
             return;
         if (leader.Change is { } change)
         {
-            if (change.Offset >= 0 && leader.HighWatermark > change.Offset)
+            if (change.Confirmation is { } confirmation)
+                Confirm(leader, change, confirmation, schedule);
+            else if (change.Offset >= 0 && leader.HighWatermark > change.Offset)
                 Complete(leader);
             else if (change.DeadlineMs <= quorum.NowMs)
                 Expire(leader, change);
@@ -114,7 +122,7 @@ internal sealed class LeaderVoterChanges(Quorum quorum, LeaderFetches fetches)
         switch (change.Request)
         {
             case RaftRemoveVoterRequest remove:
-                Propose(change, new VotersChange(quorum.Voters.Current.Without(remove.Voter.Id)));
+                change.Confirmation = new(quorum.Voters.Current.Without(remove.Voter.Id), quorum.NowMs, quorum.Log.EndOffset);
                 break;
             case RaftUpgradeRequest upgrade:
                 Propose(
@@ -129,9 +137,33 @@ internal sealed class LeaderVoterChanges(Quorum quorum, LeaderFetches fetches)
         }
     }
 
+    private void Confirm(LeaderRole leader, VoterChange change, VoterConfirmation confirmation, Schedule schedule)
+    {
+        List<VoterNode> missing = confirmation.Missing(leader, quorum.Local);
+        if (confirmation.Suffices(missing))
+            Propose(change, new VotersChange(confirmation.Next));
+        else if (VoterChangeRules.CheckEndpoint(confirmation) is { } wrong)
+            Fail(leader, wrong);
+        else if (change.DeadlineMs <= quorum.NowMs)
+            Fail(leader, VoterChangeRules.Unconfirmed(confirmation, missing));
+        else
+        {
+            foreach (VoterNode voter in missing.Where(voter => confirmation.AnswerOf(voter.Id) != ErrorCode.None))
+            {
+                if (quorum.Requests.CanSend(voter.Id, quorum.NowMs))
+                {
+                    quorum.Send(voter, new RaftBeginEpochRequest(voter.Key, quorum.Local.Id, quorum.Epoch, quorum.Options.LocalEndpoints));
+                    confirmation.Asked(voter.Id);
+                }
+
+                schedule.NoLaterThan(quorum.Requests.ReadyAt(voter.Id));
+            }
+        }
+    }
+
     private void Propose(VoterChange change, params ImmutableArray<ControlRecord> records)
     {
-        change.IsProposed = true;
+        (change.Confirmation, change.IsProposed, change.DeadlineMs) = (null, true, quorum.NowMs + quorum.Options.RequestTimeoutMs);
         quorum.Effects.Add(new ProposeControlBatch(quorum.Epoch, records));
     }
 
@@ -139,7 +171,8 @@ internal sealed class LeaderVoterChanges(Quorum quorum, LeaderFetches fetches)
     // them.
     private void Expire(LeaderRole leader, VoterChange change)
     {
-        Answer(change, new VoterChangeRefusal(ErrorCode.RequestTimedOut));
+        string? outlook = change.IsProposed ? "The change is not committed yet, and may still take effect" : null;
+        Answer(change, new VoterChangeRefusal(ErrorCode.RequestTimedOut, outlook));
         if (change.IsProposed && change.Offset < 0)
             change.DeadlineMs = long.MaxValue;
         else
@@ -170,11 +203,13 @@ internal sealed class LeaderVoterChanges(Quorum quorum, LeaderFetches fetches)
             _ => false,
         };
 
+    // The voter whose versions the change waits for.
     private static VoterNode? Asked(VoterChange change) =>
-        change.Request switch
+        change switch
         {
-            RaftAddVoterRequest add => add.Voter,
-            RaftUpdateVoterRequest update => update.Voter,
+            { IsProposed: true } or { Confirmation: not null } => null,
+            { Request: RaftAddVoterRequest add } => add.Voter,
+            { Request: RaftUpdateVoterRequest update } => update.Voter,
             _ => null,
         };
 

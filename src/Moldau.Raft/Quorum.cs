@@ -117,7 +117,9 @@ internal sealed class Quorum
     /// when the removal is committed.
     /// </summary>
     public bool IsElectable =>
-        !Losses.Any && ((IsVoter && !IsNewcomer) || (Voters.CurrentOffset >= HighWatermark && Voters.Previous?.Contains(Local) == true));
+        Options.CanLead
+        && !Losses.Any
+        && ((IsVoter && !IsNewcomer) || (Voters.CurrentOffset >= HighWatermark && Voters.Previous?.Contains(Local) == true));
 
     // The records that its lost disk may have had would be missing in every log that it could offer. A voter set with directory ids does
     // not contain a new disk.

@@ -368,7 +368,7 @@ public sealed class RaftCore
                 quorum.BecomeProspective();
             votes.Poll(schedule);
             epochs.Poll(schedule);
-            voterChanges.Poll();
+            voterChanges.Poll(schedule);
             leaderFetches.Poll(schedule);
             leaderReads.Poll(schedule);
             followerFetches.Poll(schedule);

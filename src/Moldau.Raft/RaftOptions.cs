@@ -12,6 +12,12 @@ public sealed record RaftOptions
     public IReadOnlyList<VoterEndpoint> LocalEndpoints { get; init; } = [];
 
     /// <summary>
+    /// Gets whether this node has a controller. One without does not stand for election, even if the leader of another release has made it
+    /// a voter.
+    /// </summary>
+    public bool CanLead { get; init; } = true;
+
+    /// <summary>
     /// Gets <c>controller.quorum.bootstrap.servers</c>: addresses at which a replica asks for the leader, besides the voters that it knows.
     /// </summary>
     public IReadOnlyList<VoterEndpoint> BootstrapServers { get; init; } = [];

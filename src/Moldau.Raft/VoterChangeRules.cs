@@ -9,7 +9,7 @@ internal readonly record struct VoterChangeRefusal(ErrorCode Error, string? Mess
 /// <summary>
 /// Decides whether a leader can start a change of the voter set. Two voter sets have overlapping majorities only if they differ in one
 /// voter. So there is one change at a time, and only after the previous set is committed and a record of the leader's own epoch shows that
-/// no other leader can commit another set (KIP-853). Codes and messages are those of Kafka.
+/// no other leader can commit another set (KIP-853). Codes and messages are those of Kafka, where it has the rule.
 /// </summary>
 internal static class VoterChangeRules
 {
@@ -51,6 +51,37 @@ internal static class VoterChangeRules
     /// <summary>Returns the refusal of a voter that is behind.</summary>
     public static VoterChangeRefusal Lagging(ReplicaKey voter) =>
         new(ErrorCode.RequestTimedOut, $"Aborted add voter operation for {voter} since it is lagging behind");
+
+    /// <summary>Returns the refusal of a new voter at whose endpoint something else answers; null if that has not happened.</summary>
+    public static VoterChangeRefusal? CheckEndpoint(VoterConfirmation confirmation)
+    {
+        if (confirmation.Added is not { } voter)
+            return null;
+        string endpoints = string.Join(", ", voter.Endpoints.Select(static each => $"{each.Host}:{each.Port}"));
+        return confirmation.AnswerOf(voter.Id) switch
+        {
+            ErrorCode.UnsupportedVersion => new VoterChangeRefusal(
+                ErrorCode.InvalidRequest,
+                $"{endpoints} is not a controller listener. A voter needs controller in its process.roles"
+            ),
+            ErrorCode.InvalidVoterKey => new VoterChangeRefusal(
+                ErrorCode.InvalidRequest,
+                $"The controller at {endpoints} is not node {voter.Id} with the directory {voter.Key.DirectoryId}"
+            ),
+            _ => null,
+        };
+    }
+
+    /// <summary>Returns the refusal of a change for which too few voters were confirmed in time.</summary>
+    public static VoterChangeRefusal Unconfirmed(VoterConfirmation confirmation, List<VoterNode> missing) =>
+        confirmation.Added is { } added && missing.Contains(added)
+            ? new(ErrorCode.InvalidRequest, $"Nothing was changed: node {added.Id} does not answer the leader, or is behind it")
+            : new(
+                ErrorCode.InvalidRequest,
+                $"Nothing was changed: the voters {string.Join(", ", confirmation.Next.Nodes.Select(static each => each.Id))} would have no "
+                    + $"majority, because these do not answer the leader or are behind it: {string.Join(", ", missing.Select(static each => each.Id))}. "
+                    + "Start them first or, if they are lost, remove them"
+            );
 
     private static VoterChangeRefusal? CheckContent(RaftVoterChangeRequest request, RaftOptions options)
     {

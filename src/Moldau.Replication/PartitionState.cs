@@ -284,6 +284,9 @@ public sealed class PartitionState
     /// </summary>
     public bool HasCommittedEpochStart => !IsLeader || HighWatermark >= EpochStart;
 
+    /// <summary>Returns whether this node leads, and a follower has lately fetched all that it had.</summary>
+    public bool KeepsUp(BrokerId follower, long nowMs, long withinMs) => inSync.Find(follower)?.LastCaughtUpMs >= nowMs - withinMs;
+
     /// <summary>Returns the lowest log start of the live replicas.</summary>
     public Offset LowestLogStart(Offset ownLogStart) => inSync.LowestLogStart(ownLogStart);
 

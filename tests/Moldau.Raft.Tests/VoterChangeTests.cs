@@ -6,6 +6,7 @@ namespace Moldau.Raft.Tests;
 public sealed class VoterChangeTests
 {
     private static readonly RaftVersionsResponse Versions = new(ErrorCode.None, 0, 1);
+    private static readonly RaftBeginEpochResponse Accepted = new(ErrorCode.None, 1, 1);
 
     private static RaftAddVoterRequest Add(int id, bool ackWhenCommitted = true) =>
         new(Script.Voter(id) with { MaxKRaftVersion = 0 }, ackWhenCommitted);
@@ -28,6 +29,61 @@ public sealed class VoterChangeTests
         return script;
     }
 
+    /// <summary>Lets voters that the leader has asked accept its epoch, and fetch. Returns the effects.</summary>
+    private static List<RaftEffect> Confirm(Script script, params int[] voters) =>
+        [
+            .. voters.SelectMany(id =>
+                script.Answer(id, Accepted).Concat(script.Receive(Script.Fetch(id, script.Core.Log.EndOffset, 1, maxWaitMs: 0), token: 9))
+            ),
+        ];
+
+    private static void AssertRefused(Script script, IReadOnlyList<RaftEffect> effects, string reason)
+    {
+        Assert.Empty(effects.OfType<ProposeControlBatch>());
+        Assert.Equal(ErrorCode.InvalidRequest, AnswerTo(effects)?.Error);
+        Assert.Contains(reason, AnswerTo(effects)!.Message);
+        Assert.Equal((RaftRole.Leader, Script.Voters(3)), (script.Core.Role, script.Core.Voters.Current));
+    }
+
+    [Theory]
+    [InlineData(false, null)]
+    [InlineData(false, 3L)]
+    [InlineData(true, null)]
+    [InlineData(true, 2L)]
+    public void A_voter_is_not_removed_unless_the_others_answer_and_fetch_from_now_on(bool answers, long? fetched)
+    {
+        // Voter 2 has fetched a moment ago.
+        Script script = Ready();
+        script.After(1);
+        List<RaftEffect> effects = [.. script.Receive(new RaftRemoveVoterRequest(Script.Key(3)))];
+        if (answers)
+            effects.AddRange(script.Answer(2, Accepted));
+        if (fetched is { } offset)
+            effects.AddRange(script.Receive(Script.Fetch(2, offset, 1, maxWaitMs: 0), token: 9));
+        effects.AddRange(script.After(2000));
+        AssertRefused(script, effects, "behind it: 2.");
+    }
+
+    [Theory]
+    [InlineData(ErrorCode.UnsupportedVersion, "not a controller listener")]
+    [InlineData(ErrorCode.InvalidVoterKey, "is not node 4")]
+    public void A_node_is_not_added_if_a_broker_or_another_controller_answers_at_its_endpoint(ErrorCode answer, string reason)
+    {
+        Script script = Ready();
+        script.Receive(Add(4));
+        script.Answer(4, Versions);
+        Assert.Empty(Confirm(script, 2, 3).OfType<ProposeControlBatch>());
+        AssertRefused(script, script.Answer(4, new RaftBeginEpochResponse(answer, -1, 1)), reason);
+    }
+
+    [Fact]
+    public void A_voter_without_a_controller_does_not_stand_for_election()
+    {
+        Script script = Script.Of(3, options: new RaftOptions { Local = Script.Key(1), CanLead = false });
+        script.Start();
+        Assert.DoesNotContain(script.After(60_000).OfType<SendRequest>(), static sent => sent.Request is RaftVoteRequest);
+    }
+
     [Fact]
     public void A_voter_is_added_after_it_has_reported_its_versions()
     {
@@ -35,7 +91,8 @@ public sealed class VoterChangeTests
         SendRequest asked = Assert.Single(script.Receive(Add(4)).OfType<SendRequest>());
         Assert.Equal((4, 9004), (asked.To.Id, asked.To.Endpoints[0].Port));
         Assert.IsType<RaftVersionsRequest>(asked.Request);
-        script.AppendProposed(script.Answer(4, Versions));
+        script.Answer(4, Versions);
+        script.AppendProposed(Confirm(script, 2, 4));
         Assert.Equal([1, 2, 3, 4], script.Core.Voters.Current.Nodes.Select(voter => voter.Id));
         Assert.Equal(Script.Voter(4), script.Core.Voters.Current.Find(4));
 
@@ -52,7 +109,11 @@ public sealed class VoterChangeTests
     {
         Script script = Ready();
         script.Receive(Add(4, ackWhenCommitted: false));
-        Assert.Equal(ErrorCode.None, AnswerTo(script.AppendProposed(script.Answer(4, Versions)))?.Error);
+        script.After(1);
+        script.Answer(4, Versions);
+        Confirm(script, 2);
+        // It does not fetch while it waits for the response.
+        Assert.Equal(ErrorCode.None, AnswerTo(script.AppendProposed(script.Answer(4, Accepted)))?.Error);
         Assert.Equal(ErrorCode.RequestTimedOut, script.Ask<RaftVoterChangeResponse>(new RaftRemoveVoterRequest(Script.Key(3))).Error);
     }
 
@@ -60,7 +121,8 @@ public sealed class VoterChangeTests
     public void Only_one_change_is_made_at_a_time_and_the_next_one_waits_for_its_commit()
     {
         Script script = Ready();
-        script.AppendProposed(script.Receive(new RaftRemoveVoterRequest(Script.Key(3))));
+        script.Receive(new RaftRemoveVoterRequest(Script.Key(3)));
+        script.AppendProposed(Confirm(script, 2));
         Assert.Equal(ErrorCode.RequestTimedOut, script.Ask<RaftVoterChangeResponse>(Add(4)).Error);
 
         // The request expires, but the change is in the log.
@@ -75,8 +137,8 @@ public sealed class VoterChangeTests
     public void A_proposed_change_blocks_the_next_one_until_it_is_appended()
     {
         Script script = Ready();
-        IReadOnlyList<RaftEffect> proposed = script.Receive(new RaftRemoveVoterRequest(Script.Key(3)));
-        script.Receive(Script.Fetch(2, 3, 1, maxWaitMs: 0));
+        script.Receive(new RaftRemoveVoterRequest(Script.Key(3)));
+        IReadOnlyList<RaftEffect> proposed = Confirm(script, 2);
         Assert.Equal(ErrorCode.RequestTimedOut, AnswerTo(script.After(2500))?.Error);
         Assert.Contains("previous voter change", script.Ask<RaftVoterChangeResponse>(new RaftRemoveVoterRequest(Script.Key(2))).Message);
         script.AppendProposed(proposed);
@@ -133,7 +195,8 @@ public sealed class VoterChangeTests
     public void A_removed_leader_commits_without_its_own_vote_resigns_and_names_successors()
     {
         Script script = Ready();
-        script.AppendProposed(script.Receive(new RaftRemoveVoterRequest(Script.Key(1))));
+        script.Receive(new RaftRemoveVoterRequest(Script.Key(1)));
+        script.AppendProposed(Confirm(script, 2, 3));
         script.Flush();
         script.Receive(Script.Fetch(3, 4, 1, maxWaitMs: 0), token: 8);
         Assert.Equal((RaftRole.Leader, 3L), (script.Core.Role, script.Core.HighWatermark));
@@ -155,7 +218,8 @@ public sealed class VoterChangeTests
         script.After(100_000);
         script.Receive(Script.Fetch(2, 3, 1, maxWaitMs: 0));
         script.Receive(Add(2));
-        IReadOnlyList<RaftEffect> effects = script.AppendProposed(script.Answer(2, Versions));
+        script.Answer(2, Versions);
+        script.AppendProposed(Confirm(script, 2));
         script.After(2999);
         Assert.Equal(RaftRole.Leader, script.Core.Role);
         script.After(1);

@@ -148,6 +148,7 @@ internal static class Replay
             ["transactions"] = TransactionScenario.Play,
             ["upkeep"] = UpkeepScenario.Play,
             ["volumes"] = Backups.VolumeScenario.Play,
+            ["voters"] = static (seed, lines) => Voters.VoterScenario.Play(seed, lines).Hash,
         };
         foreach (Lie lie in NodeLies.All)
             Add("node", lie, (seed, lines) => NodeScenario.Play(seed, lie, lines));

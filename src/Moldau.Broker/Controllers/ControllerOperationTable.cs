@@ -52,7 +52,9 @@ internal static class ControllerOperationTable
             static (core, _, request) => ControllerResult<ListPartitionReassignmentsResponse>.Of(core.ListPartitionReassignments(request))
         ),
         ForClients<UpdateFeaturesRequest, UpdateFeaturesResponse>(static (core, context, request) => core.UpdateFeatures(context, request)),
-        ForClients<UnregisterBrokerRequest, UnregisterBrokerResponse>(static (core, _, request) => core.UnregisterBroker(request)),
+        ForClients<UnregisterBrokerRequest, UnregisterBrokerResponse>(
+            static (core, context, request) => core.UnregisterBroker(context, request)
+        ),
         ForClients<UnregisterControllerRequest, UnregisterControllerResponse>(
             static (core, _, request) => core.UnregisterController(request)
         ),

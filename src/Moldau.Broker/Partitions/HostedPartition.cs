@@ -247,6 +247,13 @@ internal sealed class HostedPartition : IPartition
         }
     }
 
+    /// <inheritdoc cref="PartitionState.KeepsUp"/>
+    public bool KeepsUp(int follower, long withinMs)
+    {
+        lock (gate)
+            return state.KeepsUp(new BrokerId(follower), NowMs, withinMs);
+    }
+
     public bool IsInSync(int broker)
     {
         lock (gate)

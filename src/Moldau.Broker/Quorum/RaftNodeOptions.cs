@@ -34,6 +34,9 @@ public sealed record RaftNodeOptions
     /// </summary>
     public IReadOnlyList<VoterEndpoint> BootstrapServers { get; init; } = [];
 
+    /// <inheritdoc cref="RaftOptions.CanLead"/>
+    public bool CanLead { get; init; } = true;
+
     /// <summary>Gets <c>controller.quorum.auto.join.enable</c>.</summary>
     public bool AutoJoin { get; init; }
 
@@ -101,6 +104,7 @@ public sealed record RaftNodeOptions
             Local = new ReplicaKey(NodeId, DirectoryId),
             LocalEndpoints = Endpoints,
             BootstrapServers = BootstrapServers,
+            CanLead = CanLead,
             AutoJoin = AutoJoin,
             RepeatsDirectoryIds = true,
             JoinsCluster = Membership == ClusterMembership.Joining,

@@ -1,3 +1,4 @@
+using System.Text;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -8,6 +9,7 @@ namespace Moldau.Client.Admin;
 /// <summary>Manages access control entries. See <see cref="AdminClient"/>.</summary>
 public sealed class AclAdmin
 {
+    private const short FirstMetadataWithTags = 9;
     private const int TopicsPerRequest = 1000;
 
     private readonly AdminRequests requests;
@@ -226,6 +228,26 @@ public sealed class AclAdmin
         ThrowIfFailed(response.ErrorCode, response.ErrorMessage, "access control entries");
         return response;
     }
+
+    /// <summary>Has a broker of Moldau record in its audit log whether the client's own user may do what it has asked of a service.</summary>
+    /// <param name="operation">The operation that the request needs.</param>
+    /// <param name="topics">The topics on which it needs it; none for the cluster.</param>
+    /// <param name="what">The request to the service.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    internal Task AuditAsync(AclOperation operation, string[] topics, string what, CancellationToken cancellation) =>
+        requests.AnyAsync(
+            "the audit log",
+            ApiKey.Metadata,
+            version =>
+            {
+                MetadataRequest request = OperationsRequest(topics);
+                if (version >= FirstMetadataWithTags)
+                    request.UnknownTags = [OwnTags.Metadata.Audit.With([(byte)operation, .. Encoding.UTF8.GetBytes(what)])];
+                return request;
+            },
+            static response => (ErrorCode)response.ErrorCode,
+            cancellation
+        );
 
     private static MetadataRequest OperationsRequest(string[] topics)
     {

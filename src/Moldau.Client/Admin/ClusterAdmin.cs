@@ -107,7 +107,7 @@ public sealed class ClusterAdmin
         );
 
     /// <summary>Removes a broker that was shut down for good from the cluster (UnregisterBroker).</summary>
-    /// <exception cref="KafkaException">The broker is not registered.</exception>
+    /// <exception cref="KafkaException">The broker is not registered or, with Moldau's controller, is running.</exception>
     public async Task UnregisterBrokerAsync(int broker, CancellationToken cancellation = default)
     {
         UnregisterBrokerResponse response = await requests.AnyAsync(

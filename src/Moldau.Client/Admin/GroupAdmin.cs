@@ -159,6 +159,10 @@ public sealed class GroupAdmin
         CancellationToken cancellation = default
     ) => offsets.FetchAsync(group, partitions, cancellation);
 
+    /// <summary>Returns all committed offsets of a group, and calls an action if a broker of Moldau has left out topics for lack of an ACL.</summary>
+    internal Task<IReadOnlyList<CommittedOffset>> AllOffsetsAsync(string group, Action hidesTopics, CancellationToken cancellation) =>
+        offsets.FetchAsync(group, null, cancellation, hidesTopics: hidesTopics);
+
     /// <summary>
     /// Returns the committed offsets of a group when no open transaction has offsets for the partitions (OffsetFetch, KIP-447). The new
     /// owner of a partition continues there: the last transaction of its predecessor has ended. Needs brokers from Kafka 2.5 on.

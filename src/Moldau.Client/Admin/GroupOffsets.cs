@@ -20,12 +20,14 @@ internal sealed class GroupOffsets(AdminRequests requests)
     /// <param name="requireStable">Whether offsets of open transactions make a partition unstable (KIP-447).</param>
     /// <param name="topicIds">The ids of all topics, so that the offsets of an earlier topic with the same name are not returned; null if one
     /// of them is unknown.</param>
+    /// <param name="hidesTopics">Called if a broker of Moldau has left out topics that the user may not describe.</param>
     public async Task<IReadOnlyList<CommittedOffset>> FetchAsync(
         string group,
         IReadOnlyCollection<TopicPartition>? partitions,
         CancellationToken cancellation,
         bool requireStable = false,
-        IReadOnlyDictionary<string, Uuid>? topicIds = null
+        IReadOnlyDictionary<string, Uuid>? topicIds = null,
+        Action? hidesTopics = null
     )
     {
         OffsetFetchResponse response = await requests.CoordinatorAsync(
@@ -33,10 +35,18 @@ internal sealed class GroupOffsets(AdminRequests requests)
             CoordinatorKey.Group(group),
             ApiKey.OffsetFetch,
             topicIds is null ? LastByName : short.MaxValue,
-            version => FetchRequest(group, partitions, version, requireStable, topicIds),
+            version =>
+            {
+                OffsetFetchRequest request = FetchRequest(group, partitions, version, requireStable, topicIds);
+                if (hidesTopics is not null && version >= FirstFetchOfGroups)
+                    request.UnknownTags = [OwnTags.Offsets.HiddenTopics.With([])];
+                return request;
+            },
             FetchError,
             cancellation
         );
+        if (OwnTags.Offsets.HiddenTopics.In(response.UnknownTags) is not null)
+            hidesTopics?.Invoke();
         List<CommittedOffset> found = [];
         foreach (OffsetFetchResponse.OffsetFetchResponseTopic topic in response.Topics)
         {

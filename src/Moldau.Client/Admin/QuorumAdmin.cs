@@ -118,22 +118,32 @@ public sealed class QuorumAdmin
     /// <param name="id">The node id.</param>
     /// <param name="directory">The id of the directory with the metadata log of the node.</param>
     /// <param name="cancellation">Stops waiting.</param>
-    /// <exception cref="KafkaException">The node is not a voter or is the last one, or the quorum has a static list of voters.</exception>
+    /// <exception cref="KafkaException">The node is not a voter or is the last one, the other voters would have no majority, or the quorum
+    /// has a static list of voters.</exception>
     public async Task RemoveVoterAsync(int id, Uuid directory, CancellationToken cancellation = default)
     {
+        int attempts = 0;
         RemoveRaftVoterResponse response = await requests.AnyAsync(
             $"voter {id}",
             ApiKey.RemoveRaftVoter,
-            _ => new RemoveRaftVoterRequest
+            _ =>
             {
-                ClusterId = null,
-                VoterId = id,
-                VoterDirectoryId = directory,
+                attempts++;
+                return new RemoveRaftVoterRequest
+                {
+                    ClusterId = null,
+                    VoterId = id,
+                    VoterDirectoryId = directory,
+                };
             },
             static response => AdminRequests.Retriable(response.ErrorCode),
             cancellation
         );
-        if (response.ErrorCode != 0)
+        if (response.ErrorCode == 0)
+            return;
+        // An attempt without a response may have removed the voter.
+        bool mayBeRemoved = (ErrorCode)response.ErrorCode == ErrorCode.VoterNotFound && attempts > 1;
+        if (!mayBeRemoved || (await DescribeAsync(cancellation)).Voters.Any(voter => voter.Id == id))
             throw KafkaException.Of((ErrorCode)response.ErrorCode, $"voter {id}", response.ErrorMessage);
     }
 

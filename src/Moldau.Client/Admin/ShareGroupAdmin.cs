@@ -40,20 +40,37 @@ public sealed class ShareGroupAdmin
     /// <param name="partitions">The partitions; null for all partitions with an offset.</param>
     /// <param name="cancellation">Stops waiting.</param>
     /// <exception cref="KafkaException">The group does not exist or is not a share group.</exception>
-    public async Task<IReadOnlyList<ShareGroupOffset>> OffsetsAsync(
+    public Task<IReadOnlyList<ShareGroupOffset>> OffsetsAsync(
         string group,
         IReadOnlyCollection<TopicPartition>? partitions = null,
         CancellationToken cancellation = default
+    ) => FetchAsync(group, DescribeRequest(group, partitions), null, cancellation);
+
+    /// <inheritdoc cref="GroupAdmin.AllOffsetsAsync"/>
+    internal Task<IReadOnlyList<ShareGroupOffset>> AllOffsetsAsync(string group, Action hidesTopics, CancellationToken cancellation)
+    {
+        DescribeShareGroupOffsetsRequest request = DescribeRequest(group, null);
+        request.UnknownTags = [OwnTags.Offsets.HiddenTopics.With([])];
+        return FetchAsync(group, request, hidesTopics, cancellation);
+    }
+
+    private async Task<IReadOnlyList<ShareGroupOffset>> FetchAsync(
+        string group,
+        DescribeShareGroupOffsetsRequest request,
+        Action? hidesTopics,
+        CancellationToken cancellation
     )
     {
         DescribeShareGroupOffsetsResponse response = await requests.CoordinatorAsync(
             $"offsets of share group '{group}'",
             CoordinatorKey.Group(group),
             ApiKey.DescribeShareGroupOffsets,
-            _ => DescribeRequest(group, partitions),
+            _ => request,
             static response => response.Groups.Count == 1 ? (ErrorCode)response.Groups[0].ErrorCode : ErrorCode.UnknownServerError,
             cancellation
         );
+        if (OwnTags.Offsets.HiddenTopics.In(response.UnknownTags) is not null)
+            hidesTopics?.Invoke();
         return
         [
             .. from topic in response.Groups[0].Topics

@@ -20,6 +20,9 @@ public sealed record TierReport
     /// </summary>
     public long? ReachedCopyQuota { get; set; }
 
+    /// <summary>Gets or sets whether copies have waited for a quota that the reader may not see.</summary>
+    public bool HidesCopyQuota { get; set; }
+
     /// <summary>Gets or sets the size of the cache of cold reads on the disk.</summary>
     public long CacheBytes { get; set; }
 }

@@ -100,17 +100,19 @@ internal sealed class ClusterControl(
     }
 
     /// <summary>Handles UnregisterBroker (key 64), which removes a broker permanently.</summary>
-    /// <remarks>Errors: BROKER_ID_NOT_REGISTERED.</remarks>
-    internal ControllerResult<UnregisterBrokerResponse> Unregister(UnregisterBrokerRequest request)
+    /// <remarks>
+    /// Errors: BROKER_ID_NOT_REGISTERED; unlike in Kafka, INVALID_REQUEST for a broker that runs, which could not serve its partitions
+    /// until it is restarted.
+    /// </remarks>
+    internal ControllerResult<UnregisterBrokerResponse> Unregister(ControllerContext context, UnregisterBrokerRequest request)
     {
         if (state.Cluster.Broker(request.BrokerId) is not { } broker)
+            return RefuseUnregistration(ErrorCode.BrokerIdNotRegistered, $"Broker ID {request.BrokerId} is not currently registered");
+        if (heartbeats.IsHeard(broker, context.NowMs))
         {
-            return ControllerResult<UnregisterBrokerResponse>.Of(
-                new UnregisterBrokerResponse
-                {
-                    ErrorCode = (short)ErrorCode.BrokerIdNotRegistered,
-                    ErrorMessage = $"Broker ID {request.BrokerId} is not currently registered",
-                }
+            return RefuseUnregistration(
+                ErrorCode.InvalidRequest,
+                $"Broker {broker.Id} is running: stop it first. If it has just failed, try again when its session has expired"
             );
         }
 
@@ -257,6 +259,9 @@ internal sealed class ClusterControl(
             && (quorum.KRaftVersion == 0 || supported.ContainsKey(FeatureCatalog.KRaftVersion));
         return knowsAll ? ErrorCode.None : ErrorCode.UnsupportedVersion;
     }
+
+    private static ControllerResult<UnregisterBrokerResponse> RefuseUnregistration(ErrorCode error, string message) =>
+        ControllerResult<UnregisterBrokerResponse>.Of(new UnregisterBrokerResponse { ErrorCode = (short)error, ErrorMessage = message });
 
     private static ControllerResult<BrokerRegistrationResponse> Refuse(ErrorCode error) =>
         ControllerResult<BrokerRegistrationResponse>.Of(new BrokerRegistrationResponse { ErrorCode = (short)error });

@@ -243,8 +243,8 @@ public sealed class Controller
         state.Cluster.Broker(broker) is { } registration ? heartbeats.CutOffSinceMs(registration, nowMs) : null;
 
     /// <inheritdoc cref="ClusterControl.Unregister"/>
-    public ControllerResult<UnregisterBrokerResponse> UnregisterBroker(UnregisterBrokerRequest request) =>
-        HandleBounded(() => cluster.Unregister(request));
+    public ControllerResult<UnregisterBrokerResponse> UnregisterBroker(ControllerContext context, UnregisterBrokerRequest request) =>
+        HandleBounded(() => cluster.Unregister(context, request));
 
     /// <inheritdoc cref="ClusterControl.RegisterController"/>
     public ControllerResult<ControllerRegistrationResponse> RegisterController(ControllerRegistrationRequest request) =>

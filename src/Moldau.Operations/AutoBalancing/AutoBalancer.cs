@@ -113,6 +113,7 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
 
     private async Task<string?> ObstacleAsync(ClusterStatus status, bool isClaimed) =>
         status.Faults.Count > 0 ? "the cluster is not healthy"
+        : status.View.Hidden is { } hidden ? hidden.Message
         : cancelledAt is { } at && cluster.Time.GetElapsedTime(at) < PauseAfterCancellation
             ? $"for an hour after somebody has cancelled its moves. To end it for good, set {AutoBalanceOptions.EnableKey}=false"
         // The status does not tell if the controller has not listed the moves.

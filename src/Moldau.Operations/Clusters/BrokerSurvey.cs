@@ -35,6 +35,12 @@ internal sealed record BrokerSurvey(
     /// <summary>Gets the delays of the brokers that report them.</summary>
     public IReadOnlyDictionary<int, IReadOnlyList<DelayReport>> Delays { get; init; } = new Dictionary<int, IReadOnlyList<DelayReport>>();
 
+    /// <summary>Gets what the brokers that report it know about all partitions.</summary>
+    public IReadOnlyDictionary<int, SurveyReport> Reports { get; init; } = new Dictionary<int, SurveyReport>();
+
+    /// <summary>Gets the number of topics that the user may not describe; null if no broker reports it.</summary>
+    public int? HiddenTopics => Reports.Values.Max(static each => (int?)each.HiddenTopics);
+
     /// <summary>Gets the messages of the failures that are refusals.</summary>
     public IReadOnlyDictionary<int, string> Refusals =>
         Failures.Where(static each => each.Value.IsRefusal).ToDictionary(static each => each.Key, static each => each.Value.Error.Message);
@@ -60,6 +66,9 @@ internal sealed record BrokerSurvey(
             Delays = answers
                 .Where(static each => each.Delays is not null)
                 .ToDictionary(static each => each.Broker, static each => each.Delays!),
+            Reports = answers
+                .Where(static each => each.Survey is not null)
+                .ToDictionary(static each => each.Broker, static each => each.Survey!),
             Settings = answers
                 .Where(static each => each.Settings is not null)
                 .ToDictionary(static each => each.Broker, static each => each.Settings!),
@@ -74,7 +83,7 @@ internal sealed record BrokerSurvey(
         {
             KafkaConnection connection = await session.Client.Cluster.BrokerAsync(broker.Id, LinkPurpose.Disks, session.Cancellation);
             DescribeClusterResponse found = await connection.SendAsync(
-                InsightTag.Ask(InsightParts.Integrity | InsightParts.Settings),
+                InsightTag.Ask(InsightParts.Integrity | InsightParts.Settings | InsightParts.Survey),
                 cancellation: session.Cancellation
             );
             NodeReport? report = InsightTag.ReportOf(found);
@@ -86,6 +95,7 @@ internal sealed record BrokerSurvey(
                 Integrity = report?.Integrity,
                 Settings = report?.Settings,
                 Delays = report?.Delays,
+                Survey = report?.Survey,
             };
         }
         catch (KafkaException e)
@@ -109,6 +119,9 @@ internal sealed record BrokerSurvey(
 
         /// <summary>Gets its cluster-wide settings; null if it does not report them.</summary>
         public SettingsReport? Settings { get; init; }
+
+        /// <summary>Gets what it knows about all partitions; null if it does not report that.</summary>
+        public SurveyReport? Survey { get; init; }
 
         /// <summary>Gets its delays; null if it does not report them.</summary>
         public IReadOnlyList<DelayReport>? Delays { get; init; }

@@ -3,13 +3,14 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Insight;
 using Moldau.Operations.Balancing;
+using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Clusters;
 
 /// <summary>Represents the brokers and partitions of a cluster, as its brokers describe them.</summary>
 /// <param name="Cluster">The brokers.</param>
-/// <param name="Topics">All topics.</param>
+/// <param name="Topics">All topics, unless <see cref="Hidden"/> says otherwise.</param>
 /// <param name="Directories">The log directories of each broker that answered.</param>
 /// <param name="Moving">The reassignments in progress.</param>
 internal sealed record ClusterView(
@@ -23,6 +24,12 @@ internal sealed record ClusterView(
     /// Gets why brokers could not be asked although they run, such as a wrong certificate; empty if each one has answered or is down.
     /// </summary>
     public IReadOnlyDictionary<int, string> Refusals { get; init; } = new Dictionary<int, string>();
+
+    /// <summary>Gets why <see cref="Topics"/> may be incomplete; null if the user sees all.</summary>
+    public KafkaException? Hidden { get; init; }
+
+    /// <summary>Gets what the brokers that report it know about all partitions.</summary>
+    public IReadOnlyDictionary<int, SurveyReport> Reports { get; init; } = new Dictionary<int, SurveyReport>();
 
     /// <summary>Gets the cluster-wide settings in which brokers differ.</summary>
     public IReadOnlyList<SettingDifference> Differences { get; init; } = [];
@@ -52,15 +59,18 @@ internal sealed record ClusterView(
         };
 
     /// <summary>Reads the state of the cluster.</summary>
-    /// <exception cref="KafkaException">The cluster has no controller, or no broker answers.</exception>
+    /// <exception cref="KafkaException">The cluster has no controller, no broker answers, or the user does not see all topics.</exception>
     public static async Task<ClusterView> ReadAsync(IClusterAccess session)
     {
         ClusterDescription cluster = await session.Admin.Cluster.DescribeAsync(session.Cancellation);
         (IReadOnlyList<TopicMetadata> topics, IReadOnlyDictionary<TopicPartition, PartitionReassignment> moving) =
             await OngoingReassignments.ReadAsync(session);
         BrokerSurvey brokers = await SurveyAsync(session, cluster);
+        if (await Visibility.OfTopicsAsync(session, brokers.HiddenTopics) is { } refusal)
+            throw refusal;
         return new ClusterView(cluster, topics, brokers.Directories, moving)
         {
+            Reports = brokers.Reports,
             Differences = await SettingComparison.ReadAsync(session, brokers),
             Delays = brokers.Delays,
         };

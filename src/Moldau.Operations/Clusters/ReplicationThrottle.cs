@@ -2,7 +2,9 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Balancing;
+using Moldau.Operations.Permissions;
 using Moldau.Protocol;
+using Moldau.Security;
 
 namespace Moldau.Operations.Clusters;
 
@@ -17,7 +19,6 @@ internal sealed class ReplicationThrottle(IClusterAccess session)
     // Longer lists make metadata records large. The limit then applies to all replicas of the topic that are not in sync.
     private const int ListedReplicas = 1000;
     private const string AllReplicas = "*";
-    private const int TopicsPerRequest = 500;
 
     // The keys that this instance has set. After short moves, brokers may not show them yet.
     private readonly Dictionary<ConfigResource, string[]> written = [];
@@ -34,18 +35,28 @@ internal sealed class ReplicationThrottle(IClusterAccess session)
         );
 
     /// <summary>
-    /// Returns the rates that limit the copies of topics, in words; none if their replicas are not limited. They may be those of another
-    /// tool, or of an interrupted command.
+    /// Returns the rates that limit the copies of topics, in words; none if their replicas are not limited, or the user may not see
+    /// that. They may be those of another tool, or of an interrupted command.
     /// </summary>
-    public async Task<IReadOnlyList<string>> DescribeAsync(IReadOnlyCollection<string> topics) =>
-        (await TopicLimitsAsync(topics)).Any(static topic => topic.Limits.Length > 0)
-            ?
-            [
-                .. from broker in await BrokerLimitsAsync()
-                from limit in broker.Limits
-                select $"{limit.Name}={limit.Value} of broker {broker.Resource.Name}",
-            ]
-            : [];
+    public async Task<IReadOnlyList<string>> DescribeAsync(IReadOnlyCollection<string> topics)
+    {
+        try
+        {
+            return (await TopicLimitsAsync(topics)).Any(static topic => topic.Limits.Length > 0)
+                ?
+                [
+                    .. from broker in await BrokerLimitsAsync()
+                    from limit in broker.Limits
+                    select $"{limit.Name}={limit.Value} of broker {broker.Resource.Name}",
+                ]
+                : [];
+        }
+        catch (KafkaException e) when (AccessErrors.IsRefusal(e.Code))
+        {
+            // Moves end without this knowledge too.
+            return [];
+        }
+    }
 
     /// <summary>Returns the different rates that brokers have, in bytes per second.</summary>
     public async Task<IReadOnlyList<string?>> RatesAsync() =>
@@ -63,6 +74,7 @@ internal sealed class ReplicationThrottle(IClusterAccess session)
 
     private async Task<IEnumerable<(ConfigResource Resource, ConfigEntry[] Limits)>> AllLimitsAsync()
     {
+        await Visibility.RequireTopicsAsync(session);
         string[] topics = [.. (await session.Admin.Topics.ListAsync(session.Cancellation)).Select(static topic => topic.Name)];
         return (await TopicLimitsAsync(topics)).Concat(await BrokerLimitsAsync());
     }
@@ -84,28 +96,14 @@ internal sealed class ReplicationThrottle(IClusterAccess session)
         }
     }
 
-    private async Task<IReadOnlyList<(ConfigResource Resource, ConfigEntry[] Limits)>> TopicLimitsAsync(IEnumerable<string> topics)
-    {
-        List<(ConfigResource, ConfigEntry[])> found = [];
-        foreach (string[] names in topics.Chunk(TopicsPerRequest))
-        {
-            foreach (
-                (string topic, IReadOnlyList<ConfigEntry> entries) in await session.Admin.Configs.DescribeTopicsAsync(
-                    names,
-                    [LeaderReplicas, FollowerReplicas],
-                    session.Cancellation
-                )
-            )
-                found.Add(
-                    (
-                        new ConfigResource(ConfigResourceType.Topic, topic),
-                        [.. entries.Where(static entry => entry.Source == ConfigSource.DynamicTopic)]
-                    )
-                );
-        }
-
-        return found;
-    }
+    private async Task<IReadOnlyList<(ConfigResource Resource, ConfigEntry[] Limits)>> TopicLimitsAsync(IEnumerable<string> topics) =>
+        [
+            .. from topic in await Visibility.RequireConfigsAsync(session, topics, [LeaderReplicas, FollowerReplicas])
+            select (
+                new ConfigResource(ConfigResourceType.Topic, topic.Key),
+                topic.Value.Where(static entry => entry.Source == ConfigSource.DynamicTopic).ToArray()
+            ),
+        ];
 
     private async Task<IReadOnlyList<(ConfigResource Resource, ConfigEntry[] Limits)>> BrokerLimitsAsync()
     {

@@ -57,7 +57,7 @@ internal static class NamePatterns
             if (found.Length == 0)
                 throw new Client.KafkaException(
                     ErrorCode.UnknownTopicOrPartition,
-                    $"no topic matches '{text}'; patterns leave out internal topics"
+                    $"no topic matches '{text}'; patterns leave out internal topics, and those on which this user lacks Describe"
                 );
             names.AddRange(found);
         }

@@ -33,16 +33,17 @@ internal sealed class GroupPositions
         return new GroupPositions(cluster, group, description.Type == ShareType);
     }
 
+    /// <summary>Returns the sentence about a group with offsets in topics that the user may not describe.</summary>
+    public static string ExplainHidden(string group) =>
+        $"group '{group}' has offsets in topics that this user may not describe: Describe on each of its topics is needed";
+
     /// <summary>Returns the offsets of all partitions that have one.</summary>
-    public async Task<IReadOnlyList<CommittedOffset>> ReadAsync() =>
-        IsShare
-            ?
-            [
-                .. (await cluster.Admin.ShareGroups.OffsetsAsync(group, cancellation: cluster.Cancellation)).Select(
-                    static each => new CommittedOffset(each.Partition, each.StartOffset, each.LeaderEpoch, Error: each.Error)
-                ),
-            ]
-            : await cluster.Admin.Groups.OffsetsAsync(group, cancellation: cluster.Cancellation);
+    /// <exception cref="KafkaException">The user may not describe all their topics. Only brokers of Moldau tell that.</exception>
+    public Task<IReadOnlyList<CommittedOffset>> ReadAsync() =>
+        ReadAsync(() => throw new KafkaException(ErrorCode.TopicAuthorizationFailed, ExplainHidden(group)));
+
+    /// <summary>Returns the offsets in the topics that the user may describe, for a caller that needs only some that it can name.</summary>
+    public Task<IReadOnlyList<CommittedOffset>> ReadVisibleAsync() => ReadAsync(static () => { });
 
     /// <summary>Sets offsets. The results have the error of each partition.</summary>
     public async Task<IReadOnlyList<CommittedOffset>> WriteAsync(List<CommittedOffset> offsets)
@@ -63,4 +64,14 @@ internal sealed class GroupPositions
             return [.. offsets.Select(static each => each with { Error = ErrorCode.NonEmptyGroup })];
         }
     }
+
+    private async Task<IReadOnlyList<CommittedOffset>> ReadAsync(Action hidesTopics) =>
+        IsShare
+            ?
+            [
+                .. (await cluster.Admin.ShareGroups.AllOffsetsAsync(group, hidesTopics, cluster.Cancellation)).Select(
+                    static each => new CommittedOffset(each.Partition, each.StartOffset, each.LeaderEpoch, Error: each.Error)
+                ),
+            ]
+            : await cluster.Admin.Groups.AllOffsetsAsync(group, hidesTopics, cluster.Cancellation);
 }

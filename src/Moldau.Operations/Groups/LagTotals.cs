@@ -25,12 +25,15 @@ internal static class LagTotals
     /// <summary>Returns the lag of each group in each topic for which it has offsets.</summary>
     /// <param name="session">The cluster.</param>
     /// <param name="groups">The groups. The permission to describe the cluster lists all, also those that the caller may not describe.</param>
-    /// <param name="forbidden">Gets the groups that the caller may not describe. They have no lag here.</param>
+    /// <param name="refused">
+    /// Gets the groups that the caller may not describe, which have no lag here, and those with topics that the caller may not describe,
+    /// whose lag is incomplete. The values are the errors.
+    /// </param>
     /// <param name="distanceMax">The number of offsets before the end beyond which no record is read.</param>
     public static async Task<List<GroupLag>> ReadAsync(
         IClusterAccess session,
         IReadOnlyList<GroupListing> groups,
-        ConcurrentBag<string>? forbidden = null,
+        ConcurrentDictionary<string, ErrorCode>? refused = null,
         long distanceMax = long.MaxValue
     )
     {
@@ -38,7 +41,7 @@ internal static class LagTotals
         // A group at a time would take a round trip for each; all at once would fill the coordinators' queues.
         foreach (GroupListing[] chunk in groups.Chunk(ParallelGroups))
         {
-            foreach (List<Position> found in await Task.WhenAll(chunk.Select(group => PositionsAsync(session, group, forbidden))))
+            foreach (List<Position> found in await Task.WhenAll(chunk.Select(group => PositionsAsync(session, group, refused))))
                 positions.AddRange(found);
         }
 
@@ -105,29 +108,37 @@ internal static class LagTotals
         };
     }
 
-    private static async Task<List<Position>> PositionsAsync(IClusterAccess session, GroupListing group, ConcurrentBag<string>? forbidden)
+    private static async Task<List<Position>> PositionsAsync(
+        IClusterAccess session,
+        GroupListing group,
+        ConcurrentDictionary<string, ErrorCode>? refused
+    )
     {
+        void HidesTopics() => refused?.TryAdd(group.Id, ErrorCode.TopicAuthorizationFailed);
+
         try
         {
-            return group.Type == GroupPositions.ShareType ? await ShareAsync(session, group.Id) : await CommittedAsync(session, group.Id);
+            return group.Type == GroupPositions.ShareType
+                ? await ShareAsync(session, group.Id, HidesTopics)
+                : await CommittedAsync(session, group.Id, HidesTopics);
         }
         catch (KafkaException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
         {
-            forbidden?.Add(group.Id);
+            refused?.TryAdd(group.Id, e.Code);
             return [];
         }
     }
 
-    private static async Task<List<Position>> CommittedAsync(IClusterAccess session, string group) =>
+    private static async Task<List<Position>> CommittedAsync(IClusterAccess session, string group, Action hidesTopics) =>
         [
-            .. (await session.Admin.Groups.OffsetsAsync(group, cancellation: session.Cancellation))
+            .. (await session.Admin.Groups.AllOffsetsAsync(group, hidesTopics, session.Cancellation))
                 .Where(static each => each.Offset >= 0)
                 .Select(each => new Position(group, new RecordPlace(each.Partition, each.Offset), null)),
         ];
 
-    private static async Task<List<Position>> ShareAsync(IClusterAccess session, string group) =>
+    private static async Task<List<Position>> ShareAsync(IClusterAccess session, string group, Action hidesTopics) =>
         [
-            .. (await session.Admin.ShareGroups.OffsetsAsync(group, cancellation: session.Cancellation)).Select(each => new Position(
+            .. (await session.Admin.ShareGroups.AllOffsetsAsync(group, hidesTopics, session.Cancellation)).Select(each => new Position(
                 group,
                 new RecordPlace(each.Partition, each.StartOffset),
                 each.Lag

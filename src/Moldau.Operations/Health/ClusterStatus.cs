@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Health;
@@ -34,6 +35,23 @@ internal sealed record ClusterStatus(
     /// <summary>Gets the differences between brokers that leave the cluster healthy, as sentences.</summary>
     public IReadOnlyList<string> Warnings => [.. View.Differences.Where(static each => !each.IsProblem).Select(static each => $"{each}")];
 
+    /// <summary>Gets what could not be examined, mostly for lack of an ACL, as sentences.</summary>
+    public IEnumerable<string> Gaps
+    {
+        get
+        {
+            if (View.Hidden is { } hidden)
+                yield return hidden.Message;
+            if (
+                Partitions.FirstOrDefault(each =>
+                    each.State.Isr.Count < each.State.Replicas.Count && !MinIsr.ContainsKey(each.Partition.Topic)
+                ) is
+                { } unknown
+            )
+                yield return ExplainUnknownMinIsr(unknown.Partition.Topic);
+        }
+    }
+
     /// <summary>Gets why brokers that count as alive have not described their log directories.</summary>
     public IReadOnlyDictionary<int, BrokerFailure> Failures { get; init; } = new Dictionary<int, BrokerFailure>();
 
@@ -45,6 +63,17 @@ internal sealed record ClusterStatus(
 
     /// <summary>Gets why there is no <see cref="Quorum"/>.</summary>
     public KafkaException? QuorumFailure { get; init; }
+
+    /// <summary>Returns the sentence about a topic that is missing in <see cref="MinIsr"/>.</summary>
+    public static string ExplainUnknownMinIsr(string topic) =>
+        $"min.insync.replicas of {topic} is unknown: DescribeConfigs on the topic is needed";
+
+    /// <summary>Returns this status if it tells whether the cluster is healthy.</summary>
+    /// <exception cref="KafkaException">There is no problem, but the user does not see all topics.</exception>
+    public ClusterStatus UnlessInconclusive() =>
+        Problems.Count == 0 && View.Hidden is { } hidden
+            ? throw new KafkaException(hidden.Code, $"the health of the cluster is unknown, because {hidden.Message}", hidden)
+            : this;
 
     /// <summary>Returns whether another broker has answered at the address of one. Those of Apache Kafka do not tell who answers.</summary>
     public bool SharesAddress(BrokerEndpoint broker) =>
@@ -78,6 +107,8 @@ internal sealed record ClusterStatus(
         var view = new ClusterView(cluster, topics, brokers.Directories, new Dictionary<TopicPartition, PartitionReassignment>())
         {
             Refusals = brokers.Refusals,
+            Hidden = brokers.Directories.Count == 0 ? null : await Visibility.OfTopicsAsync(session, brokers.HiddenTopics),
+            Reports = brokers.Reports,
             Differences = await SettingComparison.ReadAsync(session, brokers),
             Delays = brokers.Delays,
         };

@@ -17,46 +17,55 @@ internal sealed record UserRemnants(string User, IReadOnlyList<AclEntry> Permiss
     /// <summary>Gets whether nothing is left.</summary>
     public bool IsEmpty => Permissions.Count == 0 && Quotas.Count == 0;
 
-    /// <summary>Finds what is left of a user. What the caller must not see, or the cluster does not have, is left out.</summary>
-    public static async Task<UserRemnants> FindAsync(IClusterAccess cluster, string user)
-    {
+    /// <summary>Finds what is left of a user.</summary>
+    /// <exception cref="KafkaException">The caller may not see ACLs or quotas.</exception>
+    public static async Task<UserRemnants> FindAsync(IClusterAccess cluster, string user) =>
         // User:* stands for everybody in permissions.
-        if (user == "*")
-            return new UserRemnants(user, [], []);
-        string principal = $"{Principal.User}:{user}";
-        List<AclEntry> permissions = [];
-        IReadOnlyList<ClientQuota> quotas = [];
-        try
-        {
-            permissions.AddRange(await cluster.Admin.Acls.DescribeAsync(new AclFilter { Principal = principal }, cluster.Cancellation));
-            permissions.AddRange(
-                (
-                    await cluster.Admin.Acls.DescribeAsync(
-                        new AclFilter
-                        {
-                            ResourceType = ResourceType.User,
-                            ResourceName = principal,
-                            Pattern = PatternType.Literal,
-                        },
-                        cluster.Cancellation
-                    )
-                ).Where(RoleEntries.IsMembership)
+        user == "*"
+            ? new UserRemnants(user, [], [])
+            : new UserRemnants(
+                user,
+                await PermissionsAsync(cluster, user),
+                [
+                    .. (await cluster.Admin.Quotas.ListAsync(QuotaEntityType.User, cluster.Cancellation)).Where(quota =>
+                        quota.Entity.Any(part => part.Type == QuotaEntityType.User && part.Name == user)
+                    ),
+                ]
             );
-        }
-        catch (KafkaException e) when (e.Code is ErrorCode.SecurityDisabled or ErrorCode.ClusterAuthorizationFailed) { }
 
+    /// <summary>Finds what is left of a user, and checks that the caller may delete its quotas.</summary>
+    /// <exception cref="KafkaException">The caller lacks a permission.</exception>
+    public static async Task<UserRemnants> FindToDeleteAsync(IClusterAccess cluster, string user)
+    {
+        UserRemnants found = await FindAsync(cluster, user);
+        if (found.Quotas is [var first, ..])
+            await DeleteAsync(cluster, first, validateOnly: true);
+        return found;
+    }
+
+    /// <summary>Returns the ACLs of a user, with its memberships in roles; none in a cluster without an authorizer.</summary>
+    /// <exception cref="KafkaException">The caller may not see ACLs.</exception>
+    public static async Task<IReadOnlyList<AclEntry>> PermissionsAsync(IClusterAccess cluster, string user)
+    {
+        string principal = $"{Principal.User}:{user}";
+        var roles = new AclFilter
+        {
+            ResourceType = ResourceType.User,
+            ResourceName = principal,
+            Pattern = PatternType.Literal,
+        };
         try
         {
-            quotas =
+            return
             [
-                .. (await cluster.Admin.Quotas.ListAsync(QuotaEntityType.User, cluster.Cancellation)).Where(quota =>
-                    quota.Entity.Any(part => part.Type == QuotaEntityType.User && part.Name == user)
-                ),
+                .. await cluster.Admin.Acls.DescribeAsync(new AclFilter { Principal = principal }, cluster.Cancellation),
+                .. (await cluster.Admin.Acls.DescribeAsync(roles, cluster.Cancellation)).Where(RoleEntries.IsMembership),
             ];
         }
-        catch (KafkaException e) when (e.Code is ErrorCode.ClusterAuthorizationFailed) { }
-
-        return new UserRemnants(user, permissions, quotas);
+        catch (KafkaException e) when (e.Code == ErrorCode.SecurityDisabled)
+        {
+            return [];
+        }
     }
 
     /// <summary>Deletes everything.</summary>
@@ -75,12 +84,16 @@ internal sealed record UserRemnants(string User, IReadOnlyList<AclEntry> Permiss
         foreach (ClientQuota quota in Quotas)
         {
             if (!isDryRun)
-                await cluster.Admin.Quotas.AlterAsync(
-                    quota.Entity,
-                    quota.Values.Keys.ToDictionary(static key => key, static _ => (double?)null),
-                    cancellation: cluster.Cancellation
-                );
+                await DeleteAsync(cluster, quota, validateOnly: false);
             deleted($"{string.Join(", ", quota.Values.Keys)} of {QuotaText.Of(quota.Entity)}");
         }
     }
+
+    private static Task DeleteAsync(IClusterAccess cluster, ClientQuota quota, bool validateOnly) =>
+        cluster.Admin.Quotas.AlterAsync(
+            quota.Entity,
+            quota.Values.Keys.ToDictionary(static key => key, static _ => (double?)null),
+            validateOnly,
+            cluster.Cancellation
+        );
 }

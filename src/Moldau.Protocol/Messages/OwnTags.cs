@@ -48,6 +48,22 @@ public static class OwnTags
         public static readonly OwnField RestorePlan = new(0x4D56);
     }
 
+    /// <summary>The fields of Metadata.</summary>
+    public static class Metadata
+    {
+        /// <summary>
+        /// An operation, and in UTF-8 the request to a service that needs it on the topics. The broker decides for its audit log (docs/adr/0015).
+        /// </summary>
+        public static readonly OwnField Audit = new(0x4D60);
+    }
+
+    /// <summary>The fields of OffsetFetch and DescribeShareGroupOffsets.</summary>
+    public static class Offsets
+    {
+        /// <summary>Without data: in the request the question whether topics are left out for lack of an ACL, in the response a yes.</summary>
+        public static readonly OwnField HiddenTopics = new(0x4D60);
+    }
+
     /// <summary>The fields of ApiVersions.</summary>
     public static class ApiVersions
     {

@@ -13,6 +13,9 @@ internal sealed class VoterChange(long token, RaftVoterChangeRequest request, lo
 
     public long DeadlineMs { get; set; } = deadlineMs;
 
+    /// <summary>Gets or sets the evidence that is being collected for other voters; null before, and once they are proposed.</summary>
+    public VoterConfirmation? Confirmation { get; set; }
+
     /// <summary>Gets or sets whether the shell has been told to append the records.</summary>
     public bool IsProposed { get; set; }
 

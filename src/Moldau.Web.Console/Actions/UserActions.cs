@@ -25,13 +25,13 @@ internal static class UserActions
         string name = form.Required("user");
         if (form["confirmed"] != name)
             throw new PageException(400, $"Type the name of the user, {name}, to delete it with its ACLs.");
+        UserRemnants left = await UserRemnants.FindToDeleteAsync(form.Cluster, name);
         foreach (ScramUser user in await form.Cluster.Admin.ScramUsers.ListAsync(form.Cluster.Cancellation))
         {
             if (user.User == name)
                 await form.Cluster.Admin.ScramUsers.DeleteAsync(name, user.Mechanism, form.Cluster.Cancellation);
         }
 
-        UserRemnants left = await UserRemnants.FindAsync(form.Cluster, name);
         await left.DeleteAsync(form.Cluster, isDryRun: false, static _ => { });
         return Result;
     }

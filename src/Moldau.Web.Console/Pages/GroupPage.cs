@@ -17,11 +17,16 @@ internal static class GroupPage
     {
         IClusterAccess cluster = page.Cluster;
         GroupDescription group = await DescribedGroup.FindAsync(cluster, page.Required("id"));
+        bool hidesTopics = false;
         (Table partitions, IReadOnlyList<GroupPartition> read) =
-            group.Type == GroupPositions.ShareType ? await ShareAsync(cluster, group) : await ConsumersAsync(cluster, group);
-        if (partitions.Count == 0 && DescribedGroup.IsMissing(group))
+            group.Type == GroupPositions.ShareType
+                ? await ShareAsync(cluster, group, () => hidesTopics = true)
+                : await ConsumersAsync(cluster, group, () => hidesTopics = true);
+        if (partitions.Count == 0 && !hidesTopics && DescribedGroup.IsMissing(group))
             throw new PageException(404, $"There is no group '{group.Id}'.");
         PageFrame.Begin(html, $"Group {group.Id}", "groups", RefreshSeconds, bar => WriteActions(html, bar, group));
+        if (hidesTopics)
+            html.WriteGaps([$"The {GroupPositions.ExplainHidden(group.Id)}."]);
         if (read.Where(static each => each.End is null).Select(static each => each.Partition).ToArray() is [_, ..] silent)
             html.WriteGaps([GroupTable.NotCounted(silent)]);
         if (read.Select(static each => each.Warning).OfType<string>().ToArray() is [_, ..] warnings)
@@ -39,7 +44,7 @@ internal static class GroupPage
         chart.WriteCounts("Consumer lag (records)", page.Trends.LagsOf(group.Id));
         chart.WriteSpans();
         html.Write($"<h2>Partitions</h2>");
-        partitions.Write(html, "The group has no committed offsets yet.");
+        partitions.Write(html, hidesTopics ? "" : "The group has no committed offsets yet.");
         WriteMembers(html, group);
         PageFrame.End(html);
     }
@@ -104,7 +109,11 @@ internal static class GroupPage
         void WriteRefusal() => html.Write($"<p>Stop the members to reset the group's offsets, or to delete it.</p>");
     }
 
-    private static async Task<(Table, IReadOnlyList<GroupPartition>)> ConsumersAsync(IClusterAccess cluster, GroupDescription group)
+    private static async Task<(Table, IReadOnlyList<GroupPartition>)> ConsumersAsync(
+        IClusterAccess cluster,
+        GroupDescription group,
+        Action hidesTopics
+    )
     {
         var table = new Table(
             new("Topic", "topic"),
@@ -115,7 +124,7 @@ internal static class GroupPage
             new("Lag (time)", "lagSeconds", true),
             new("Read by", "member")
         );
-        IReadOnlyList<CommittedOffset> committed = await cluster.Admin.Groups.OffsetsAsync(group.Id, cancellation: cluster.Cancellation);
+        IReadOnlyList<CommittedOffset> committed = await cluster.Admin.Groups.AllOffsetsAsync(group.Id, hidesTopics, cluster.Cancellation);
         IReadOnlyList<GroupPartition> read = await GroupPartition.ReadAsync(cluster, group, committed);
         foreach (GroupPartition each in read)
             table.Add(
@@ -130,7 +139,11 @@ internal static class GroupPage
         return (table, read);
     }
 
-    private static async Task<(Table, IReadOnlyList<GroupPartition>)> ShareAsync(IClusterAccess cluster, GroupDescription group)
+    private static async Task<(Table, IReadOnlyList<GroupPartition>)> ShareAsync(
+        IClusterAccess cluster,
+        GroupDescription group,
+        Action hidesTopics
+    )
     {
         var table = new Table(
             new("Topic", "topic"),
@@ -139,7 +152,11 @@ internal static class GroupPage
             new("Lag (records)", "lag", true),
             new("Lag (time)", "lagSeconds", true)
         );
-        IReadOnlyList<ShareGroupOffset> starts = await cluster.Admin.ShareGroups.OffsetsAsync(group.Id, cancellation: cluster.Cancellation);
+        IReadOnlyList<ShareGroupOffset> starts = await cluster.Admin.ShareGroups.AllOffsetsAsync(
+            group.Id,
+            hidesTopics,
+            cluster.Cancellation
+        );
         CommittedOffset[] oldest = [.. starts.Select(static start => new CommittedOffset(start.Partition, start.StartOffset))];
         IReadOnlyList<GroupPartition> read = await GroupPartition.ReadAsync(cluster, group, oldest);
         Dictionary<TopicPartition, long?> seconds = read.ToDictionary(static each => each.Partition, static each => each.LagSeconds);

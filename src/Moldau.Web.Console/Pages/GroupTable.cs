@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Operations;
@@ -54,7 +55,18 @@ internal sealed class GroupTable
         (GroupListing[] all, List<string> gaps) = await Coordinated.GroupsAsync(cluster);
         GroupListing[] selected = select(all);
         Task<Dictionary<string, IReadOnlyList<MemberDescription>?>> members = MembersAsync(cluster, selected);
-        return new GroupTable(selected, await MeasureAsync(cluster, selected, gaps), await members, gaps);
+        ConcurrentDictionary<string, ErrorCode> refused = [];
+        List<GroupLag> measured = await MeasureAsync(cluster, selected, gaps, refused);
+        string[] partial =
+        [
+            .. refused
+                .Where(static each => each.Value == ErrorCode.TopicAuthorizationFailed)
+                .Select(static each => each.Key)
+                .Order(StringComparer.Ordinal),
+        ];
+        if (partial.Length > 0)
+            gaps.Add($"The lag is unknown without Describe on each topic of a group: {Cell.List(partial, NamedMax).Text}.");
+        return new GroupTable(selected, measured.FindAll(each => !refused.ContainsKey(each.Group)), await members, gaps);
     }
 
     /// <summary>Reads the groups that have offsets in a topic.</summary>
@@ -174,11 +186,16 @@ internal sealed class GroupTable
         static Cell Bound(Cell cell, bool isLower) => isLower ? cell with { Text = $"at least {cell.Text}" } : cell;
     }
 
-    private static async Task<List<GroupLag>> MeasureAsync(IClusterAccess cluster, IReadOnlyList<GroupListing> groups, List<string> gaps)
+    private static async Task<List<GroupLag>> MeasureAsync(
+        IClusterAccess cluster,
+        IReadOnlyList<GroupListing> groups,
+        List<string> gaps,
+        ConcurrentDictionary<string, ErrorCode>? refused = null
+    )
     {
         try
         {
-            return await LagTotals.ReadAsync(cluster, groups);
+            return await LagTotals.ReadAsync(cluster, groups, refused);
         }
         catch (KafkaException e)
         {
@@ -221,7 +238,9 @@ internal sealed class GroupTable
     {
         try
         {
-            return (await GroupPositions.Of(cluster, group).ReadAsync()).Any(each => each.Partition.Topic == topic && each.Offset >= 0);
+            return (await GroupPositions.Of(cluster, group).ReadVisibleAsync()).Any(each =>
+                each.Partition.Topic == topic && each.Offset >= 0
+            );
         }
         catch (KafkaException e) when (e.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.GroupIdNotFound)
         {

@@ -42,7 +42,10 @@ internal static class GroupsPage
         list.WriteInternalField(html);
         html.Write($"<button>Show</button></form>");
         groups.WriteGaps(html);
-        string empty = state == States[0].Name ? "There are no groups. A consumer with a group.id makes one." : "There are no such groups.";
+        string empty =
+            state == States[0].Name
+                ? "There are no groups that you may see. A consumer with a group.id makes one."
+                : "There are no such groups that you may see.";
         list.Write(html, groups.ToTable(page.Trends), groups.Count, "group", empty);
         if (groups.Count > 0)
             html.Write($"<p class=\"hint\">Consumer lag is shown in records, and as the age of the oldest unread record.</p>");

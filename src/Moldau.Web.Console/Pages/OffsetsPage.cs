@@ -17,7 +17,7 @@ internal static class OffsetsPage
             topic = page["topic"];
         OffsetArgument position = OffsetArgument.Parse("To", page.Required("to"), page.Cluster.Time);
         GroupPositions positions = await GroupPositions.OpenAsync(page.Cluster, group);
-        Dictionary<TopicPartition, long> before = (await positions.ReadAsync())
+        Dictionary<TopicPartition, long> before = (await (topic.Length == 0 ? positions.ReadAsync() : positions.ReadVisibleAsync()))
             .Where(each => topic.Length == 0 || each.Partition.Topic == topic)
             .ToDictionary(static each => each.Partition, static each => each.Offset);
         if (before.Count == 0)

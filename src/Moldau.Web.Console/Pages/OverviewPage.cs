@@ -61,6 +61,7 @@ internal static class OverviewPage
     private static void WriteHealth(Html html, ClusterStatus status)
     {
         WriteProblems(html, status);
+        html.WriteGaps([.. status.Gaps.Select(static gap => $"Not examined: {gap}.")]);
         foreach (string warning in status.Warnings)
             html.Write($"<p class=\"warning\">Settings differ: {warning}.</p>");
     }
@@ -69,7 +70,10 @@ internal static class OverviewPage
     {
         if (status.Problems.Count == 0)
         {
-            html.Write($"<p class=\"health good\">✓ The cluster is healthy.</p>");
+            if (status.View.Hidden is null)
+                html.Write($"<p class=\"health good\">✓ The cluster is healthy.</p>");
+            else
+                html.Write($"<p class=\"health\">The health of the cluster is unknown. What you may see has no problem.</p>");
             return;
         }
 

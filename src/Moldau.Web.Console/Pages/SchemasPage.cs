@@ -36,7 +36,7 @@ internal static class SchemasPage
             table,
             count,
             "subject",
-            "There are no schemas. Serializers register them with a registry: 'moldau start --registry 8081'."
+            "There are no schemas that you may see. Serializers register them with a registry: 'moldau start --registry 8081'."
         );
         PageFrame.End(html);
     }

@@ -36,7 +36,7 @@ internal static class TopicsPage
             TableOf(page, needed, sizes, policies),
             topics.Length,
             "topic",
-            "There are no topics. A producer or 'moldau topic create NAME' creates one."
+            "There are no topics that you may see. A producer or 'moldau topic create NAME' creates one."
         );
         if (sizes.Count < needed.Length)
             ShownSizes.WriteWhyUnknown(html, silent);

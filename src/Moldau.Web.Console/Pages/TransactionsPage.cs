@@ -47,7 +47,7 @@ internal static class TransactionsPage
             TableOf(ids, open, cluster.Time.GetUtcNow()),
             ids.Length,
             "transactional id",
-            "There are none. A producer with a transactional.id makes one."
+            "There are none that you may see. A producer with a transactional.id makes one."
         );
         html.Write(
             $"<p class=\"hint\">Consumers with read_committed wait for an open transaction. <code>moldau transaction find-hanging</code> finds those that no coordinator knows.</p>"

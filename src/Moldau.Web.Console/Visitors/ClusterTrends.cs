@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
@@ -168,9 +169,10 @@ internal sealed class ClusterTrends(IScheduler scheduler)
     private async Task MeasureGroupsAsync(IClusterAccess cluster)
     {
         (GroupListing[] groups, List<string> gaps) = await Coordinated.GroupsAsync(cluster);
-        var measured = (await LagTotals.ReadAsync(cluster, [.. groups.Take(GroupsMax)], distanceMax: MarkersMax))
+        ConcurrentDictionary<string, ErrorCode> refused = [];
+        var measured = (await LagTotals.ReadAsync(cluster, [.. groups.Take(GroupsMax)], refused, MarkersMax))
             .GroupBy(static each => each.Group, StringComparer.Ordinal)
-            .Select(static group => (Group: group.Key, Lag: LagOf(group)))
+            .Select(group => (Group: group.Key, Lag: refused.ContainsKey(group.Key) ? null : LagOf(group)))
             .ToList();
         lock (gate)
         {

@@ -137,7 +137,7 @@ internal sealed class RegistryServer : IAsyncDisposable
             RegistryResponse response = await topic.HandleAsync(request, access, server.Stopping);
             if (!access.HasQuestions)
                 return response;
-            Task learning = access.LearnAsync(server.Stopping);
+            Task learning = access.LearnAsync(request, server.Stopping);
             ClusterQuestion question = user.Watch(learning);
             if (survivesOutage && await question.IsUnansweredAsync() && await ByEarlierPermissionsAsync(request, user) is { } earlier)
                 return earlier;

@@ -2,6 +2,7 @@ using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Tests.Coordination;
 using Moldau.Broker.Tests.Handlers.Permissions;
 using Moldau.Broker.Tests.Node;
+using Moldau.Broker.Tests.Quotas;
 using Moldau.Broker.Tests.Sharing;
 using Moldau.Insight;
 using Moldau.Protocol.Messages;
@@ -126,6 +127,34 @@ public sealed class ChangeEventTests
                 ["[hidden without DescribeConfigs on the topic]", "partitions: 3", "moves of partitions: 0 to brokers 1"],
                 events.Select(static each => each.Text(EventField.Change))
             );
+        });
+
+    [Fact]
+    public void The_quota_that_has_throttled_a_client_needs_DescribeConfigs_on_the_cluster() =>
+        GuardedNode.Run(async node =>
+        {
+            await node.World.CreateTopicAsync("t");
+            await ClientQuotaTests.SetAsync(node.Admin, "producer_byte_rate", 5432, ("user", "admin"));
+            await node.World.Scheduler.Delay(TimeSpan.FromSeconds(1));
+            await node.Admin.AskAsync(Batches.Produce("t", 0, Batches.Of(node.World.Now(), new string('x', 60_000))), 9);
+
+            await node.PermitAsync(Describe);
+            (ClusterEvent throttled, Throttling throttle) = await ReadAsync();
+            Assert.DoesNotContain("5432", string.Join(' ', throttled.Fields.Values.Append(throttled.Message)), StringComparison.Ordinal);
+            Assert.Equal(("producer_byte_rate", null), (throttle.Quota, throttle.Limit));
+
+            await node.PermitAsync(Describe, (ResourceType.Cluster, Access.ClusterName, AclOperation.DescribeConfigs));
+            (throttled, throttle) = await ReadAsync();
+            Assert.Equal(("5432", 5432), (throttled.Text(EventField.Limit), throttle.Limit));
+
+            async Task<(ClusterEvent, Throttling)> ReadAsync()
+            {
+                NodeReport report = await node.World.ReportAsync();
+                return (
+                    Assert.Single(report.Events, static each => each.Is(EventCatalog.ClientThrottled)),
+                    Assert.Single(report.Clients.SelectMany(static client => client.Throttles))
+                );
+            }
         });
 
     [Theory]

@@ -23,7 +23,7 @@ internal sealed class Ward : IAsyncDisposable
     private readonly Func<Ward, int, string[]> settings;
     private readonly bool isKafka;
 
-    private Ward(int count, Func<Ward, int, string[]> settings, bool isKafka)
+    private Ward(int count, Func<Ward, int, string[]> settings, bool isKafka, IReadOnlyList<ServiceDefinition> services)
     {
         (this.settings, this.isKafka) = (settings, isKafka);
         addresses =
@@ -34,7 +34,7 @@ internal sealed class Ward : IAsyncDisposable
                 .Select(static port => new NodeAddress("127.0.0.1", port, port + 1)),
         ];
         Disks = [.. addresses.Select(static _ => new AilingDisk())];
-        Nodes = new ClusterNodes(count, Create, new ServiceCatalog(TimeProvider.System, NullLoggerFactory.Instance, []));
+        Nodes = new ClusterNodes(count, Create, new ServiceCatalog(TimeProvider.System, NullLoggerFactory.Instance, services));
         Client = KafkaClient.Create(Bootstrap);
     }
 
@@ -56,9 +56,15 @@ internal sealed class Ward : IAsyncDisposable
     /// <param name="count">Their number.</param>
     /// <param name="settings">Returns further settings of a node, as KEY=VALUE.</param>
     /// <param name="isKafka">Whether they ignore the question for their reports, as Apache Kafka does.</param>
-    public static async Task<Ward> StartAsync(int count, Func<Ward, int, string[]>? settings = null, bool isKafka = false)
+    /// <param name="services">The built-in services that settings can turn on.</param>
+    public static async Task<Ward> StartAsync(
+        int count,
+        Func<Ward, int, string[]>? settings = null,
+        bool isKafka = false,
+        IReadOnlyList<ServiceDefinition>? services = null
+    )
     {
-        var ward = new Ward(count, settings ?? (static (_, _) => []), isKafka);
+        var ward = new Ward(count, settings ?? (static (_, _) => []), isKafka, services ?? []);
         await Task.WhenAll(Enumerable.Range(1, count).Select(ward.FormatAsync));
         await ward.Nodes.StartAllAsync(Visit.Cancellation);
         await Visit.UntilAsync(() =>
@@ -145,7 +151,8 @@ internal sealed class Ward : IAsyncDisposable
             $"process.roles={(id == 1 ? "broker,controller" : "broker")}",
             $"listeners=PLAINTEXT://{AddressOf(id)}{(id == 1 ? $",CONTROLLER://{Controller}" : "")}",
             "controller.listener.names=CONTROLLER",
-            $"controller.quorum.voters=1@{Controller}",
+            settings(this, id).FirstOrDefault(static each => each.StartsWith("controller.quorum.bootstrap", StringComparison.Ordinal))
+                ?? $"controller.quorum.voters=1@{Controller}",
             $"log.dirs={DataFolderOf(id)}",
             "moldau.journal.bytes=0",
             "group.initial.rebalance.delay.ms=0",

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Commands.Clusters;
+using Moldau.Insight;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Health;
 using Moldau.Protocol;
@@ -153,6 +154,33 @@ public sealed class ClusterStatusTests
         int minIsr,
         bool canStop
     ) => Assert.Equal(canStop, StopRisks.Of(Status([Partition(0, replicas[0], replicas, isr)], minIsr), 1).Count == 0);
+
+    [Fact]
+    public void A_demoted_replica_counts_only_if_its_leader_reports_that_it_keeps_up()
+    {
+        ClusterStatus status = Status([Partition(0, 1, [1, 2, 3], [1, 2])], 2);
+        status = status with
+        {
+            View = status.View with { Delays = new Dictionary<int, IReadOnlyList<DelayReport>> { [3] = [new(IsDemoted: true)] } },
+        };
+        const string Risk = "1 partition would be below min.insync.replicas, such as t-0";
+        Assert.Equal([Risk], StopRisks.Of(status, 2));
+        Assert.Empty(StopRisks.Of(Reporting([]), 2));
+        Assert.Equal([$"{Risk}, because the demoted broker 3 does not keep up"], StopRisks.Of(Reporting([new(2, 1, "t-0", 3)]), 2));
+
+        ClusterStatus Reporting(NeededBroker[] needed) =>
+            status with
+            {
+                View = status.View with
+                {
+                    Reports = new Dictionary<int, SurveyReport>
+                    {
+                        [1] = new() { Needed = needed },
+                        [2] = new(),
+                    },
+                },
+            };
+    }
 
     [Fact]
     public void A_broker_cannot_stop_while_another_does_not_answer()

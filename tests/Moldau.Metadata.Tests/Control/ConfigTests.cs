@@ -45,7 +45,8 @@ public sealed class ConfigTests
     public void Unregistering_a_broker_lifts_its_cordon_and_keeps_its_other_configs()
     {
         Assert.Equal(ErrorCode.None, Alter(Broker, "1", ("cordoned.log.dirs", Set, "*"), ("log.cleaner.threads", Set, "2")).Error);
-        cluster.Run(cluster.Controller.UnregisterBroker(new UnregisterBrokerRequest { BrokerId = 1 }));
+        cluster.Controller.BrokerDisconnected(1, cluster.NowMs);
+        cluster.Run(cluster.Controller.UnregisterBroker(cluster.Context(), new UnregisterBrokerRequest { BrokerId = 1 }));
         Assert.Equal(["log.cleaner.threads"], cluster.Published.Configs.Of(ConfigResource.Broker(1)).Keys);
     }
 

@@ -124,7 +124,8 @@ public sealed class ModelTests
                 cluster.Run(controller.ElectLeaders(new ElectLeadersRequest { ElectionType = (sbyte)(c % 2), TopicPartitions = null }));
                 break;
             case 14 when c == 0:
-                cluster.Run(controller.UnregisterBroker(new UnregisterBrokerRequest { BrokerId = a }));
+                controller.BrokerDisconnected(a, cluster.NowMs);
+                cluster.Run(controller.UnregisterBroker(cluster.Context(), new UnregisterBrokerRequest { BrokerId = a }));
                 break;
             case 15:
                 int[]? wanted = c == 0 ? null : [.. Enumerable.Range(a, c).Select(n => n % 5).Distinct()];

@@ -263,17 +263,26 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public void Unregistering_removes_a_broker_from_ISR_and_ELR()
+    public void Unregistering_refuses_a_running_broker_and_removes_another_from_ISR_and_ELR()
     {
         cluster.With(1, 2);
         cluster.CreateManually("t", [1, 2]);
         cluster.Log.Clear();
-        UnregisterBrokerResponse refused = cluster.Run(cluster.Controller.UnregisterBroker(new UnregisterBrokerRequest { BrokerId = 7 }));
+        UnregisterBrokerResponse refused = cluster.Run(
+            cluster.Controller.UnregisterBroker(cluster.Context(), new UnregisterBrokerRequest { BrokerId = 7 })
+        );
         Assert.Equal(
             (ErrorCode.BrokerIdNotRegistered, "Broker ID 7 is not currently registered"),
             ((ErrorCode)refused.ErrorCode, refused.ErrorMessage)
         );
-        Assert.Equal(0, cluster.Run(cluster.Controller.UnregisterBroker(new UnregisterBrokerRequest { BrokerId = 1 })).ErrorCode);
+        refused = cluster.Run(cluster.Controller.UnregisterBroker(cluster.Context(), new UnregisterBrokerRequest { BrokerId = 1 }));
+        Assert.Equal(ErrorCode.InvalidRequest, (ErrorCode)refused.ErrorCode);
+        Assert.Empty(cluster.Log);
+        cluster.Controller.BrokerDisconnected(1, cluster.NowMs);
+        Assert.Equal(
+            0,
+            cluster.Run(cluster.Controller.UnregisterBroker(cluster.Context(), new UnregisterBrokerRequest { BrokerId = 1 })).ErrorCode
+        );
         Assert.Equal(["PartitionChange", "UnregisterBroker"], cluster.Lines().Select(line => line.Split(' ')[0]));
         Assert.Null(cluster.Published.Cluster.Broker(1));
         Assert.Equal([2], cluster.Partition("t").Isr);

@@ -150,7 +150,8 @@ internal sealed class SimulatedReplicas
                 EnableElr(amount > 1);
                 break;
             case 22 when !replica.IsRunning && Cluster.Image.Cluster.Broker(broker) is not null:
-                Cluster.Run(Cluster.Controller.UnregisterBroker(new UnregisterBrokerRequest { BrokerId = broker }));
+                Cluster.Controller.BrokerDisconnected(broker, Cluster.NowMs);
+                Cluster.Run(Cluster.Controller.UnregisterBroker(Cluster.Context(), new UnregisterBrokerRequest { BrokerId = broker }));
                 break;
             // A power failure of the whole cluster.
             case 23 when amount == 0:

@@ -71,10 +71,15 @@ internal sealed class ChangingVoters(SimulatedProcess process, SimulatedCluster 
             {
                 await ChangeAsync(client.Admin.Quorum);
             }
-            // An earlier attempt has succeeded without telling, the voters have changed since they were listed, or the leader is stopping.
+            // An earlier attempt has succeeded without telling, the voters have changed since they were listed, the leader is stopping, or
+            // the new voters would have no majority.
             catch (KafkaException failure)
                 when (failure.IsRetriable
-                    || failure.Code is ErrorCode.DuplicateVoter or ErrorCode.VoterNotFound or ErrorCode.BrokerNotAvailable
+                    || failure.Code
+                        is ErrorCode.DuplicateVoter
+                            or ErrorCode.VoterNotFound
+                            or ErrorCode.BrokerNotAvailable
+                            or ErrorCode.InvalidRequest
                 )
             {
                 process.Note($"cannot change the voters: {failure.Message}");

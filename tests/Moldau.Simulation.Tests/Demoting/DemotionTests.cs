@@ -1,4 +1,9 @@
 using System.Collections.Concurrent;
+using Moldau.Client;
+using Moldau.Client.Clusters;
+using Moldau.Client.Connections;
+using Moldau.Insight;
+using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Nodes;
 
@@ -118,6 +123,44 @@ public sealed class DemotionTests
                 return stopped.IsCompleted;
             });
             Assert.All(loaded.Written, partition => Assert.Contains(slow, partition.Isr));
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_other_brokers_are_needed_while_a_demoted_replica_does_not_keep_up(bool isCutOff) => LoadedCluster.Run(4, async loaded =>
+        {
+            int slow = loaded.Other,
+                third = slow % 3 + 1;
+            using Slowness slowness = SlowDown(loaded, slow, isDisk: true);
+            await loaded.PassAsync(16);
+            await using KafkaClient client = ManagedClient.On(loaded.World.Driver, loaded.Cluster.Servers);
+            Assert.NotEmpty(loaded.Demotions);
+            Assert.Empty(await NeededAsync());
+
+            if (isCutOff)
+                loaded.World.Network.Block(loaded.Host(slow), loaded.Host(third));
+            else
+                loaded.Host(slow).DiskDelay = TimeSpan.FromSeconds(4);
+            await loaded.PassAsync(3);
+
+            List<NeededBroker> needed = await NeededAsync();
+            Assert.NotEmpty(loaded.Demotions);
+            Assert.Equal(new[] { loaded.Controller, third }.Order(), needed.Select(static each => each.Broker).Distinct().Order());
+            Assert.All(needed, each => Assert.Equal(slow, each.Lagging));
+
+            async Task<List<NeededBroker>> NeededAsync()
+            {
+                List<NeededBroker> all = [];
+                for (int id = 1; id <= 3; id++)
+                {
+                    KafkaConnection connection = await client.Cluster.BrokerAsync(id, LinkPurpose.Reports, default);
+                    if (id != slow)
+                        all.AddRange(InsightTag.ReportOf(await connection.SendAsync(InsightTag.Ask(InsightParts.Survey)))!.Survey!.Needed);
+                }
+
+                return all;
+            }
         });
 
     [Theory]

@@ -1,3 +1,4 @@
+using System.Text;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
@@ -44,6 +45,12 @@ internal sealed class MetadataHandler(
         }
 
         AddCluster(context, image);
+        if (OwnTags.Metadata.Audit.In(request.UnknownTags) is [_, ..] audited)
+        {
+            Audit(context, (AclOperation)audited[0], Encoding.UTF8.GetString(audited.AsSpan(1)));
+            return ValueTask.CompletedTask;
+        }
+
         var topics = new TopicMetadataWriter(image, leaders, context);
         if (request.Topics is null || (context.Version == 0 && request.Topics.Count == 0))
         {
@@ -76,6 +83,18 @@ internal sealed class MetadataHandler(
         }
 
         return ValueTask.CompletedTask;
+    }
+
+    // The authorizer records each decision. Without topics, the operation is one on the cluster.
+    private static void Audit(RequestContext<MetadataRequest, MetadataResponse> context, AclOperation operation, string request)
+    {
+        if (operation is not (AclOperation.Write or AclOperation.Delete or AclOperation.AlterConfigs))
+            return;
+        Access access = context.Access with { AuditDetail = ("request", request) };
+        if (context.Request.Topics is not { Count: > 0 })
+            _ = access.AllowsOnCluster(operation);
+        foreach (MetadataRequest.MetadataRequestTopic topic in context.Request.Topics ?? [])
+            _ = access.Allows(operation, ResourceType.Topic, topic.Name ?? "");
     }
 
     private static void RefuseTopics(RequestContext<MetadataRequest, MetadataResponse> context, ErrorCode error)

@@ -1,4 +1,5 @@
 using Moldau.Broker.Controllers;
+using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Insight;
 using Moldau.Protocol;
@@ -14,11 +15,13 @@ namespace Moldau.Broker.Handlers;
 /// cluster, or without Alter for an order; INVALID_REQUEST if the order is malformed or unknown; BROKER_NOT_AVAILABLE if the node stops.
 /// </remarks>
 /// <param name="clusterId">The cluster id.</param>
+/// <param name="metadata">The published metadata.</param>
 /// <param name="report">Creates the report of this node.</param>
 /// <param name="orders">Carries out orders.</param>
 /// <param name="scheduler">Creates reports away from the socket threads.</param>
 internal sealed class NodeReportResponder(
     string clusterId,
+    MetadataCache metadata,
     Func<InsightParts, NodeReport> report,
     IIntegrityOrders orders,
     IScheduler scheduler
@@ -45,7 +48,7 @@ internal sealed class NodeReportResponder(
         }
 
         response.ClusterId = clusterId;
-        var reader = new ReportAccess(context.Access);
+        var reader = new ReportAccess(context.Access, metadata.Image);
         IReadOnlyList<UnreachedBroker>? unreached =
             parts.HasFlag(InsightParts.Peers) && Peers is not null ? await Peers.FindUnreachedAsync() : null;
         await scheduler.RunBlockingOn(ReportThreads, () =>

@@ -1,5 +1,6 @@
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Insight;
+using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Security;
 
@@ -7,9 +8,9 @@ namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Hides the values of configs and quotas in a <see cref="NodeReport"/> that Kafka's APIs would refuse its reader. Those of a topic or a
-/// group need DescribeConfigs on it, and all others DescribeConfigs on the cluster.
+/// group need DescribeConfigs on it, and all others DescribeConfigs on the cluster. Also counts the topics that are hidden from the reader.
 /// </summary>
-internal sealed class ReportAccess(Access reader)
+internal sealed class ReportAccess(Access reader, MetadataImage image)
 {
     private const string HiddenOfCluster = "[hidden without DescribeConfigs on the cluster]",
         HiddenOfGroup = "[hidden without DescribeConfigs on the group]",
@@ -34,11 +35,22 @@ internal sealed class ReportAccess(Access reader)
             : report with
             {
                 Events = [.. report.Events.Select(Filter)],
-                Clients = [.. report.Clients.Select(client => client with { Refusals = [.. client.Refusals.Select(Filter)] })],
+                Clients = [.. report.Clients.Select(Filter)],
+                Tier =
+                    report.Tier is { ReachedCopyQuota: not null } tier && !SeesCluster
+                        ? tier with
+                        {
+                            ReachedCopyQuota = null,
+                            HidesCopyQuota = true,
+                        }
+                        : report.Tier,
+                Survey = report.Survey is { } survey ? survey with { HiddenTopics = image.Topics.All.Count(IsHidden) } : null,
                 Outlook = report.Outlook is { } outlook ? Filter(outlook) : null,
             };
 
     private bool SeesTopic(string topic) => quiet.Allows(AclOperation.DescribeConfigs, ResourceType.Topic, topic);
+
+    private bool IsHidden(TopicImage topic) => quiet.Check(ApiKey.Metadata, ResourceType.Topic, topic.Name) != ErrorCode.None;
 
     private bool SeesGroup(string group) => quiet.Allows(AclOperation.DescribeConfigs, ResourceType.Group, group);
 
@@ -46,6 +58,10 @@ internal sealed class ReportAccess(Access reader)
     {
         if (Array.Find([EventCatalog.BrokerChanged, EventCatalog.QuotaChanged], each.Is) is { } kind && !SeesCluster)
             return Hide(each, kind, HiddenOfCluster, EventField.Change);
+        if (each.Is(EventCatalog.ClientThrottled) && !SeesCluster)
+            return Hide(each, EventCatalog.ClientThrottled, HiddenOfCluster, EventField.Limit);
+        if (each.Is(EventCatalog.BalanceStarted) && !SeesCluster)
+            return Hide(each, EventCatalog.BalanceStarted, HiddenOfCluster, EventField.Limit);
         if (each.Is(EventCatalog.GroupChanged) && !SeesGroup(each.Subject))
             return Hide(each, EventCatalog.GroupChanged, HiddenOfGroup, EventField.Change);
         if (each.Is(EventCatalog.TopicChanged) && !ChangeEvents.IsOfPartitions(each) && !SeesTopic(each.Subject))
@@ -56,6 +72,13 @@ internal sealed class ReportAccess(Access reader)
             ? Hide(each, EventCatalog.RecordsRefused, HiddenOfTopic, EventField.Limit, EventField.Reason)
             : Hide(each, EventCatalog.RecordsRefused, HiddenOfTopic, EventField.Limit);
     }
+
+    private ClientActivity Filter(ClientActivity client) =>
+        client with
+        {
+            Refusals = [.. client.Refusals.Select(Filter)],
+            Throttles = SeesCluster ? client.Throttles : [.. client.Throttles.Select(static each => each with { Limit = null })],
+        };
 
     private RecordRefusal Filter(RecordRefusal refusal) =>
         SeesTopic(refusal.Topic)

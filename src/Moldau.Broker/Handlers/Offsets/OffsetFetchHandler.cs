@@ -132,13 +132,18 @@ internal sealed class OffsetFetchHandler(
     /// Returns the response to a request for all topics: without those that the client may not see and, if topics are identified by id,
     /// those that do not exist any more.
     /// </summary>
-    private GroupResponse SelectVisible(RequestContext context, GroupResponse response)
+    private GroupResponse SelectVisible(RequestContext<OffsetFetchRequest, OffsetFetchResponse> context, GroupResponse response)
     {
         var visible = new GroupResponse { GroupId = response.GroupId };
         foreach (OffsetFetchResponse.OffsetFetchResponseTopics topic in response.Topics)
         {
             if (context.Check(ResourceType.Topic, topic.Name) != ErrorCode.None)
+            {
+                if (OwnTags.Offsets.HiddenTopics.In(context.Request.UnknownTags) is not null)
+                    context.Response.UnknownTags = [OwnTags.Offsets.HiddenTopics.With([])];
                 continue;
+            }
+
             if (context.Version >= GroupTopics.ByIdSince)
                 topic.TopicId = topics.IdOf(topic.Name);
             if (context.Version < GroupTopics.ByIdSince || topic.TopicId != Uuid.Zero)

@@ -39,7 +39,7 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetEditor offsets
     }
 
     private async Task<ErrorCode> DescribeAsync(
-        RequestContext context,
+        RequestContext<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse> context,
         DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup asked,
         DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group
     )
@@ -68,11 +68,7 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetEditor offsets
         );
         foreach (var topic in states.GroupBy(static state => state.Key.TopicId))
         {
-            // Without a list, topics that the client may not see are left out.
-            if (
-                metadata.Image.Topics.Find(topic.Key) is not { } known
-                || (wanted is null && context.Check(ResourceType.Topic, known.Name) != ErrorCode.None)
-            )
+            if (metadata.Image.Topics.Find(topic.Key) is not { } known || (wanted is null && Hides(context, known.Name)))
                 continue;
             Add(
                 group,
@@ -89,6 +85,16 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetEditor offsets
         }
 
         return error;
+    }
+
+    // Without a list, topics that the client may not see are left out.
+    private static bool Hides(RequestContext<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse> context, string topic)
+    {
+        if (context.Check(ResourceType.Topic, topic) == ErrorCode.None)
+            return false;
+        if (OwnTags.Offsets.HiddenTopics.In(context.Request.UnknownTags) is not null)
+            context.Response.UnknownTags = [OwnTags.Offsets.HiddenTopics.With([])];
+        return true;
     }
 
     private static long LagOf(ShareState? state, long end) =>

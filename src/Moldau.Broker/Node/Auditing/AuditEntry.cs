@@ -15,6 +15,9 @@ internal sealed record AuditEntry(
     bool IsAllowed
 )
 {
+    /// <inheritdoc cref="Access.AuditDetail"/>
+    public (string Field, string Value)? Detail { get; init; }
+
     /// <summary>Writes the entry as a JSON object.</summary>
     /// <param name="buffer">Receives the bytes.</param>
     /// <param name="missing">The number of entries that are missing before this one.</param>
@@ -28,6 +31,8 @@ internal sealed record AuditEntry(
         json.WriteString("operation", Operation.ToString());
         json.WriteString("resourceType", Type.ToString());
         json.WriteString("resource", Name);
+        if (Detail is var (field, value))
+            json.WriteString(field, value);
         json.WriteBoolean("allowed", IsAllowed);
         if (missing > 0)
             json.WriteNumber("notRecordedBefore", missing);

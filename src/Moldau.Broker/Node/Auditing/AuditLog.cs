@@ -46,6 +46,9 @@ internal sealed class AuditLog(IAuditTarget target, bool includesAllowed, ISched
                 ClientNames.Cut(name),
                 isAllowed
             )
+            {
+                Detail = caller.AuditDetail is var (field, value) ? (field, ClientNames.Cut(value)) : null,
+            }
         );
         Wake();
     }

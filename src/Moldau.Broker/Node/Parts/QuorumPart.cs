@@ -182,6 +182,7 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
             ConfiguredVoters = StaticVoters.Parse(values.Get(QuorumKeys.ControllerQuorumVoters), listener),
             ControllerListener = listener,
             BootstrapServers = StaticVoters.ParseServers(values.Get(QuorumKeys.ControllerQuorumBootstrapServers), listener),
+            CanLead = NodeRoles.OrBoth(values).IsController,
             AutoJoin = values.Get(QuorumKeys.ControllerQuorumAutoJoinEnable),
             // With 0, an election would be over at the moment it begins.
             ElectionTimeoutMs = Math.Max(1, values.Get(QuorumKeys.ControllerQuorumElectionTimeoutMs)),

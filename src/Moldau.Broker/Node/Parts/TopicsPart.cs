@@ -75,7 +75,7 @@ internal sealed class TopicsPart(
             node.Metadata,
             clusterId,
             () => quorum.Raft,
-            new NodeReportResponder(clusterId, reporter.Report, integrity, node.Scheduler) { Peers = node.Peers }
+            new NodeReportResponder(clusterId, node.Metadata, reporter.Report, integrity, node.Scheduler) { Peers = node.Peers }
         )
         {
             Points = backup?.Backup.Member is { } member ? new RestorePointResponder(clusterId, member, node.Scheduler) : null,

@@ -57,6 +57,7 @@ internal static class RaftExchange
         request switch
         {
             RaftVoteRequest vote => new RaftVoteResponse(ErrorCode.UnsupportedVersion, ElectionState.NoLeader, vote.Epoch, false),
+            RaftBeginEpochRequest begin => new RaftBeginEpochResponse(ErrorCode.UnsupportedVersion, ElectionState.NoLeader, begin.Epoch),
             RaftUpdateVoterRequest update => new RaftVoterChangeResponse(
                 ErrorCode.UnsupportedVersion,
                 ElectionState.NoLeader,

@@ -33,7 +33,7 @@ internal static class Examination
             BrokerConfigs = await BrokerConfigsAsync(probe),
             SchemaConflicts = await SchemaSearch.FindConflictsAsync(probe),
             Tables = await WatchedTables.FindAsync(probe),
-            Plan = await SeesAllTopicsAsync(probe) ? await PlanAsync(probe) : null,
+            Plan = await PlanAsync(probe),
         };
         evidence = evidence with { Tokens = await TokensAsync(probe, evidence.BrokerConfigs) };
         long askedMs = probe.NowMs;
@@ -146,28 +146,15 @@ internal static class Examination
         return settings;
     }
 
-    // Brokers omit the topics that a user may not describe, but not their logs. The second list has those that were created meanwhile.
-    private static async Task<bool> SeesAllTopicsAsync(Probe probe)
-    {
-        ClusterView view = probe.Status.View;
-        HashSet<string> hidden = [.. view.Sizes().Keys.Select(static id => id.Topic)];
-        hidden.ExceptWith(view.Topics.Select(static topic => topic.Name));
-        if (
-            hidden.Count > 0
-            && await probe.TryAsync("topics", () => probe.Cluster.Admin.Topics.ListAsync(probe.Cluster.Cancellation)) is { } now
-        )
-            hidden.ExceptWith(now.Select(static topic => topic.Name));
-        if (hidden.Count > 0)
-            probe.Skip(
-                $"{Numbers.Of(hidden.Count, "topic")}, and the balance of the brokers",
-                "this user lacks Describe on these topics, or they are being deleted"
-            );
-        return hidden.Count == 0;
-    }
-
     private static async Task<BalancePlan?> PlanAsync(Probe probe)
     {
         ClusterView view = probe.Status.View;
+        if (view.Hidden is { } hidden)
+        {
+            probe.Skip("some topics, and the balance of the brokers", hidden.Message);
+            return null;
+        }
+
         if (
             probe.Status.Faults.Count > 0
             || view.Moving.Count > 0

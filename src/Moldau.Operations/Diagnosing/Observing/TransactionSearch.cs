@@ -1,6 +1,7 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Diagnosing.Observing;
@@ -95,8 +96,16 @@ internal static class TransactionSearch
             unknown.Select(static each => each.Partition).Distinct(),
             IsolationLevel.ReadCommitted
         );
-        return from open in unknown
+        LastingTransaction[] hanging =
+        [
+            .. from open in unknown
             where stable.GetValueOrDefault(open.Partition, -1) == partitions[open.Partition].HeldAt
-            select new LastingTransaction(null, open.Producer.ProducerId, open.Producer.LastTimestampMs, [open.Partition]);
+            select new LastingTransaction(null, open.Producer.ProducerId, open.Producer.LastTimestampMs, [open.Partition]),
+        ];
+        return hanging.Length == 0 ? [] : await probe.TryAsync("hanging transactions", async () =>
+            {
+                await Visibility.RequireTransactionsAsync(probe.Cluster);
+                return hanging;
+            }) ?? [];
     }
 }

@@ -27,7 +27,10 @@ internal static class TierBacklogRules
         if (failure is null && !isLate && !(written > tier.ReachedCopyQuota))
             return null;
         (string cause, Remedy[] remedies) =
-            failure is null && tier.ReachedCopyQuota is { } quota ? Throttled(quota, written) : Failing(evidence, report.Node, failure);
+            failure is null && tier.ReachedCopyQuota is { } quota ? Throttled(quota, written)
+            : failure is null && tier.HidesCopyQuota
+                ? ($"Copies are limited by {QuotaKey}, whose value needs DescribeConfigs on the cluster.", [])
+            : Failing(evidence, report.Node, failure);
         (string outlook, double lasting) = Outlook(
             evidence,
             due,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Moldau.Operations;
+using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Clusters;
@@ -26,13 +27,18 @@ internal sealed record BrokerSelection(int Id, bool IsAbove)
         };
 
     /// <summary>Reads the partitions of which each broker has a replica.</summary>
-    public static async Task<ILookup<int, TopicPartition>> ReadReplicasAsync(Session session) =>
-        (
+    /// <exception cref="Client.KafkaException">The user does not see all topics.</exception>
+    public static async Task<ILookup<int, TopicPartition>> ReadReplicasAsync(Session session)
+    {
+        ILookup<int, TopicPartition> replicas = (
             from topic in await session.Admin.Topics.ListAsync(session.Cancellation)
             from partition in topic.Partitions
             from broker in partition.Replicas
             select (Broker: broker, Partition: new TopicPartition(topic.Name, partition.Number))
         ).ToLookup(static replica => replica.Broker, static replica => replica.Partition);
+        await Visibility.RequireTopicsAsync(session);
+        return replicas;
+    }
 
     /// <summary>Returns the selected ones of some brokers, in order.</summary>
     public int[] Among(IEnumerable<int> brokers) => [.. brokers.Where(broker => IsAbove ? broker > Id : broker == Id).Distinct().Order()];

@@ -31,6 +31,9 @@ internal static class ClusterStatusCommand
         ClusterStatus status = await ClusterStatus.ReadAsync(session);
         if (session.Parsed.GetValue(IgnoreSettings))
             status = status with { View = status.View with { Differences = [] } };
+        status = status.UnlessInconclusive();
+        foreach (string gap in status.Gaps)
+            Terminal.Warning(gap);
         if (session.Json)
             JsonText.Write(StatusTables.ToJson(status));
         else

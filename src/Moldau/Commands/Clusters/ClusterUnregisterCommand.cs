@@ -1,5 +1,8 @@
 using System.CommandLine;
+using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Client.Connections;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Operations.Clusters;
@@ -14,6 +17,8 @@ namespace Moldau.Commands.Clusters;
 /// <summary><c>moldau cluster unregister</c>.</summary>
 internal static class ClusterUnregisterCommand
 {
+    private const string Running = "it is running: stop it first";
+
     private static readonly Argument<int?> Node = BrokerSelection.NodeArgument("The node id.");
     private static readonly Option<int?> Above = BrokerSelection.AboveOption(
         "Instead of one node, unregister all brokers that have a higher id. Refuses those that are running or have replicas."
@@ -61,7 +66,7 @@ internal static class ClusterUnregisterCommand
                     $"it has {Numbers.Of(replicas[id].Count(), "replica")}, such as {replicas[id].First()}: drain it first"
                 );
             else if (cluster.Brokers.Any(broker => broker.Id == id))
-                report.Add($"broker {id}", ErrorCode.InvalidRequest, "it is running: stop it first");
+                report.Add($"broker {id}", ErrorCode.InvalidRequest, Running);
             else
                 await UnregisterAsync(session, id, isController: false, report);
         }
@@ -70,12 +75,21 @@ internal static class ClusterUnregisterCommand
     private static async Task UnregisterAsync(Session session, int id, bool isController, ResultReport report)
     {
         UserRemnants? permissions = isController ? null : await FindPermissionsAsync(session, id);
-        if (DryRun.IsRequested(session))
-            await WarnIfAliveAsync(session, id, isController);
-        else if (isController)
-            await session.Admin.Cluster.UnregisterControllerAsync(id, session.Cancellation);
-        else
-            await session.Admin.Cluster.UnregisterBrokerAsync(id, session.Cancellation);
+        bool isRunning = !isController && await IsRunningAsync(session, id);
+        if (isRunning && !DryRun.IsRequested(session))
+        {
+            report.Add($"broker {id}", ErrorCode.InvalidRequest, Running);
+            return;
+        }
+
+        if (isRunning)
+            Terminal.Warning($"broker {id}: {Running}");
+        else if (!DryRun.IsRequested(session))
+            await (
+                isController
+                    ? session.Admin.Cluster.UnregisterControllerAsync(id, session.Cancellation)
+                    : session.Admin.Cluster.UnregisterBrokerAsync(id, session.Cancellation)
+            );
         report.Add($"{(isController ? "controller" : "broker")} {id}", ErrorCode.None, null);
         if (permissions is not null)
             await permissions.DeleteAsync(session, DryRun.IsRequested(session), entry =>
@@ -87,10 +101,20 @@ internal static class ClusterUnregisterCommand
     private static async Task<UserRemnants?> FindPermissionsAsync(Session session, int id)
     {
         string user = $"CN=node{id}";
-        UserRemnants found = await UserRemnants.FindAsync(session, user);
-        AclEntry[] allowed = [.. found.Permissions.Where(static entry => entry.Permission == AclPermission.Allow)];
+        AclEntry[] allowed =
+        [
+            .. (await UserRemnants.PermissionsAsync(session, user)).Where(static entry => entry.Permission == AclPermission.Allow),
+        ];
         if (allowed.Length == 0)
             return null;
+        if (!(await session.Admin.Acls.ClusterOperationsAsync(session.Cancellation)).Contains(AclOperation.DescribeConfigs))
+        {
+            throw new KafkaException(
+                ErrorCode.ClusterAuthorizationFailed,
+                $"nothing was changed: to tell whether the ACLs of {user} are those of this node, DescribeConfigs on the cluster is needed"
+            );
+        }
+
         if (
             await BrokerSettings.ReadAnyAsync(session) is { } other
             && other.ValueOf(SslKeys.SslKeystoreLocation.Name)?.EndsWith($"/node{other.Broker}/node.pem", StringComparison.Ordinal) == true
@@ -100,11 +124,20 @@ internal static class ClusterUnregisterCommand
         return null;
     }
 
-    private static async Task WarnIfAliveAsync(Session session, int id, bool isController)
+    // Moldau's controller refuses such a broker itself, but not those of Apache Kafka and of earlier releases. One that has just died is
+    // still listed.
+    private static async Task<bool> IsRunningAsync(Session session, int id)
     {
-        bool isAlive =
-            !isController && (await session.Admin.Cluster.DescribeAsync(session.Cancellation)).Brokers.Any(broker => broker.Id == id);
-        if (isAlive)
-            Terminal.Warning($"broker {id} is running: it cannot serve its partitions until it is restarted");
+        if ((await session.Admin.Cluster.DescribeAsync(session.Cancellation)).Brokers.All(broker => broker.Id != id))
+            return false;
+        try
+        {
+            await session.Client.Cluster.BrokerAsync(id, LinkPurpose.Reports, session.Cancellation);
+            return true;
+        }
+        catch (KafkaException)
+        {
+            return false;
+        }
     }
 }

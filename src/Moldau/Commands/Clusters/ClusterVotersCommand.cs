@@ -78,6 +78,7 @@ internal static class ClusterVotersCommand
         QuorumDescription quorum = await session.Admin.Quorum.DescribeAsync(session.Cancellation);
         if (quorum.Voters.Any(voter => voter.Id == node))
             throw new KafkaException(ErrorCode.DuplicateVoter, $"node {node} is already a voter");
+        await ThrowIfTakenAsync(session, quorum, endpoint);
         Uuid directory = DirectoryOf(session, node, [])
             ?? await FindRunningAsync(session, node, quorum)
             ?? throw new KafkaException(
@@ -121,12 +122,30 @@ internal static class ClusterVotersCommand
             );
         if (quorum.Voters.Count == 1)
             throw new KafkaException(ErrorCode.InvalidRequest, $"node {node} is the only voter: add another one first");
-        ThrowIfWithoutMajority(quorum, node);
+        ThrowIfWithoutMajority(await VoterWatch.ConfirmAsync(session, quorum, node), node);
         await session.Admin.Quorum.RemoveVoterAsync(node, directory, session.Cancellation);
         return Report(session, "removed", node);
     }
 
-    /// <summary>Throws if the quorum would lose its leader without a voter.</summary>
+    // Moldau's controller asks the node itself. Those of Apache Kafka and of earlier releases accept whatever answers at the address.
+    private static async Task ThrowIfTakenAsync(Session session, QuorumDescription quorum, VoterEndpoint endpoint)
+    {
+        bool Is(string host, int port) => port == endpoint.Port && host.Equals(endpoint.Host, StringComparison.OrdinalIgnoreCase);
+
+        ClusterDescription cluster = await session.Admin.Cluster.DescribeAsync(session.Cancellation);
+        string? owner =
+            cluster.Brokers.FirstOrDefault(each => Is(each.Host, each.Port)) is { } broker
+                ? $"broker {broker.Id}, not a controller listener. A voter needs controller in its process.roles"
+            : quorum.Voters.FirstOrDefault(each => each.Endpoints.Any(one => Is(one.Host, one.Port))) is { } voter ? $"voter {voter.Id}"
+            : null;
+        if (owner is not null)
+            throw new KafkaException(ErrorCode.InvalidRequest, $"{endpoint.Host}:{endpoint.Port} is the address of {owner}");
+    }
+
+    /// <summary>
+    /// Throws if the quorum would lose its leader without a voter. For the controllers of Apache Kafka and of earlier releases, which do not
+    /// check that.
+    /// </summary>
     /// <exception cref="KafkaException">Too many of the other voters do not follow the leader.</exception>
     internal static void ThrowIfWithoutMajority(QuorumDescription quorum, int node)
     {

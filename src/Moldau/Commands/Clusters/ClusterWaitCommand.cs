@@ -7,6 +7,7 @@ using Moldau.Operations.Formats;
 using Moldau.Operations.Health;
 using Moldau.Output;
 using Moldau.Protocol;
+using Moldau.Security;
 
 namespace Moldau.Commands.Clusters;
 
@@ -94,14 +95,14 @@ internal static class ClusterWaitCommand
         {
             return await obstacles;
         }
-        catch (KafkaException failure)
+        catch (KafkaException failure) when (!AccessErrors.IsRefusal(failure.Code))
         {
             return [FailureText.Of(failure)];
         }
     }
 
     private static async Task<IReadOnlyList<string>> FindProblemsAsync(Session session) =>
-        (await ClusterStatus.ReadAsync(session)).Problems;
+        (await ClusterStatus.ReadAsync(session)).UnlessInconclusive().Problems;
 
     private static async Task<IReadOnlyList<string>> CountBrokersAsync(Session session, int count)
     {
@@ -125,7 +126,10 @@ internal static class ClusterWaitCommand
                 ErrorCode.BrokerIdNotRegistered,
                 $"no broker advertises {address}; use one of {string.Join(", ", brokers.Select(AddressOf))}"
             );
-        return StopRisks.Of(status, broker.Id);
+        List<string> risks = StopRisks.Of(status, broker.Id);
+        return risks.Count == 0 && status.Quorum is { } quorum && quorum.Voters.Any(voter => voter.Id == broker.Id)
+            ? StopRisks.Of(status with { Quorum = await VoterWatch.ConfirmAsync(session, quorum, broker.Id) }, broker.Id)
+            : risks;
     }
 
     private static string AddressOf(BrokerEndpoint broker) =>

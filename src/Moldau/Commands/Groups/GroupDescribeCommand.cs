@@ -23,15 +23,24 @@ internal static class GroupDescribeCommand
     {
         string name = session.Parsed.GetValue(Name)!;
         GroupDescription group = await DescribedGroup.FindAsync(session, name);
-        if (group.Type == GroupPositions.ShareType)
-            return Write(session, group, await ShareOffsetsAsync(session, name));
-        IReadOnlyList<CommittedOffset> committed = await session.Admin.Groups.OffsetsAsync(name, cancellation: session.Cancellation);
-        return committed.Count == 0 && DescribedGroup.IsMissing(group)
-            ? GroupCommand.ReportMissing(name)
-            : Write(session, group, await PartitionsAsync(session, group, committed));
+        bool isShare = group.Type == GroupPositions.ShareType,
+            hidesTopics = false;
+        Listing partitions = isShare
+            ? ShareOffsets(name, await session.Admin.ShareGroups.AllOffsetsAsync(name, () => hidesTopics = true, session.Cancellation))
+            : await PartitionsAsync(
+                session,
+                group,
+                await session.Admin.Groups.AllOffsetsAsync(name, () => hidesTopics = true, session.Cancellation)
+            );
+        if (!isShare && !hidesTopics && partitions.Count == 0 && DescribedGroup.IsMissing(group))
+            return GroupCommand.ReportMissing(name);
+        Write(session, group, partitions);
+        if (hidesTopics)
+            Terminal.Error(GroupPositions.ExplainHidden(name));
+        return hidesTopics ? ExitCode.Failure : ExitCode.Success;
     }
 
-    private static int Write(Session session, GroupDescription group, Listing partitions)
+    private static void Write(Session session, GroupDescription group, Listing partitions)
     {
         if (session.Json)
         {
@@ -47,7 +56,7 @@ internal static class GroupDescribeCommand
                     ["type"] = group.Type,
                 }
             );
-            return ExitCode.Success;
+            return;
         }
 
         Console.Out.WriteLine(
@@ -56,10 +65,9 @@ internal static class GroupDescribeCommand
             )
         );
         partitions.WriteText();
-        return ExitCode.Success;
     }
 
-    private static async Task<Listing> ShareOffsetsAsync(Session session, string group)
+    private static Listing ShareOffsets(string group, IReadOnlyList<ShareGroupOffset> offsets)
     {
         var listing = new Listing(
             new("Topic", "topic"),
@@ -67,7 +75,7 @@ internal static class GroupDescribeCommand
             new("Start", "start", true),
             new("Lag", "lag", true)
         );
-        foreach (ShareGroupOffset each in await session.Admin.ShareGroups.OffsetsAsync(group, cancellation: session.Cancellation))
+        foreach (ShareGroupOffset each in offsets)
         {
             if (each.Error != ErrorCode.None)
                 throw new Client.KafkaException(

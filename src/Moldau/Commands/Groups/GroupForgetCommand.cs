@@ -1,9 +1,11 @@
 using System.CommandLine;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
 using Moldau.Operations;
 using Moldau.Operations.Groups;
 using Moldau.Protocol;
+using Moldau.Security;
 
 namespace Moldau.Commands.Groups;
 
@@ -48,7 +50,7 @@ internal static class GroupForgetCommand
             : await session.Admin.Groups.DeleteOffsetsAsync(group, partitions, session.Cancellation);
         foreach (CommittedOffset each in committed)
         {
-            report.Add(each.Partition.ToString(), each.Error, null);
+            report.Add(each.Partition.ToString(), each.Error, AccessErrors.NeedOf(each.Error, ApiKey.OffsetDelete));
         }
 
         return report.Complete();
@@ -64,10 +66,16 @@ internal static class GroupForgetCommand
     {
         if (Array.Find(topics, static topic => topic.Contains(':', StringComparison.Ordinal)) is { } partial)
             throw new UsageException($"--topic {partial}: share groups forget whole topics only");
+        foreach (TopicMetadata topic in await session.Admin.Topics.DescribeAsync(topics, session.Cancellation))
+        {
+            if (topic.Error == ErrorCode.TopicAuthorizationFailed)
+                throw KafkaException.Of(topic.Error, $"topic '{topic.Name}'", ApiKey.DeleteShareGroupOffsets);
+        }
+
         IReadOnlyList<ItemResult> results = DryRun.IsRequested(session)
             ?
             [
-                .. (await positions.ReadAsync())
+                .. (await positions.ReadVisibleAsync())
                     .Select(static each => each.Partition.Topic)
                     .Distinct()
                     .Intersect(topics)

@@ -4,6 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Groups;
 using Moldau.Output;
+using Moldau.Protocol;
 
 namespace Moldau.Commands.Groups;
 
@@ -54,12 +55,14 @@ internal static class GroupListCommand
     {
         var filter = new GroupFilter { Types = session.Parsed.GetValue(Types)!, States = session.Parsed.GetValue(States)! };
         IReadOnlyList<GroupListing> groups = await session.Admin.Groups.FindAsync(filter, session.Cancellation);
-        ConcurrentBag<string> forbidden = [];
+        ConcurrentDictionary<string, ErrorCode> refused = [];
         bool isByTopic = session.Parsed.GetValue(ByTopic);
-        List<GroupLag>? lags = isByTopic || session.Parsed.GetValue(Lag) ? await LagTotals.ReadAsync(session, groups, forbidden) : null;
-        Listing listing = isByTopic ? ByTopics(lags!) : ByGroups(groups, lags);
+        List<GroupLag>? lags = isByTopic || session.Parsed.GetValue(Lag) ? await LagTotals.ReadAsync(session, groups, refused) : null;
+        Listing listing = isByTopic ? ByTopics(lags!) : ByGroups(groups, lags?.FindAll(each => !refused.ContainsKey(each.Group)));
         if (groups.Count == 0 && !session.Json)
-            Console.Error.WriteLine(filter.Types.Count + filter.States.Count == 0 ? "There are no groups." : "There are no such groups.");
+            Console.Error.WriteLine(
+                $"There are no {(filter.Types.Count + filter.States.Count == 0 ? "" : "such ")}groups that you may see."
+            );
         else
             listing.Write(session.Json);
         foreach (GroupLag each in lags?.Where(static each => each.IsPartial) ?? [])
@@ -68,9 +71,13 @@ internal static class GroupListCommand
             Terminal.Warning(
                 $"the lag of group '{each.Group}' lacks partitions of '{each.Topic}' whose committed offset lies beyond their end"
             );
-        foreach (string group in forbidden.Order(StringComparer.Ordinal))
-            Terminal.Error($"the lag of group '{group}' is missing: you need the permission to describe the group");
-        return forbidden.IsEmpty ? ExitCode.Success : ExitCode.Failure;
+        foreach ((string group, ErrorCode error) in refused.OrderBy(static each => each.Key, StringComparer.Ordinal))
+            Terminal.Error(
+                error == ErrorCode.GroupAuthorizationFailed
+                    ? $"the lag of group '{group}' is missing: you need the permission to describe the group"
+                    : GroupPositions.ExplainHidden(group)
+            );
+        return refused.IsEmpty ? ExitCode.Success : ExitCode.Failure;
     }
 
     private static Listing ByGroups(IReadOnlyList<GroupListing> groups, List<GroupLag>? lags)

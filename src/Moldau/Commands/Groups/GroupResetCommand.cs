@@ -48,12 +48,11 @@ internal static class GroupResetCommand
         string group = parsed.GetValue(Name)!;
         NewOffsets.Check(parsed);
         GroupPositions positions = await GroupPositions.OpenAsync(session, group);
-        Dictionary<TopicPartition, long> committed = (await positions.ReadAsync()).ToDictionary(
-            static each => each.Partition,
-            static each => each.Offset
-        );
         string[] topics = parsed.GetValue(Topics)!;
         IReadOnlyList<TopicPartition>? selected = topics.Length > 0 ? await PartitionArguments.ResolveAsync(session, topics) : null;
+        Dictionary<TopicPartition, long> committed = (
+            await (selected is null ? positions.ReadAsync() : positions.ReadVisibleAsync())
+        ).ToDictionary(static each => each.Partition, static each => each.Offset);
         List<CommittedOffset> target = await new NewOffsets(session, group, committed).FindAsync(selected);
         bool dryRun = DryRun.IsRequested(session);
         IReadOnlyList<CommittedOffset> results = dryRun ? target : await positions.WriteAsync(target);

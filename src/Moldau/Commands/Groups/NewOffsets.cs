@@ -66,7 +66,8 @@ internal sealed class NewOffsets(Session session, string group, Dictionary<Topic
 
         if (parsed.GetValue(FromGroup) is { } other)
         {
-            IReadOnlyList<CommittedOffset> offsets = await (await GroupPositions.OpenAsync(session, other)).ReadAsync();
+            GroupPositions source = await GroupPositions.OpenAsync(session, other);
+            IReadOnlyList<CommittedOffset> offsets = await (selected is null ? source.ReadAsync() : source.ReadVisibleAsync());
             return await WithinLogAsync(
                 Wanted(offsets.ToDictionary(static each => each.Partition, static each => each.Offset), selected, other)
             );

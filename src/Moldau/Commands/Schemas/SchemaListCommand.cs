@@ -33,7 +33,7 @@ internal static class SchemaListCommand
         names = [.. NamePatterns.Filter(names, static name => name, wanted)];
         if (names.Length == 0 && !session.Json)
         {
-            Console.Error.WriteLine(wanted.Length > 0 ? "There are no such subjects." : "There are no subjects.");
+            Console.Error.WriteLine($"There are no {(wanted.Length > 0 ? "such " : "")}subjects that you may see.");
             return ExitCode.Success;
         }
 

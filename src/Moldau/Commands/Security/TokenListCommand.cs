@@ -32,7 +32,7 @@ internal static class TokenListCommand
                 $"{token.LastsUntil:u}"
             );
         if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine("There are no tokens.");
+            Console.Error.WriteLine("There are no tokens that you may see.");
         else
             listing.Write(session.Json);
         return ExitCode.Success;

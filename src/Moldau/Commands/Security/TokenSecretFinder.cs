@@ -12,6 +12,9 @@ internal static class TokenSecretFinder
     {
         IReadOnlyList<DelegationToken> tokens = await session.Admin.DelegationTokens.ListAsync(session.Cancellation);
         return tokens.FirstOrDefault(token => token.Id == id)?.Secret
-            ?? throw new KafkaException(ErrorCode.DelegationTokenNotFound, $"token {id}: {ErrorCode.DelegationTokenNotFound.KafkaName()}");
+            ?? throw new KafkaException(
+                ErrorCode.DelegationTokenNotFound,
+                $"token {id}: {ErrorCode.DelegationTokenNotFound.KafkaName()} (that of another user needs DescribeTokens on its owner)"
+            );
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Operations;
 using Moldau.Operations.Permissions;
@@ -49,10 +50,13 @@ internal static class UserDeleteCommand
         foreach (string name in session.Parsed.GetValue(Names)!)
         {
             ScramUser[] found = [.. users[name].Where(user => only is null || user.Mechanism == only)];
+            UserRemnants? left =
+                deletesPermissions ? await UserRemnants.FindToDeleteAsync(session, name)
+                : found.Length == users[name].Count() ? await FindStayingAsync(session, name)
+                : null;
             if (!DryRun.IsRequested(session))
                 foreach (ScramUser user in found)
                     await session.Admin.ScramUsers.DeleteAsync(name, user.Mechanism, session.Cancellation);
-            UserRemnants? left = found.Length == users[name].Count() ? await UserRemnants.FindAsync(session, name) : null;
             // The user may have been deleted before, without the permissions.
             if (found.Length > 0 || !deletesPermissions || left is not { IsEmpty: false })
                 report.Add(name, found.Length > 0 ? ErrorCode.None : ErrorCode.ResourceNotFound, null);
@@ -67,5 +71,21 @@ internal static class UserDeleteCommand
         }
 
         return report.Complete();
+    }
+
+    // Deleting only the credentials does not need the permission to see quotas.
+    private static async Task<UserRemnants> FindStayingAsync(Session session, string name)
+    {
+        try
+        {
+            return await UserRemnants.FindAsync(session, name);
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
+        {
+            Terminal.Warning(
+                $"any ACLs and quotas of {name} stay, and the next user of this name gets them. They are unknown: {e.Message}"
+            );
+            return new UserRemnants(name, [], []);
+        }
     }
 }

@@ -4,6 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Client.Connections;
 using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 
 namespace Moldau.Commands.Topics;
 
@@ -11,7 +12,7 @@ namespace Moldau.Commands.Topics;
 internal static class RefillReports
 {
     /// <summary>Returns the reports by broker, without those that do not answer. That of a broker which gives none is null.</summary>
-    /// <exception cref="KafkaException">No broker has told which brokers there are.</exception>
+    /// <exception cref="KafkaException">No broker has told which brokers there are, or the user may not ask.</exception>
     public static async Task<SortedDictionary<int, RefillReport?>> ReadAsync(Session session, Uuid topicId)
     {
         ClusterDescription cluster = await session.Admin.Cluster.DescribeAsync(session.Cancellation);
@@ -23,14 +24,16 @@ internal static class RefillReports
             try
             {
                 KafkaConnection connection = await session.Client.Cluster.BrokerAsync(broker, LinkPurpose.Reports, session.Cancellation);
-                return (
-                    broker,
-                    RefillTag.ReportOf(
-                        await connection.SendAsync(RefillTag.Ask(topicId), session.Timeout, cancellation: session.Cancellation)
-                    )
+                DescribeClusterResponse response = await connection.SendAsync(
+                    RefillTag.Ask(topicId),
+                    session.Timeout,
+                    cancellation: session.Cancellation
                 );
+                return response.ErrorCode == (short)ErrorCode.ClusterAuthorizationFailed
+                    ? throw KafkaException.Of(ErrorCode.ClusterAuthorizationFailed, "the backup", response.ErrorMessage)
+                    : (broker, RefillTag.ReportOf(response));
             }
-            catch (KafkaException)
+            catch (KafkaException e) when (e.Code != ErrorCode.ClusterAuthorizationFailed)
             {
                 return null;
             }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Operations;
+using Moldau.Operations.Permissions;
 using Moldau.Output;
 using Moldau.Protocol;
 
@@ -50,8 +51,8 @@ internal static class TopicElectCommand
             throw new UsageException("--dry-run needs --unclean: other elections lose nothing");
         IReadOnlyCollection<TopicPartition>? partitions =
             topic is null ? null
-            : numbers.Length > 0 ? [.. numbers.Select(number => new TopicPartition(topic, number))]
-            : await PartitionArguments.ResolveAsync(session, [topic]);
+            : numbers.Length > 0 && !DryRun.IsRequested(session) ? [.. numbers.Select(number => new TopicPartition(topic, number))]
+            : await PartitionArguments.ResolveAsync(session, [numbers.Length > 0 ? $"{topic}:{string.Join(',', numbers)}" : topic]);
         Dictionary<TopicPartition, string> losses = isUnclean ? ElectionLoss.Of(await RefillReports.ReadAsync(session, Uuid.Zero)) : [];
         var report = new ResultReport(session.Json, DryRun.Verb(session, "elected", "elect"));
         ElectionType type = isUnclean ? ElectionType.Unclean : ElectionType.Preferred;
@@ -74,6 +75,8 @@ internal static class TopicElectCommand
 
     private static async Task<IEnumerable<PartitionResult>> FindOfflineAsync(Session session, IReadOnlyCollection<TopicPartition>? named)
     {
+        if (named is null)
+            await Visibility.RequireTopicsAsync(session);
         HashSet<TopicPartition>? wanted = named?.ToHashSet();
         return from topic in await session.Admin.Topics.ListAsync(session.Cancellation)
             from each in topic.Partitions

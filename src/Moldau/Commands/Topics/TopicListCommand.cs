@@ -46,7 +46,9 @@ internal static class TopicListCommand
 
         if (listing.Count == 0 && !session.Json)
             Console.Error.WriteLine(
-                names.Length > 0 ? "There are no such topics." : "There are no topics. To create one: moldau topic create NAME"
+                names.Length > 0
+                    ? "There are no such topics that you may see."
+                    : "There are no topics that you may see. To create one: moldau topic create NAME"
             );
         else
             listing.Write(session.Json);

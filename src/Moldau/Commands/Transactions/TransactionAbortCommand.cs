@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Operations;
+using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Transactions;
@@ -75,6 +76,8 @@ internal static class TransactionAbortCommand
             idle: null,
             session.Cancellation
         );
+        if (hanging.Count > 0)
+            await Visibility.RequireTransactionsAsync(session);
         return hanging.FirstOrDefault(each => each.Producer.ProducerId == found.ProducerId)
             ?? throw new Client.KafkaException(
                 ErrorCode.InvalidTxnState,

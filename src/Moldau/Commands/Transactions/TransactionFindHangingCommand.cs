@@ -2,6 +2,7 @@ using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Permissions;
 using Moldau.Output;
 using Moldau.Protocol;
 
@@ -53,13 +54,10 @@ internal static class TransactionFindHangingCommand
             new("Start offset", "startOffset", true),
             new("Last timestamp", "lastTimestamp", true)
         );
-        foreach (
-            (TopicPartition partition, ActiveProducer producer) in await session.Admin.Transactions.FindHangingAsync(
-                searched,
-                idle,
-                session.Cancellation
-            )
-        )
+        IReadOnlyList<OpenTransaction> hanging = await session.Admin.Transactions.FindHangingAsync(searched, idle, session.Cancellation);
+        if (hanging.Count > 0)
+            await Visibility.RequireTransactionsAsync(session);
+        foreach ((TopicPartition partition, ActiveProducer producer) in hanging)
         {
             listing.Add(
                 partition.Topic,
@@ -81,6 +79,7 @@ internal static class TransactionFindHangingCommand
 
     private static async Task<List<TopicPartition>> AllAsync(Session session)
     {
+        await Visibility.RequireTopicsAsync(session);
         List<TopicPartition> all = [];
         foreach (TopicMetadata topic in await session.Admin.Topics.ListAsync(session.Cancellation))
             all.AddRange(topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number)));

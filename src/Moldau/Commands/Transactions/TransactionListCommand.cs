@@ -57,7 +57,7 @@ internal static class TransactionListCommand
         foreach (TransactionListing each in await session.Admin.Transactions.ListAsync(filter, session.Cancellation))
             listing.Add(each.Id, each.State, each.ProducerId, each.Coordinator);
         if (listing.Count == 0 && !session.Json)
-            Console.Error.WriteLine("There are no such transactions.");
+            Console.Error.WriteLine("There are no such transactions that you may see.");
         else
             listing.Write(session.Json);
         return ExitCode.Success;

@@ -34,7 +34,7 @@ public sealed class NodeApiTests
         );
 
     [Fact]
-    public void A_broker_is_listed_after_its_first_heartbeat_until_it_is_unregistered() =>
+    public void A_broker_is_listed_after_its_first_heartbeat_and_is_not_unregistered_until_its_session_ends() =>
         AdminScenario.PlayApart(
             async (controller, broker) =>
             {
@@ -44,6 +44,10 @@ public sealed class NodeApiTests
                     ErrorCode.StaleBrokerEpoch,
                     (ErrorCode)(await controller.Node.AskAsync(new BrokerHeartbeatRequest { BrokerId = 2, BrokerEpoch = 0 }, 2)).ErrorCode
                 );
+                UnregisterBrokerResponse running = await broker.Node.AskAsync(new UnregisterBrokerRequest { BrokerId = 2 }, 0);
+                Assert.Equal(ErrorCode.InvalidRequest, (ErrorCode)running.ErrorCode);
+                Assert.Equal([1, 2], await BrokersAsync(broker));
+                await broker.World.Scheduler.Delay(TimeSpan.FromSeconds(10));
                 UnregisterBrokerResponse gone = await broker.Node.AskAsync(new UnregisterBrokerRequest { BrokerId = 2 }, 0);
                 Assert.Equal((ErrorCode.None, null), ((ErrorCode)gone.ErrorCode, gone.ErrorMessage));
                 Assert.Equal([1], await BrokersAsync(broker));

@@ -18,6 +18,7 @@ internal static class DrainCordon
     /// <param name="view">The cluster.</param>
     /// <param name="nodes">The drained brokers.</param>
     /// <param name="always">Whether to cordon them also without automatic balancing.</param>
+    /// <exception cref="KafkaException">The user may not cordon them.</exception>
     public static async Task<int[]> AnnounceAsync(Session session, ClusterView view, int[] nodes, bool always)
     {
         int[] open =
@@ -28,6 +29,8 @@ internal static class DrainCordon
         ];
         if (open.Length == 0 || !(always || await IsBalancedAsync(session, view)))
             return [];
+        if (!DryRun.IsRequested(session))
+            await ThrowIfRefusedAsync(session, open[0]);
         string purpose = always ? "it gets no new partitions" : "automatic balancing does not fill it again";
         foreach (int node in open)
             Terminal.Warning(
@@ -41,11 +44,7 @@ internal static class DrainCordon
     {
         try
         {
-            await session.Admin.Configs.AlterAsync(
-                new ConfigResource(ConfigResourceType.Broker, $"{node}"),
-                [new ConfigChange(Key, ConfigOperation.Set, "*")],
-                cancellation: session.Cancellation
-            );
+            await AlterAsync(session, node, validateOnly: false);
         }
         catch (KafkaException e)
         {
@@ -53,15 +52,37 @@ internal static class DrainCordon
         }
     }
 
+    private static Task AlterAsync(Session session, int node, bool validateOnly) =>
+        session.Admin.Configs.AlterAsync(
+            new ConfigResource(ConfigResourceType.Broker, $"{node}"),
+            [new ConfigChange(Key, ConfigOperation.Set, "*")],
+            validateOnly,
+            session.Cancellation
+        );
+
+    private static async Task ThrowIfRefusedAsync(Session session, int node)
+    {
+        try
+        {
+            await AlterAsync(session, node, validateOnly: true);
+        }
+        catch (KafkaException e) when (e.Code != ErrorCode.ClusterAuthorizationFailed)
+        {
+            // SetAsync warns of it.
+        }
+    }
+
     private static async Task<bool> IsBalancedAsync(Session session, ClusterView view)
     {
         try
         {
-            return await BalancingBroker.FindAsync(session, view.Directories.Keys) is not null;
+            return view.Reports.Values.Any(static each => each.Balances)
+                || await BalancingBroker.FindAsync(session, view.Directories.Keys.Except(view.Reports.Keys)) is not null;
         }
         catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
         {
-            // Draining does not need the permission to read the configuration.
+            // Only brokers of an earlier release balance without saying so.
+            Terminal.Warning($"the broker is not cordoned, because it is unknown whether the cluster balances automatically: {e.Message}");
             return false;
         }
     }

@@ -55,6 +55,9 @@ internal static class PlanExecution
             Console.Error.WriteLine("No partition needs to change.");
         if (DryRun.IsRequested(session))
             return Complete(session, plan, isComplete: false, ExitCode.Success);
+        // The limits of all topics are removed in the end: a user who may not see them is refused before anything is moved.
+        if (rate is not null && !isLeadersOnly)
+            _ = await new ReplicationThrottle(session).IsSetAsync();
         if (plan.Moves.Count > 0 && !await Confirmation.AskAsync(session.Parsed, PlanReport.Summary(plan), session.Cancellation))
             return ExitCode.Failure;
         var run = new MoveRun(session);

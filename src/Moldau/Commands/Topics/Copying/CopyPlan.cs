@@ -131,8 +131,7 @@ internal sealed class CopyPlan
         }
         catch (KafkaException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
         {
-            Terminal.Warning($"the copy gets the default configuration: {e.Message}");
-            return [];
+            throw new KafkaException(e.Code, $"{e.Message}. To copy only the records, create the target first", e);
         }
     }
 
