@@ -5,7 +5,7 @@ using Moldau.Protocol.Batches;
 namespace Moldau.Broker.Recovery;
 
 /// <summary>
-/// Fetches the batches for damaged ranges (docs/adr/0040): from the source that gave the last one, from any other, or from the damaged
+/// Fetches the batches for damaged ranges (docs/adr/0040): from the sources, with a <see cref="RangeCopy"/>, or from the damaged
 /// bytes. What none of them has is missing, and the fetch goes on at the next batch that one has. Used by one caller at a time.
 /// </summary>
 /// <param name="target">Judges and collects the batches.</param>
@@ -13,12 +13,11 @@ namespace Moldau.Broker.Recovery;
 /// <param name="isForced">Whether a source that does not answer is treated like one without a copy.</param>
 internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource> sources, bool isForced = false)
 {
-    private const int ReadBytes = 2 << 20;
-
+    private readonly RangeCopy copy = new(target, sources, isForced);
     private bool hasSalvaged;
 
-    /// <summary>Gets the sources that have given batches, the last one first.</summary>
-    public List<RangeSource> Used { get; } = [];
+    /// <inheritdoc cref="RangeCopy.Used"/>
+    public List<RangeSource> Used => copy.Used;
 
     /// <summary>Gets what is missing, and has not been given up.</summary>
     public List<MissingRecords> Missing { get; } = [];
@@ -33,11 +32,10 @@ internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource>
     /// </summary>
     public async Task<bool> RunAsync(CancellationToken cancellation)
     {
-        while (target.Wanted is var (offset, end))
+        while (await copy.RunAsync(cancellation) is { } refusals)
         {
-            if (await TakeAsync(offset, cancellation) is not { } refusals)
-                continue;
-            if (!HaveAllAnswered(refusals) && !isForced && await target.HasDoubtfulBatchesAsync())
+            (long offset, long end) = target.Wanted!.Value;
+            if (!RangeCopy.HaveAllAnswered(refusals) && !isForced && await target.HasDoubtfulBatchesAsync())
             {
                 Missing.Add(Describe(offset, end, refusals));
                 return false;
@@ -52,54 +50,15 @@ internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource>
         return true;
     }
 
-    /// <summary>Collects batches from the sources alone, up to the first that they lack. Returns null if they lack none.</summary>
-    public async Task<RepairOutcome?> CopyAsync(CancellationToken cancellation)
-    {
-        while (target.Wanted is var (offset, _))
-        {
-            if (await TakeAsync(offset, cancellation) is { } refusals)
-                return HaveAllAnswered(refusals) ? RepairOutcome.Absent : RepairOutcome.Unreachable;
-        }
-
-        return null;
-    }
-
-    private static bool HaveAllAnswered(List<Refusal> refusals) =>
-        refusals.TrueForAll(static each => each.Read.Outcome == RepairOutcome.Absent);
-
     private static MissingRecords Describe(long from, long to, List<Refusal> refusals) =>
         new(
             from,
             to,
-            HaveAllAnswered(refusals),
+            RangeCopy.HaveAllAnswered(refusals),
             refusals.Count == 0
                 ? "there is no other replica and no object store"
                 : string.Join("; ", refusals.Select(static each => $"{each.Source.Name}: {each.Read.Reason}"))
         );
-
-    // Returns null if a source has continued the range, and otherwise what each has answered.
-    private async Task<List<Refusal>?> TakeAsync(long offset, CancellationToken cancellation)
-    {
-        List<Refusal> refusals = [];
-        foreach (RangeSource source in Used.Union(sources).ToArray())
-        {
-            cancellation.ThrowIfCancellationRequested();
-            RepairRead read = await target.OfferAsync(offset, await source.ReadAsync(offset, ReadBytes, cancellation));
-            if (read.Outcome == RepairOutcome.Read)
-                return Use(source);
-            refusals.Add(new Refusal(source, read));
-        }
-
-        bool isCertain = HaveAllAnswered(refusals);
-        return (isCertain || isForced) && await target.ReconsiderAsync(refusals, isCertain) is { } taken ? Use(taken.Source) : refusals;
-    }
-
-    private List<Refusal>? Use(RangeSource source)
-    {
-        Used.Remove(source);
-        Used.Insert(0, source);
-        return null;
-    }
 
     private async Task PassAsync(long offset, long end, List<Refusal> refusals, CancellationToken cancellation)
     {

@@ -167,9 +167,9 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             return RepairOutcome.Read;
         try
         {
-            var fetch = new RangeFetch(new ReplicaTarget(partition, repair, Answered, services.Scheduler), [source]);
-            if (await fetch.CopyAsync(cancellation) is { } failure)
-                return failure;
+            var copy = new RangeCopy(new ReplicaTarget(partition, repair, Answered, services.Scheduler), [source]);
+            if (await copy.RunAsync(cancellation) is [var refusal])
+                return refusal.Read.Outcome;
             // The segment is larger than one repair takes.
             if (repair.Range is not null)
                 return RepairOutcome.Absent;

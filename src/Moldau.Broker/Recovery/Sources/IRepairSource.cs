@@ -60,13 +60,15 @@ internal interface IRepairSource
     Task<RepairRead> ReadAsync(HostedPartition partition, long offset, int maxBytes, CancellationToken cancellation);
 }
 
-/// <summary>Represents an <see cref="IRepairSource"/> for one replica.</summary>
-internal sealed record RangeSource(IRepairSource Source, HostedPartition Partition)
-{
-    /// <inheritdoc cref="IRepairSource.Name"/>
-    public string Name => Source.Name;
+/// <summary>Reads batches of one log from an offset, as <see cref="IRepairSource.ReadAsync"/> does.</summary>
+internal delegate Task<RepairRead> RangeRead(long offset, int maxBytes, CancellationToken cancellation);
 
-    /// <inheritdoc cref="IRepairSource.ReadAsync"/>
-    public Task<RepairRead> ReadAsync(long offset, int maxBytes, CancellationToken cancellation) =>
-        Source.ReadAsync(Partition, offset, maxBytes, cancellation);
+/// <summary>Represents a place that may have batches of one log.</summary>
+/// <param name="Name">The name for messages.</param>
+/// <param name="ReadAsync">Reads from it.</param>
+internal sealed record RangeSource(string Name, RangeRead ReadAsync)
+{
+    /// <summary>Initializes the source for one replica.</summary>
+    public RangeSource(IRepairSource source, HostedPartition partition)
+        : this(source.Name, (offset, maxBytes, cancellation) => source.ReadAsync(partition, offset, maxBytes, cancellation)) { }
 }

@@ -27,7 +27,7 @@ internal enum TailVerdict
     Lacking,
 }
 
-/// <summary>Represents the end of a log while it is compared with the other replicas of its partition. Not thread-safe.</summary>
+/// <summary>Represents the end of a log while it is compared with the other replicas of its partition. One task changes it.</summary>
 /// <remarks>
 /// The leader is asked first, then the replicas that may be elected, then the others. A replica that may be elected has the committed
 /// records, or a prefix of them after damage. If two of them differ at an offset, nothing is committed from there on, so that their order
@@ -38,9 +38,9 @@ internal sealed class LogTail
     private const int PartitionBytes = 1024 * 1024;
 
     private readonly PartitionRegistration registration;
-    private readonly List<int> open;
     private readonly List<int> damaged = [];
     private readonly int[] eligible;
+    private volatile int[] open;
 
     // The broker that is asked without the last epoch, and so is the only one to be asked; -1 if there is none.
     private int askedWithoutEpoch = -1;
@@ -105,7 +105,7 @@ internal sealed class LogTail
     /// <summary>Records that a broker is not asked again.</summary>
     public void Close(int broker)
     {
-        open.Remove(broker);
+        open = Array.FindAll(open, each => each != broker);
         if (broker == askedWithoutEpoch)
             askedWithoutEpoch = -1;
     }
@@ -116,15 +116,13 @@ internal sealed class LogTail
     /// <summary>Records that the log has grown, so that the postponed brokers are asked again.</summary>
     public void Grown()
     {
-        int[] all = [.. open.Union(damaged).OrderBy(RankOf)];
+        open = [.. open.Union(damaged).OrderBy(RankOf)];
         askedWithoutEpoch = -1;
         damaged.Clear();
-        open.Clear();
-        open.AddRange(all);
     }
 
     /// <summary>Records that no broker is asked again.</summary>
-    public void CloseAll() => open.Clear();
+    public void CloseAll() => (open, askedWithoutEpoch) = ([], -1);
 
     /// <summary>Judges the answer to <see cref="Next"/>.</summary>
     /// <param name="broker">The broker that has answered.</param>

@@ -80,12 +80,11 @@ internal sealed class TailRecovery(
             store.MayHaveLostRecords
             || (node.Options.Durability == FlushPolicy.Fsync && store.PreviousBrokerEpoch < 0 && store.UnansweredRuns.Count == 0)
             || Array.Exists(tails, static tail => tail.Log.Damage.Count > 0);
-        var comparison = new TailComparison(node, tails, sources, isDamaged);
         try
         {
             if (node.Options.Durability == FlushPolicy.Fsync)
                 await new LastReplicaWait(node, Array.FindAll(tails, static tail => tail.IsEndUnknown), sources).RunAsync(cancellation);
-            await comparison.RunAsync(cancellation);
+            AdmitLosses(await new TailComparison(node, sources, new TailLimits(node, isDamaged)).RunAsync(tails, cancellation));
         }
         finally
         {
@@ -93,8 +92,6 @@ internal sealed class TailRecovery(
                 await source.CloseAsync();
         }
 
-        node.Logger.TailsCompared(tails.Length, comparison.GrownLogs, comparison.CopiedBytes);
-        AdmitLosses(comparison);
         return tails;
     }
 
@@ -113,10 +110,10 @@ internal sealed class TailRecovery(
     }
 
     // A replica that has left the ISR meanwhile lacks records as any other follower does.
-    private void AdmitLosses(TailComparison comparison)
+    private void AdmitLosses(List<(PartitionLog Log, string Reason)> all)
     {
         MetadataImage image = node.Metadata.Image;
-        var lacking = comparison.Lacking.FindAll(each =>
+        var lacking = all.FindAll(each =>
             RegistrationOf(image, each.Log) is { } partition && LogTail.IsElectable(partition, node.Options.NodeId)
         );
         if (lacking.Count == 0)

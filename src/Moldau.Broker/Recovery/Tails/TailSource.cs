@@ -6,26 +6,36 @@ using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Recovery.Tails;
 
-/// <summary>Represents the answer of a broker to one request.</summary>
-/// <param name="Tails">The logs that were asked about.</param>
-/// <param name="Ranges">What was asked for each.</param>
-/// <param name="Results">The result for each; null if the request has failed.</param>
-/// <param name="Failure">Why the request has failed; null if it has not.</param>
-internal sealed record TailAnswer(LogTail[] Tails, ReplicaRange[] Ranges, ReplicaRecords[]? Results, string? Failure = null);
+/// <summary>Represents why a broker has not told what follows a log.</summary>
+internal sealed record BrokerProblem(int Broker, string Text);
 
-/// <summary>Asks one broker what follows the logs of this one, with one request at a time. Used by one loop.</summary>
+/// <summary>Represents the response of a broker.</summary>
+/// <param name="Results">The result for each range of the request.</param>
+internal sealed record TailResponse(ReplicaRecords[] Results)
+{
+    /// <summary>Gets whether the response would have had records if there were any.</summary>
+    public bool HadRoom { get; } = Array.TrueForAll(Results, static each => each.Records.IsEmpty);
+}
+
+/// <summary>
+/// Asks one broker what follows the logs of this one. The questions that arise during a request go into the next one. Thread-safe, except that
+/// one loop probes.
+/// </summary>
 /// <param name="broker">The node id.</param>
 /// <param name="connect">Creates a reader with a connection of its own.</param>
 /// <param name="scheduler">The scheduler.</param>
 internal sealed class TailSource(int broker, Func<ReplicaReader> connect, IScheduler scheduler)
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100),
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100),
         ProbeInterval = TimeSpan.FromSeconds(1);
 
-    private readonly List<(ReplicaReader Reader, Task<TailAnswer> Answer)> probes = [];
-    private readonly HashSet<LogTail> refused = [];
-    private ReplicaReader? reached;
-    private Task<TailAnswer>? asking;
+    private readonly List<(ReplicaReader Reader, Task<TailResponse?> Answer)> probes = [];
+    private readonly Lock gate = new();
+    private volatile ReplicaReader? reached;
+    private volatile bool hasFailed,
+        isAbandoned;
+    private List<ReplicaRange>? gathered;
+    private Task<TailResponse?> last = Task.FromResult<TailResponse?>(null);
     private long lastProbed;
 
     /// <summary>Gets the node id.</summary>
@@ -34,67 +44,67 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
     /// <summary>Gets whether the broker has answered a request.</summary>
     public bool HasAnswered => reached is not null;
 
-    /// <summary>Gets the error of the last request, or of a partition in it; null if there was none.</summary>
-    public string? Problem { get; private set; }
-
-    /// <summary>Gets whether a request is in flight, or its answer has not been taken.</summary>
-    public bool IsBusy => asking is not null;
-
-    /// <summary>Returns whether the broker has not answered, or its last answer had an error that concerns a log.</summary>
-    public bool Fails(LogTail tail) => !HasAnswered || (Problem is not null && (refused.Count == 0 || refused.Contains(tail)));
-
-    /// <summary>Records that the last answer has an error for one log, which says nothing about the others.</summary>
-    public void Refused(LogTail tail, ErrorCode error)
-    {
-        refused.Add(tail);
-        Problem = $"{error.KafkaName()} for {tail.Log.Partition}";
-    }
+    /// <summary>Gets or sets the error of the last request, or of a partition in it; null if it had none.</summary>
+    public BrokerProblem? Problem { get; set; } = new(broker, "no answer");
 
     /// <summary>
     /// Tries to reach the broker with empty requests. Called repeatedly until <see cref="HasAnswered"/>. A connection attempt to a machine
     /// without power may hang long after it has returned, so others begin beside it. None is abandoned, because the broker may be slow.
     /// </summary>
-    /// <param name="ended">Called on any thread when a request has ended.</param>
-    public void Probe(Action ended)
+    /// <param name="answered">Called on any thread when the next call will find an answer.</param>
+    public void Probe(Action answered)
     {
         for (int i = 0; i < probes.Count; i++)
         {
-            (ReplicaReader reader, Task<TailAnswer> answer) = probes[i];
+            (ReplicaReader reader, Task<TailResponse?> answer) = probes[i];
             if (!answer.IsCompleted)
                 continue;
             lastProbed = scheduler.Time.GetTimestamp();
-            Problem = answer.GetAwaiter().GetResult().Failure;
-            if (Problem is null)
+            if (answer.GetAwaiter().GetResult() is not null)
             {
-                reached = reader;
+                (hasFailed, Problem, reached) = (false, null, reader);
                 return;
             }
 
-            probes[i] = (reader, Send(reader, [], ended));
+            probes[i] = Send(reader);
         }
 
         if (probes.Count > 0 && scheduler.Time.GetElapsedTime(lastProbed) < ProbeInterval)
             return;
         lastProbed = scheduler.Time.GetTimestamp();
-        ReplicaReader another = connect();
-        probes.Add((another, Send(another, [], ended)));
+        probes.Add(Send(connect()));
+
+        (ReplicaReader, Task<TailResponse?>) Send(ReplicaReader reader)
+        {
+            Task<TailResponse?> answer = ReadAsync(reader, []);
+            _ = ReportAsync(answer);
+            return (reader, answer);
+        }
+
+        async Task ReportAsync(Task<TailResponse?> answer)
+        {
+            if (await answer is not null)
+                answered();
+        }
     }
 
-    /// <summary>Sends a request to a broker that has answered, after a pause if the last one had a problem.</summary>
-    /// <param name="tails">The logs.</param>
-    /// <param name="ended">Called on any thread when <see cref="TakeAnswer"/> has a result.</param>
-    public void Ask(LogTail[] tails, Action ended) => asking = Send(reached!, tails, ended);
-
-    /// <summary>Returns the result of the request; null if it has not ended.</summary>
-    public TailAnswer? TakeAnswer()
+    /// <summary>Asks about one log.</summary>
+    /// <returns>The answer, and whether the response would have had records if there were any; null if there is none.</returns>
+    public async Task<(ReplicaRecords Read, bool HadRoom)?> AskAsync(ReplicaRange range, TailLimits limits, CancellationToken cancellation)
     {
-        if (asking is not { IsCompleted: true } ended)
+        if (reached is not { } reader)
             return null;
-        asking = null;
-        TailAnswer answer = ended.GetAwaiter().GetResult();
-        Problem = answer.Failure;
-        refused.Clear();
-        return answer;
+        int index;
+        Task<TailResponse?> response;
+        lock (gate)
+        {
+            if (gathered is null)
+                (gathered, last) = ([], SendAfterAsync(last, reader, limits, cancellation));
+            (index, response) = (gathered.Count, last);
+            gathered.Add(range);
+        }
+
+        return await response is { } all ? (all.Results[index], all.HadRoom) : null;
     }
 
     /// <summary>Closes the connections.</summary>
@@ -104,30 +114,40 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
             await reader.CloseAsync();
     }
 
-    private static async Task ReportAsync(Task request, Action ended)
+    private async Task<TailResponse?> SendAfterAsync(Task before, ReplicaReader reader, TailLimits limits, CancellationToken cancellation)
     {
-        await request.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        ended();
+        // Always yields, so that the caller has left the lock, and other logs can join the request.
+        await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        ReplicaRange[] ranges;
+        lock (gate)
+            (ranges, gathered) = ([.. gathered!], null);
+        if (isAbandoned)
+            return null;
+        Task<TailResponse?> answer = ReadAsync(reader, ranges);
+        while (!await answer.EndsWithinAsync(Tick, scheduler))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            // A broker that is only slow has until the end.
+            isAbandoned = hasFailed ? limits.IsWaitOver : limits.IsTimeOver;
+            if (isAbandoned)
+                return null;
+        }
+
+        return await answer;
     }
 
-    private Task<TailAnswer> Send(ReplicaReader reader, LogTail[] tails, Action ended)
+    private async Task<TailResponse?> ReadAsync(ReplicaReader reader, ReplicaRange[] ranges)
     {
-        Task<TailAnswer> answer = AskAsync(reader, tails, Array.ConvertAll(tails, static tail => tail.Next), pauses: Problem is not null);
-        _ = ReportAsync(answer, ended);
-        return answer;
-    }
-
-    private async Task<TailAnswer> AskAsync(ReplicaReader reader, LogTail[] tails, ReplicaRange[] ranges, bool pauses)
-    {
-        if (pauses)
-            await scheduler.Delay(RetryPause);
         try
         {
-            return new TailAnswer(tails, ranges, await reader.ReadAsync(ranges));
+            var response = new TailResponse(await reader.ReadAsync(ranges));
+            (hasFailed, Problem) = (false, null);
+            return response;
         }
         catch (KafkaException failure)
         {
-            return new TailAnswer(tails, ranges, null, failure.Message);
+            (hasFailed, Problem) = (true, new BrokerProblem(broker, failure.Message));
+            return null;
         }
     }
 }

@@ -1,0 +1,142 @@
+using Moldau.Broker.Partitions;
+using Moldau.Broker.Recovery.Sources;
+using Moldau.Broker.Scheduling;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage;
+using Moldau.Storage.Repairs;
+
+namespace Moldau.Broker.Recovery.Tails;
+
+/// <summary>Appends to one log what its other replicas have beyond its end. The range is open until each of them has no more.</summary>
+/// <param name="node">What the node provides.</param>
+/// <param name="tail">The log, with the rules for the answers.</param>
+/// <param name="limits">The limits for all logs.</param>
+/// <param name="threads">Runs the appends.</param>
+/// <param name="leftOut">Called with a broker that is no longer waited for.</param>
+internal sealed class TailTarget(
+    TailServices node,
+    LogTail tail,
+    TailLimits limits,
+    DirectoryThreads threads,
+    Action<BrokerProblem> leftOut
+) : ICopyTarget
+{
+    private int offeredBy;
+
+    /// <inheritdoc/>
+    public (long Offset, long End)? Wanted => tail.Open.Count > 0 ? (tail.Log.LogEndOffset.Value, long.MaxValue) : null;
+
+    /// <summary>Gets the log.</summary>
+    public LogTail Tail => tail;
+
+    /// <summary>Gets whether the log has got records.</summary>
+    public bool HasGrown { get; private set; }
+
+    /// <summary>Gets why the log lacks records of another replica; null if it is not known to.</summary>
+    public string? Lack { get; private set; }
+
+    /// <summary>Returns a broker as a source for this log.</summary>
+    public RangeSource SourceOn(TailSource source) =>
+        new($"broker {source.Broker}", (_, _, cancellation) => ReadAsync(source, cancellation));
+
+    /// <inheritdoc/>
+    public async Task<RepairRead> OfferAsync(long offset, RepairRead read)
+    {
+        if (read.Outcome != RepairOutcome.Read)
+            return read;
+        if (!limits.TryCopy(read.Batches.Length))
+            return GiveUp($"broker {offeredBy} has more records than are copied at a start");
+        HasGrown = true;
+        if (await AppendAsync(read.Batches) is { } failure)
+            return GiveUp($"the records of broker {offeredBy} cannot be appended: {failure}");
+        tail.Grown();
+        return read;
+    }
+
+    private async Task<RepairRead> ReadAsync(TailSource source, CancellationToken cancellation)
+    {
+        while (tail.IsDue(source.Broker))
+        {
+            if (await source.AskAsync(tail.Next, limits, cancellation) is not var (answer, hadRoom))
+                return Failed(source.Problem ?? new BrokerProblem(source.Broker, "no answer in time"));
+            ReplicaRecords read = Complete(answer, source.Broker, hadRoom);
+            if (read.Error == ErrorCode.CorruptMessage)
+                tail.Postpone(source.Broker);
+            switch (tail.Judge(source.Broker, read, hadRoom))
+            {
+                case TailVerdict.Append:
+                    offeredBy = source.Broker;
+                    return RepairRead.Of(read.Records);
+                case TailVerdict.Lacking:
+                    Lack ??= $"broker {source.Broker} has later records, but not the next ones";
+                    tail.Close(source.Broker);
+                    break;
+                case TailVerdict.Nothing:
+                    tail.Close(source.Broker);
+                    break;
+                case TailVerdict.Complete:
+                    tail.CloseAll();
+                    break;
+                case TailVerdict.Open when read.Error != ErrorCode.None:
+                    return Failed(source.Problem = new BrokerProblem(source.Broker, $"{read.Error.KafkaName()} for {tail.Log.Partition}"));
+                case TailVerdict.Open when limits.IsTimeOver:
+                    return Failed(new BrokerProblem(source.Broker, "its responses had no room for the records"));
+            }
+        }
+
+        return tail.Open.Contains(source.Broker) ? RepairRead.Unreachable("it is not its turn") : RepairRead.Absent("it has no more");
+    }
+
+    private ReplicaRecords Complete(ReplicaRecords read, int broker, bool hadRoom)
+    {
+        // Apache Kafka does not name the leader, and answers only when it is registered.
+        if (tail.Leader == broker && node.Metadata.Image.Cluster.Broker(broker) is { IsMoldau: false })
+            read = read with { LeadsIn = tail.Epoch };
+        // Each of the two may have what the other has lost.
+        bool isAtEnd = hadRoom && read is { Error: ErrorCode.None, Divergence: null, LeadsIn: null };
+        return (isAtEnd || read.Error == ErrorCode.CorruptMessage) && tail.Log.FindBehindHole() is { IsEmpty: false } own
+            ? read with
+            {
+                Error = ErrorCode.None,
+                Records = own,
+            }
+            : read;
+    }
+
+    // After a broker is left out, it may be the turn of others.
+    private RepairRead Failed(BrokerProblem problem)
+    {
+        if (limits.IsWaitOver)
+        {
+            leftOut(problem);
+            tail.Close(problem.Broker);
+        }
+
+        return RepairRead.Unreachable(problem.Text);
+    }
+
+    private RepairRead GiveUp(string reason)
+    {
+        tail.CloseAll();
+        Lack ??= reason;
+        return RepairRead.Absent(reason);
+    }
+
+    // Returns why the records were not appended, or null.
+    private async Task<string?> AppendAsync(ReadOnlyMemory<byte> records)
+    {
+        // Leaders of later epochs have not counted on this replica.
+        Invariant.That(!records.IsEmpty && new RecordBatchHeader(records.Span).LeaderEpoch <= tail.Epoch);
+        AppendResult result = default;
+        try
+        {
+            await threads.RunAsync(tail.Log.Directory.Path, () => result = tail.Log.AppendAsFollower(records, tail.Epoch));
+            return result.Error == ErrorCode.None ? null : result.Error.KafkaName();
+        }
+        catch (IOException damaged) when (damaged is RecordFormatException or UnexpectedAppendOffsetException)
+        {
+            return damaged.Message;
+        }
+    }
+}
