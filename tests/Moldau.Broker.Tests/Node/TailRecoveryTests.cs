@@ -48,7 +48,7 @@ public sealed class TailRecoveryTests
             else
                 Change(Journal, static file => file.Write(4096, new byte[4096]));
 
-            await RestartAsync(othersAfter: TailComparison.LongWait + TimeSpan.FromSeconds(5));
+            await RestartAsync(othersAfter: TailLimits.LongWait + TimeSpan.FromSeconds(5));
 
             await AssertNothingLostAsync(1, 2, 3);
             Assert.All(Enumerable.Range(0, partitions), partition => Assert.NotEqual(1, Registration(partition).Leader));
@@ -69,7 +69,7 @@ public sealed class TailRecoveryTests
             {
                 cluster.Kill(1);
                 started = cluster.StartAsync(1);
-                await PassAsync(2 * TailComparison.LongWait);
+                await PassAsync(2 * TailLimits.LongWait);
             }
 
             Assert.False(started.IsCompleted);
@@ -103,7 +103,7 @@ public sealed class TailRecoveryTests
             CutPower();
             Array.ForEach([Journal, "/data/moldau.journal-1"], Disk.DeleteFile);
 
-            await RestartAsync(othersAfter: TailComparison.LongWait + TimeSpan.FromSeconds(5));
+            await RestartAsync(othersAfter: TailLimits.LongWait + TimeSpan.FromSeconds(5));
 
             await AssertNothingLostAsync(1, 2, 3);
             await PassAsync(TimeSpan.FromSeconds(30));
@@ -420,7 +420,7 @@ public sealed class TailRecoveryTests
         Array.ForEach([Journal, "/data/moldau.journal-1"], Disk.DeleteFile);
         Task started = cluster.StartAsync(1);
         await cluster.StartAsync(Controller);
-        await PassAsync(2 * TailComparison.LongWait);
+        await PassAsync(2 * TailLimits.LongWait);
         return started;
     }
 

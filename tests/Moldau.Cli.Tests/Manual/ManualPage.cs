@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Manual;
@@ -35,7 +36,7 @@ internal static partial class ManualPage
                 continue;
             }
 
-            string printed = run.ExitCode == 0 ? run.Output : run.Output + run.Errors,
+            string printed = MachineDisk.LeaveOut(run.ExitCode == 0 ? run.Output : run.Output + run.Errors),
                 pattern = string.Join(".+", shown.Split(Ellipsis).Select(Regex.Escape));
             Assert.True(Regex.IsMatch(printed, $@"\A{pattern}\z"), $"{command}\nThe page shows:\n{shown}It has printed:\n{printed}");
         }

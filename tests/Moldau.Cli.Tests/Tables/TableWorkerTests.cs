@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Moldau.Cli.Fixtures.Consoles;
+using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Tables;
@@ -20,7 +21,7 @@ public sealed class TableWorkerTests(MoldauCli cli) : IClassFixture<MoldauCli>
         };
         await using NodeProcess node = await NodeProcess.StartedAsync(new MoldauProgram(MoldauCli.Executable), setup, Cancellation);
         using var browser = new Browser($"http://127.0.0.1:{console}/");
-        await browser.UntilAsync("", "These are the rules of moldau doctor");
+        await browser.UntilAsync("", static page => page.Contains("<h2>Findings") && !page.Contains("is being examined"));
         Assert.Empty((await cli.RunAsync("table", "list", "--bootstrap", setup.Bootstrap)).Succeeded().Lines);
 
         string[] mapped = [.. File.ReadLines($"/proc/{node.ProcessId}/maps").Select(static line => Path.GetFileName(line))];
@@ -47,7 +48,7 @@ public sealed class TableWorkerTests(MoldauCli cli) : IClassFixture<MoldauCli>
         );
         Assert.Equal(1, created.ExitCode);
         Assert.Contains("no worker runs. Start the nodes with --tables", created.Errors, StringComparison.Ordinal);
-        Assert.Equal(["Warning [table-unattended]"], (await cli.RunAsync("doctor")).Lines.Where(static line => line.EndsWith(']')));
+        Assert.Equal(["Warning [table-unattended]"], (await DoctorAsync()).Where(static line => line.EndsWith(']')));
 
         int metrics = FreePorts.NextPair();
         await using var worker = new NodeProcess(
@@ -58,7 +59,7 @@ public sealed class TableWorkerTests(MoldauCli cli) : IClassFixture<MoldauCli>
         Assert.Equal("alone", (await TablesNode.UntilRowsAsync(cli.RunAsync, "lines", 2)).GetProperty("worker").GetString());
         Assert.Contains("moldau_table_rows_total{table=\"lines\"} 2", await TablesNode.ScrapeAsync(metrics));
         // The groups of the worker and of the table are not taken for those of applications.
-        Assert.Equal(["Nothing is wrong."], (await cli.RunAsync("doctor")).Lines);
+        Assert.Equal(["Nothing is wrong."], await DoctorAsync());
         Assert.Equal(0, await worker.StopAsync());
     }
 
@@ -86,6 +87,9 @@ public sealed class TableWorkerTests(MoldauCli cli) : IClassFixture<MoldauCli>
         Assert.Contains("moldau.tables.places: the folder cannot be created", run.Errors, StringComparison.Ordinal);
         Assert.False(Directory.Exists(cli.PathOf("never")));
     }
+
+    private async Task<string[]> DoctorAsync() =>
+        MachineDisk.LeaveOut((await cli.RunAsync("doctor")).Output).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     private sealed class Worker(params string[] options) : NodeProgram
     {

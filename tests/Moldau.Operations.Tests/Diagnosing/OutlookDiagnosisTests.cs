@@ -35,7 +35,7 @@ public sealed class OutlookDiagnosisTests(MoldauCli cli)
             File.SetUnixFileMode(limited, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         var setup = new NodeSetup(cli.PathOf(MoldauCli.NewName("crowded")), FreePorts.NextPair());
         await using NodeProcess node = await NodeProcess.StartedAsync(new MoldauProgram(limited), setup, Cancellation);
-        Assert.Empty((await ExamineAsync(setup.Bootstrap)).Findings);
+        Assert.Empty(MachineDisk.LeaveOut(await ExamineAsync(setup.Bootstrap)));
 
         var leaked = new List<TcpClient>();
         try
