@@ -164,9 +164,10 @@ public sealed class SchemaRegistryClient : IDisposable
     private static byte[] Write(ParsedSchema schema, IReadOnlyList<SchemaReference>? references) =>
         new SchemaDocument(schema.Type, schema.Text, references ?? []).Write();
 
+    // More registries have the versions of an id than its subjects.
     private Task<IReadOnlyList<string>> ReadSubjectsAsync(int id, string query) =>
-        http.SendAsync<IReadOnlyList<string>>(HttpMethod.Get, $"schemas/ids/{id}/subjects?deleted=true{query}", static response =>
-            [.. response.EnumerateArray().Select(static subject => subject.GetString()).OfType<string>()]
+        http.SendAsync<IReadOnlyList<string>>(HttpMethod.Get, $"schemas/ids/{id}/versions?deleted=true{query}", static response =>
+            [.. response.EnumerateArray().Select(static version => version.GetProperty("subject").GetString()).OfType<string>().Distinct()]
         );
 
     private async Task<RegisteredSchema> ReadAsync(string path, int id)

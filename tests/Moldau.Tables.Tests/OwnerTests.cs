@@ -150,7 +150,11 @@ public sealed class OwnerTests
                 foreign = scene.Registry.Register(MemoryTable.Record("{'name':'p','type':'pay'}"), uses: "pay");
             scene.StartWorker();
             await scene.ProduceAsync(new ProducerRecord("t", (byte[])[.. own, 2]), new ProducerRecord("t", (byte[])[.. foreign, 2]));
-            await scene.UntilRowsAsync(1, errors: 1);
+            Assert.Contains(
+                "may not see the schema",
+                (await scene.UntilRowsAsync(1, errors: 1)).Problem?.Message,
+                StringComparison.Ordinal
+            );
             Assert.DoesNotContain("salary", await scene.ColumnsAsync(), StringComparison.Ordinal);
             Assert.Contains(
                 "owner User:alice may",
@@ -161,6 +165,54 @@ public sealed class OwnerTests
             await AllowAsync(scene, new AclEntry(ResourceType.Topic, "pay", "User:alice", AclOperation.Describe));
             Assert.Equal(2, (await scene.RetryAsync()).Rows);
             Assert.Contains("salary", await scene.ColumnsAsync(), StringComparison.Ordinal);
+        });
+
+    // As after an upgrade from a release without the rule, with subjects that are named after records.
+    [Fact]
+    public Task Schemas_that_the_owner_may_not_see_keep_their_columns_and_keys_and_get_no_new_ones() =>
+        RunWithAclsAsync(async scene =>
+        {
+            AclEntry sees = new(ResourceType.Topic, "acme.", "User:alice", AclOperation.Describe) { Pattern = PatternType.Prefixed };
+            byte[] key = scene.Registry.Register(MemoryTable.Record("{'name':'id','type':'int'}"), subject: "acme.Key"),
+                laterKey = scene.Registry.Register(
+                    MemoryTable.Record("{'name':'id','type':'int'},{'name':'secret','type':'int'}"),
+                    subject: "acme.Key"
+                ),
+                value = scene.Registry.Register(MemoryTable.Record("{'name':'n','type':'int'}"), subject: "acme.Value");
+            await AllowAsync(scene, AliceReads, sees);
+            await scene.CreateAsync(
+                OfAlice with
+                {
+                    Mode = TableMode.Latest,
+                    KeyFormat = ColumnFormat.Registry,
+                    ValueFormat = ColumnFormat.Registry,
+                    ValueSchema = null,
+                }
+            );
+            SimulatedService worker = scene.StartWorker();
+            await scene.WriteAsync(Record([.. key, 2], [.. value, 2]));
+            worker.Kill();
+            await scene.Kafka.Client.Admin.Acls.DeleteAsync(new() { ResourceName = sees.ResourceName });
+
+            scene.StartWorker();
+            TableStatus status = await scene.WriteAsync(Record([.. key, 2], [.. value, 4]));
+            Assert.Equal((TableState.Running, 0), (status.State, status.ErrorRows));
+            Assert.Contains("may not see the schema", status.Problem?.Message, StringComparison.Ordinal);
+            await scene.AssertNumbersAsync(2);
+
+            status = await scene.WriteAsync(
+                Record([.. laterKey, 2, 2], [.. value, 6]),
+                new ProducerRecord("t", (byte[])[.. laterKey, 4, 2], (byte[]?)null)
+            );
+            Assert.Equal(2, status.ErrorRows);
+            Assert.DoesNotContain("secret", (await scene.OpenAsync()).Metadata.CopyJson().ToJsonString(), StringComparison.Ordinal);
+
+            await AllowAsync(scene, sees);
+            Assert.Equal(0, (await scene.RetryAsync()).ErrorRows);
+            await scene.AssertNumbersAsync(2, 3);
+            await scene.UntilAsync(static each => each.Problem is null);
+
+            static ProducerRecord Record(byte[] key, byte[] value) => new("t", key, value);
         });
 
     // As on Apache Kafka, no broker says whether the owner is a super user.

@@ -39,7 +39,7 @@ internal sealed class ScriptedRegistry : HttpMessageHandler
         JsonNode? found = request.RequestUri!.AbsolutePath.Split('/', StringSplitOptions.RemoveEmptyEntries) switch
         {
             ["schemas", "ids", var id] => Find(id),
-            ["schemas", "ids", var id, "subjects"] => new JsonArray(Find(id)!["subject"]!.DeepClone()),
+            ["schemas", "ids", var id, "versions"] => new JsonArray(new JsonObject { ["subject"] = Find(id)!["subject"]!.DeepClone() }),
             ["subjects", var subject, ..] => schemas.Find(each => (string?)each["subject"] == subject),
             _ => null,
         };

@@ -13,7 +13,12 @@ namespace Moldau.Tables.Upserts;
 /// </summary>
 internal sealed class UpsertWriter(LakeTable lake, RowLayout layout, long seed)
 {
-    private readonly KeyScan scan = new(lake, layout.DecodesKeys ? new DecoderCache(layout, isKey: true, lake.Context) : null, seed);
+    // The scan only compares keys, whatever the owner may see.
+    private readonly KeyScan scan = new(
+        lake,
+        layout.DecodesKeys ? new DecoderCache(layout, isKey: true, lake.Context.Options.Registry, owner: null) : null,
+        seed
+    );
 
     public FailedKeys Failed { get; } = new(seed);
 

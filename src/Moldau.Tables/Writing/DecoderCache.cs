@@ -17,7 +17,7 @@ internal sealed class DecoderCache
     private readonly DecoderEntry text = DecoderEntry.Of(static () => RecordDecoder.Of(ColumnFormat.Text, null)!),
         bytes = DecoderEntry.Of(static () => RecordDecoder.Of(ColumnFormat.Bytes, null)!);
 
-    /// <summary>Initializes the decoders of a worker, which uses only the schemas that the table's owner may see.</summary>
+    /// <summary>Initializes the decoders of a worker, which adds columns only for schemas that the table's owner may see.</summary>
     public DecoderCache(RowLayout layout, bool isKey, WorkerContext context)
         : this(
             layout,
@@ -44,6 +44,9 @@ internal sealed class DecoderCache
 
     public JsonDecoders? Json { get; }
 
+    /// <summary>Gets why the owner may not see the schema of a record since <see cref="ForgetProblems"/>; null if there was none.</summary>
+    public string? Refusal { get; private set; }
+
     /// <summary>Returns the decoder that is known before the first record; null if there is none.</summary>
     public RecordDecoder? Given(IcebergType columns) => format == ColumnFormat.Json ? Json!.Of(columns) : RecordDecoder.Of(format, null);
 
@@ -57,8 +60,7 @@ internal sealed class DecoderCache
             return false;
         if (isNull)
             return true;
-        if (entry.Problem is null && entry.Bound?.Batch != batch)
-            entry.Bind(batch, IsKey);
+        Bind(entry, batch);
         if (entry.Problem is not null)
             return IsKey ? true : throw new SchemaDataException(entry.Problem);
         part = new RecordPart(entry.Bound, data);
@@ -90,16 +92,35 @@ internal sealed class DecoderCache
         return true;
     }
 
+    /// <summary>Ensures that the identity of a key, which a table stores, names no field that its owner may not see.</summary>
+    /// <exception cref="SchemaDataException">The owner may not see the schema of the key, and the table has no columns for it.</exception>
+    public void CheckIdentity(scoped in Payload key, RowBatch batch)
+    {
+        if (!registered.HasRefusals || Find(key, batch.Table.Schema, out _, out _) is not { Refusal: { } refusal } entry)
+            return;
+        Bind(entry, batch);
+        if (entry.Problem is not null)
+            throw new SchemaDataException(refusal);
+    }
+
     /// <inheritdoc cref="RegisteredDecoders.LoadAsync"/>
     public Task LoadAsync(Payload payload, CancellationToken cancellation) => registered.LoadAsync(payload, cancellation);
 
     /// <summary>Forgets why records did not fit: the registry or the table may have changed.</summary>
     public void ForgetProblems()
     {
+        Refusal = null;
         registered.ForgetProblems();
         Json?.ForgetProblems();
         text.ForgetProblem();
         bytes.ForgetProblem();
+    }
+
+    private void Bind(DecoderEntry entry, RowBatch batch)
+    {
+        entry.Bind(batch, IsKey);
+        if (entry.Refusal is not null)
+            Refusal = entry.Refusal;
     }
 
     private DecoderEntry? Find(scoped in Payload payload, IcebergType columns, out ReadOnlySpan<byte> data, out bool isNull)

@@ -11,17 +11,33 @@ internal sealed class DecoderEntry
 
     public string? Problem { get; set; }
 
-    public static DecoderEntry Of(Func<RecordDecoder> create)
+    /// <summary>Gets why the table's owner may not see the schema, which then gets no columns and no other problem; null if the owner may.</summary>
+    public string? Refusal { get; private init; }
+
+    public static DecoderEntry Of(Func<RecordDecoder> create, string? refusal = null)
     {
-        var entry = new DecoderEntry();
+        var entry = new DecoderEntry { Refusal = refusal };
         entry.Try(() => entry.Decoder = create());
         return entry;
     }
 
-    public void Bind(RowBatch batch, bool isKey) => Try(() => Bound = batch.TryBind(Decoder!, isKey));
+    /// <summary>Finds the columns of the schema in a batch, unless they are known or the schema does not fit.</summary>
+    public void Bind(RowBatch batch, bool isKey)
+    {
+        if (Problem is null && Bound?.Batch != batch)
+            BindAgain(batch, isKey);
+    }
 
     /// <summary>Forgets why the schema did not fit the table, which may have changed.</summary>
     public void ForgetProblem() => Problem = Decoder is null ? Problem : null;
+
+    // Separate method, so that a known binding allocates no closure.
+    private void BindAgain(RowBatch batch, bool isKey)
+    {
+        Try(() => Bound = batch.TryBind(Decoder!, isKey));
+        if (Bound is null)
+            Problem ??= Refusal;
+    }
 
     private void Try(Action work)
     {
@@ -31,7 +47,7 @@ internal sealed class DecoderEntry
         }
         catch (FormatException e)
         {
-            Problem = $"the schema does not fit the table: {e.Message}";
+            Problem = Refusal ?? $"the schema does not fit the table: {e.Message}";
         }
     }
 }

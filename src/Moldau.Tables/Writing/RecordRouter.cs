@@ -68,6 +68,8 @@ internal sealed class RecordRouter(WorkerContext context, RowLayout layout, Tabl
             return missing;
         try
         {
+            if (hasIdentity)
+                Keys.CheckIdentity(Payload.Of(record, isKey: true), writer.Batch);
             return AddRow(record, identity);
         }
         catch (SchemaDataException) when (hasIdentity && layout.IsDebezium)

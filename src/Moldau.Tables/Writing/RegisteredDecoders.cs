@@ -7,7 +7,7 @@ namespace Moldau.Tables.Writing;
 
 /// <summary>Holds the decoders of keys or values that name their schemas. Finding one never waits; <see cref="LoadAsync"/> does.</summary>
 /// <param name="isGuess">Whether the data may only look as if it had a schema, in a cluster that may have no registry.</param>
-/// <param name="owner">Decides which schemas may be used; null if the registry is asked by the user who sees the result.</param>
+/// <param name="owner">Decides which schemas may add columns; null if nothing is stored for another user.</param>
 internal sealed class RegisteredDecoders(SchemaRegistryClient? registry, bool mapsConnectTypes, bool isGuess, OwnerSchemas? owner = null)
 {
     private const int EntriesMax = 256;
@@ -16,9 +16,13 @@ internal sealed class RegisteredDecoders(SchemaRegistryClient? registry, bool ma
 
     private readonly Dictionary<(SchemaId Id, string? Message), DecoderEntry> entries = [];
     private readonly Dictionary<SchemaId, (ParsedSchema? Schema, DecoderEntry? Failure)> schemas = [];
+    private readonly Dictionary<SchemaId, string> refusals = [];
 
     // The bytes before the data of the latest record. The next one mostly has the same.
     private (byte[] Prefix, DecoderEntry Entry)? latest;
+
+    /// <summary>Gets whether a schema is loaded that the owner may not see.</summary>
+    public bool HasRefusals => refusals.Count > 0;
 
     /// <summary>Returns the decoder of a key or value; null if its schema must be loaded.</summary>
     /// <param name="data">The data without the id of its schema.</param>
@@ -43,7 +47,7 @@ internal sealed class RegisteredDecoders(SchemaRegistryClient? registry, bool ma
         }
         catch (SchemaDataException e)
         {
-            return new DecoderEntry { Problem = e.Message };
+            return new DecoderEntry { Problem = refusals.GetValueOrDefault(id, e.Message) };
         }
     }
 
@@ -71,17 +75,24 @@ internal sealed class RegisteredDecoders(SchemaRegistryClient? registry, bool ma
         async Task<(ParsedSchema?, DecoderEntry?)> FetchAsync(SchemaRegistryClient source)
         {
             RegisteredSchema found = await id.FetchAsync(source, cancellation);
-            string? objection = owner is null ? null : await owner.FindObjectionAsync(source, id, found, cancellation);
-            return objection is null ? (found.Schema, null) : Failure(objection);
+            if (owner is not null && await owner.FindRefusalAsync(source, id, found, cancellation) is { } refusal)
+                refusals[id] = refusal;
+            return (found.Schema, null);
         }
 
         (ParsedSchema?, DecoderEntry?) Failure(string reason) =>
             (null, new DecoderEntry { Problem = $"the schema {id} cannot be had: {reason}" });
     }
 
-    /// <summary>Forgets why schemas did not fit: the registry or the table may have changed.</summary>
+    /// <summary>Forgets why schemas did not fit: the registry, the ACLs or the table may have changed.</summary>
     public void ForgetProblems()
     {
+        foreach (SchemaId id in refusals.Keys)
+            schemas.Remove(id);
+        foreach ((SchemaId, string?) key in entries.Keys.Where(each => refusals.ContainsKey(each.Id)).ToArray())
+            entries.Remove(key);
+        refusals.Clear();
+        latest = null;
         foreach (SchemaId id in schemas.Where(static each => each.Value.Schema is null).Select(static each => each.Key).ToArray())
             schemas.Remove(id);
         foreach (DecoderEntry entry in entries.Values)
@@ -94,10 +105,10 @@ internal sealed class RegisteredDecoders(SchemaRegistryClient? registry, bool ma
             return entry;
         if (entries.Count >= EntriesMax)
             entries.Clear();
-        return entries[(id, message)] = Create(schema, message);
+        return entries[(id, message)] = Create(schema, message, refusals.GetValueOrDefault(id));
     }
 
     // Separate method, so that finding a known decoder allocates no closure.
-    private DecoderEntry Create(ParsedSchema schema, string? message) =>
-        DecoderEntry.Of(() => RecordDecoder.Of(schema, message, mapsConnectTypes));
+    private DecoderEntry Create(ParsedSchema schema, string? message, string? refusal) =>
+        DecoderEntry.Of(() => RecordDecoder.Of(schema, message, mapsConnectTypes), refusal);
 }

@@ -314,6 +314,12 @@ internal sealed class TableRun
             )
         )
             context.Logger.ValueRescued(Definition.Name, field.Path);
+        if ((router.Values.Refusal ?? router.Keys.Refusal) is { } refusal)
+            progress.Warn(
+                "schemas",
+                new TableException(TableFailure.Topic, refusal),
+                Definition.CommitInterval + (context.Pacing.Check * 2)
+            );
         router.Keys.ForgetProblems();
         router.Values.ForgetProblems();
         WarnOfPartitioning();
