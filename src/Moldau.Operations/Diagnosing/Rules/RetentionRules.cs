@@ -1,5 +1,6 @@
 using Moldau.Operations.Diagnosing.Observing;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Groups;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
@@ -33,10 +34,12 @@ internal static class RetentionRules
             $"Group {group.Id} has lost {Numbers.Of(overtaken.Sum(Missed), "record")} of {Phrases.Partitions(overtaken.Select(static each => each.Partition))}: "
                 + "retention, or somebody, has deleted them before it read them.",
             [
-                new Remedy(
-                    "With auto.offset.reset=latest it would skip the remaining ones too. While it has no members, let it go on at the first of them.",
-                    Proposals.Reset(group.Id, [.. overtaken.Select(static each => each.Partition)], "beginning")
-                ),
+                group.Latest.Type == GroupPositions.ShareType
+                    ? new Remedy("It goes on at the first remaining record by itself. Let the producers send the others again.")
+                    : new Remedy(
+                        "With auto.offset.reset=latest it would skip the remaining ones too. While it has no members, let it go on at the first of them.",
+                        Proposals.Reset(group.Id, [.. overtaken.Select(static each => each.Partition)], "beginning")
+                    ),
                 new Remedy(
                     "Raise retention.ms or retention.bytes.",
                     ShellCommand.Of("config describe", "topic").With("--name", topic).With("--all")

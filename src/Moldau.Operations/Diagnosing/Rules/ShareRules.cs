@@ -71,12 +71,14 @@ internal static class ShareRules
         where evidence.SeverityOfLoss(each.LastMs, Severity.Warning) is not null
         group each by each.Subject into same
         let last = same.Last()
+        // A new leader repeats a report whose write its predecessor has not completed.
+        let records = same.DistinctBy(static each => each.Message).Sum(RecordsOf)
         let explanation = explain(last)
         select new Finding(
             RuleNames.RecordsDropped,
             evidence.SeverityOfLoss(last.LastMs, Severity.Warning)!.Value,
             Subject.Group(last.Subject),
-            $"Share group {last.Subject} has {(kind == EventCatalog.RecordsUndelivered ? "lost" : "given up")} at least {Numbers.Of(same.Sum(RecordsOf), "record")}, "
+            $"Share group {last.Subject} has {(kind == EventCatalog.RecordsUndelivered ? "lost" : "given up")} at least {Numbers.Of(records, "record")}, "
                 + $"last {evidence.Ago(last.LastMs)} at offset {LastOffsetOf(last)} of {last.Text(EventField.Topic)}-{last.Text(EventField.Partition)}: {explanation.Why}.",
             explanation.Remedies
         );
@@ -89,7 +91,7 @@ internal static class ShareRules
 
     private static (string, Remedy[]) Undelivered(ClusterEvent last) =>
         (
-            "retention, or somebody, has deleted them before a member processed them",
+            "retention, or somebody, has deleted them before a member processed them. Transaction markers count as records",
             [
                 new Remedy(
                     "Let their producers send them again. The events have the offsets.",
