@@ -38,6 +38,7 @@ internal sealed class FailureLog(TimeProvider time)
         new("The audit log", [230, 231]),
         new("A share group", [263]) { MustLast = true },
         new("A share group", [3001, 3004]),
+        new("A share group", [3007]) { IsLoss = true },
         new("A dead letter queue", [260]) { IsLoss = true },
         new("The scrubber", [861, 863]),
         new("Tiered storage", [4553, 4554, 4555]) { IsLoss = true },

@@ -73,7 +73,16 @@ internal static partial class ShareGroupLogMessages
     [LoggerMessage(
         3004,
         LogLevel.Warning,
-        "Share group {GroupId} continues {Partition} at offset {Start}. Unless its offsets were reset to that, an unclean election has replaced the records from offset {End} on: to deliver them, reset the group's offset of the partition to that one"
+        "Share group {GroupId} has come to offset {Start} of {Partition}. Unless its offsets were reset, an unclean election has replaced "
+            + "the records from offset {End} on: to deliver them, reset the group's offset of the partition to that one"
     )]
     public static partial void ShareStartInDoubt(this ILogger logger, string groupId, string partition, long start, long end);
+
+    [LoggerMessage(
+        3007,
+        LogLevel.Warning,
+        "Share group {GroupId} may have lost records of {Partition} before offset {Start}: those that were written after an unclean "
+            + "election, and deleted before a member fetched. Their number is unknown"
+    )]
+    public static partial void ShareTruncationDeleted(this ILogger logger, string groupId, string partition, long start);
 }

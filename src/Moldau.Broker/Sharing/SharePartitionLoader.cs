@@ -18,7 +18,7 @@ internal sealed class SharePartitionLoader(
 )
 {
     private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning);
-    private readonly ShareStateCheck check = new(states, logger);
+    private readonly ShareStateCheck check = new(states.AskAsync, logger);
 
     /// <summary>Loads the state of a share partition, and decides where a new one begins. The task never fails.</summary>
     public async Task<LoadedSharePartition> LoadAsync(SharePartitionKey key, IPartition log, LeaderEpoch leaderEpoch)

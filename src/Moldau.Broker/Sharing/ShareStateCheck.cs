@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Partitions;
 using Moldau.Coordinators.Sharing;
 using Moldau.Coordinators.Sharing.State;
@@ -11,14 +10,14 @@ namespace Moldau.Broker.Sharing;
 /// Sets the state of a share partition back after an unclean election, which gives the offsets of processed records to new ones. The state
 /// has the epoch of the last leader that has read it, and so cannot reach beyond the end of that epoch in the same log. Thread-safe.
 /// </summary>
-internal sealed class ShareStateCheck(ShareStateClient states, ILogger logger)
+internal sealed class ShareStateCheck(Func<ShareStateRequest, Task<ShareStateAnswer>> ask, ILogger logger)
 {
     /// <summary>Checks the state before a leader reads it, which replaces that epoch. Returns the error of the coordinator.</summary>
     public async Task<ErrorCode> RunAsync(SharePartitionKey key, IPartition log, LeaderEpoch leaderEpoch)
     {
         if (leaderEpoch == 0)
             return ErrorCode.None;
-        ShareStateAnswer answer = await states.AskAsync(new SummarizeShareState(key));
+        ShareStateAnswer answer = await ask(new SummarizeShareState(key));
         if (
             answer is not { Error: ErrorCode.None, State: { LeaderEpoch: >= 0, StartOffset: >= 0 } summary }
             || summary.LeaderEpoch >= leaderEpoch
@@ -26,24 +25,32 @@ internal sealed class ShareStateCheck(ShareStateClient states, ILogger logger)
         )
             return answer.Error;
         // Only the whole state has the records after the start: those that were processed, released or rejected.
-        answer = await states.AskAsync(new ReadShareState(key, summary.LeaderEpoch));
+        answer = await ask(new ReadShareState(key, summary.LeaderEpoch));
+        bool mayBeReset = summary is { LeaderEpoch: 0, IsOfFirstEpoch: false };
+        // Apache Kafka shows epoch 0 after a reset, and goes on fencing with the epoch that the state had before.
+        if (mayBeReset && answer.Error == ErrorCode.FencedLeaderEpoch)
+            answer = await ask(new ReadShareState(key, leaderEpoch));
         if (answer is not { Error: ErrorCode.None, State: { } state })
             return answer.Error;
         long end = state.Batches is [.., var last] ? last.LastOffset + 1 : state.StartOffset;
         if (end <= epochEnd)
             return ErrorCode.None;
 
-        // Apache Kafka and earlier releases do not tell a reset from a state that was read in epoch 0.
-        if (summary is { LeaderEpoch: 0, HasEpoch: false } && state.Batches is [] && end <= log.LogEndOffset)
+        // Going back would deliver everything since epoch 0 again.
+        if (mayBeReset && end <= log.LogEndOffset)
         {
             logger.ShareStartInDoubt(key.GroupId, log.Name.ToString(), end, epochEnd);
             return ErrorCode.None;
         }
 
         long start = Math.Min(state.StartOffset, epochEnd);
-        answer = await states.AskAsync(new InitializeShareState(key, state.StateEpoch, start));
-        if (answer.Error == ErrorCode.None)
-            logger.ShareStateTruncated(key.GroupId, log.Name.ToString(), epochEnd, end, start);
-        return answer.Error;
+        answer = await ask(new InitializeShareState(key, state.StateEpoch, start));
+        if (answer.Error != ErrorCode.None)
+            return answer.Error;
+        logger.ShareStateTruncated(key.GroupId, log.Name.ToString(), epochEnd, end, start);
+        // The log forgets where an epoch has ended when its records are deleted.
+        if (epochEnd > 0 && epochEnd <= log.LogStartOffset)
+            logger.ShareTruncationDeleted(key.GroupId, log.Name.ToString(), epochEnd);
+        return ErrorCode.None;
     }
 }

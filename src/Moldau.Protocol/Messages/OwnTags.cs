@@ -101,11 +101,11 @@ public static class OwnTags
         public static readonly OwnField Warning = new(0x4D4F);
     }
 
-    /// <summary>The fields of a share partition in its snapshot, and in the response to ReadShareGroupStateSummary.</summary>
+    /// <summary>The fields of a share partition in its records, and in the response to ReadShareGroupStateSummary.</summary>
     public static class ShareState
     {
-        /// <summary>Present, without data, if a leader epoch of 0 is the one that the offsets belong to.</summary>
-        public static readonly OwnField HasEpoch = new(0x4D4F);
+        /// <summary>Present, without data, if the leader of epoch 0 has written the offsets.</summary>
+        public static readonly OwnField IsOfFirstEpoch = new(0x4D4F);
     }
 
     /// <summary>The fields of the header of a metadata snapshot.</summary>

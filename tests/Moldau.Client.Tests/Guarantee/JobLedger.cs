@@ -12,6 +12,7 @@ internal sealed partial class JobLedger
 
     // A report covers only the jobs that were sent before it: an unclean election gives their offsets to others.
     private readonly List<(int Partition, long First, long Last, long Records, string Outcome, int Sent)> reports = [];
+    private readonly long[] trims = new long[2];
     private int sent;
 
     /// <summary>Gets whether the reports of the nodes are ignored.</summary>
@@ -23,6 +24,8 @@ internal sealed partial class JobLedger
     public string NextJob() => $"{sent++}";
 
     public void Written(string job, DeliveryReport report) => jobs.Add(job, (report.Partition.Partition, report.Offset));
+
+    public void Trimmed(int partition, long start) => trims[partition] = Math.Max(trims[partition], start);
 
     public void Settle(string job, string outcome) => settled.TryAdd(job, outcome);
 
@@ -51,9 +54,10 @@ internal sealed partial class JobLedger
         long Number(string name) => long.Parse(loss.Groups[name].Value, CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Checks that each job has an outcome, and that each report counts at least the jobs that depend on it.</summary>
+    /// <summary>Checks that each job has an outcome, that each report counts the jobs that depend on it, and that no deletion is made up.</summary>
     public void Check()
     {
+        Assert.DoesNotContain(reports, report => report.Outcome == "deleted" && report.Last >= trims[report.Partition]);
         long[] left = [.. reports.Select(static report => report.Records)];
         foreach ((string job, (int partition, long offset)) in jobs.OrderBy(static each => each.Value))
         {

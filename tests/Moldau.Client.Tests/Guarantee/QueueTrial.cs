@@ -121,9 +121,9 @@ internal sealed class QueueTrial(SimulatedKafka kafka, JobLedger ledger)
         await WriteAsync();
         var partition = new TopicPartition(Topic, random.Next(2));
         long end = (await Admin.Partitions.ListOffsetsAsync([partition], OffsetSpec.Latest))[0].Offset;
-        await Admin.Partitions.DeleteRecordsAsync(
-            new Dictionary<TopicPartition, long> { [partition] = Math.Max(0, end - random.Next(10)) }
-        );
+        long start = Math.Max(0, end - random.Next(10));
+        ledger.Trimmed(partition.Partition, start);
+        await Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [partition] = start });
     }
 
     private async Task FailAsync()

@@ -48,6 +48,17 @@ public sealed class ShareLossTests
         });
 
     [Fact]
+    public Task New_records_that_are_deleted_with_the_place_of_the_truncation_are_reported() =>
+        RunAsync(async kafka =>
+        {
+            await ElectUncleanlyAsync(kafka, () => ReadAsync(kafka));
+            await WriteAsync(kafka, 20);
+            await kafka.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [First] = 10 });
+            Assert.Equal(Offsets(10, 25), await ReadAsync(kafka));
+            Assert.Contains("may have lost records of orders-0 before offset 10", warnings[^1], StringComparison.Ordinal);
+        });
+
+    [Fact]
     public Task New_records_do_not_inherit_the_deliveries_of_truncated_ones() =>
         RunAsync(async kafka =>
         {

@@ -15,16 +15,27 @@ public sealed class ShareStateTests
         StateDriver driver = Start();
         driver.Ask(new InitializeShareState(Key, 0, 5));
         driver.Ask(new ReadShareState(Key, 0));
-        Assert.False(driver.Ask(new SummarizeShareState(Key)).State!.HasEpoch);
+        Assert.False(driver.Ask(new SummarizeShareState(Key)).State!.IsOfFirstEpoch);
         for (int start = 6; start < 600; start++)
         {
             driver.Ask(new WriteShareState(Key, 0, 0, start, 0, []));
-            Assert.True(driver.Ask(new SummarizeShareState(Key)).State!.HasEpoch);
+            Assert.True(driver.Ask(new SummarizeShareState(Key)).State!.IsOfFirstEpoch);
         }
 
         Assert.NotEqual(0, driver.Ask(new SummarizeShareState(Key)).State!.SnapshotEpoch);
         driver.Ask(new InitializeShareState(Key, 1, 5));
-        Assert.False(driver.Ask(new SummarizeShareState(Key)).State!.HasEpoch);
+        Assert.False(driver.Ask(new SummarizeShareState(Key)).State!.IsOfFirstEpoch);
+    }
+
+    // Apache Kafka leaves such a state if the group was reset, and its leader has not changed since.
+    [Fact]
+    public void Epoch_0_is_not_confirmed_by_the_writes_of_a_later_leader()
+    {
+        StateDriver driver = Start();
+        driver.Ask(new InitializeShareState(Key, 0, 5));
+        driver.Ask(new WriteShareState(Key, 0, 3, 9, 0, []));
+        ShareState state = driver.Ask(new SummarizeShareState(Key)).State!;
+        Assert.Equal((0, 9, false), (state.LeaderEpoch, state.StartOffset, state.IsOfFirstEpoch));
     }
 
     [Fact]

@@ -22,10 +22,10 @@ public sealed record ShareState
     public int LeaderEpoch { get; init; }
 
     /// <summary>
-    /// Gets whether a <see cref="LeaderEpoch"/> of 0 is known to be the epoch that the offsets belong to. A reset leaves that number too,
-    /// with a start anywhere in the log, until the state is updated. Apache Kafka and earlier releases do not tell.
+    /// Gets whether the offsets were written by the leader of epoch 0. A <see cref="LeaderEpoch"/> of 0 does not tell: a reset leaves it
+    /// with a start anywhere in the log, and Apache Kafka keeps it then until the next change of the leader.
     /// </summary>
-    public bool HasEpoch { get; init; }
+    public bool IsOfFirstEpoch { get; init; }
 
     /// <summary>Gets the offset below which nothing is delivered any more; <see cref="NotBegun"/> if the group has not begun.</summary>
     public long StartOffset { get; init; }
@@ -48,8 +48,8 @@ public sealed record ShareState
     /// <summary>Gets the number of updates since the snapshot.</summary>
     internal int Updates { get; init; }
 
-    /// <summary>Returns the tagged fields that a snapshot or a summary of the state has; null if it needs none.</summary>
-    public List<UnknownTag>? OwnFields() => HasEpoch && LeaderEpoch == 0 ? [OwnTags.ShareState.HasEpoch.With([])] : null;
+    /// <summary>Returns the tagged fields that a record or a summary of the state has; null if it needs none.</summary>
+    public List<UnknownTag>? OwnFields() => IsOfFirstEpoch ? [OwnTags.ShareState.IsOfFirstEpoch.With([])] : null;
 
     internal static ShareState From(ShareSnapshotValue value, long offset) =>
         new()
@@ -57,7 +57,7 @@ public sealed record ShareState
             SnapshotEpoch = value.SnapshotEpoch,
             StateEpoch = value.StateEpoch,
             LeaderEpoch = value.LeaderEpoch,
-            HasEpoch = OwnTags.ShareState.HasEpoch.In(value.UnknownTags) is not null,
+            IsOfFirstEpoch = OwnTags.ShareState.IsOfFirstEpoch.In(value.UnknownTags) is not null,
             StartOffset = value.StartOffset,
             CompleteCount = value.DeliveryCompleteCount,
             Batches = [.. value.StateBatches.Select(Read)],
@@ -72,7 +72,7 @@ public sealed record ShareState
         return this with
         {
             LeaderEpoch = update.LeaderEpoch == -1 ? LeaderEpoch : update.LeaderEpoch,
-            HasEpoch = true,
+            IsOfFirstEpoch = OwnTags.ShareState.IsOfFirstEpoch.In(update.UnknownTags) is not null,
             StartOffset = start,
             CompleteCount = update.DeliveryCompleteCount,
             Batches = DeliveryBatch.Combine(Batches, update.StateBatches.Select(Read), start),
@@ -127,6 +127,7 @@ public sealed record ShareState
                 LeaderEpoch = LeaderEpoch,
                 StartOffset = StartOffset,
                 DeliveryCompleteCount = CompleteCount,
+                UnknownTags = OwnFields(),
                 StateBatches =
                 [
                     .. added.Select(static batch => new ShareUpdateValue.StateBatch

@@ -75,7 +75,7 @@ internal sealed class ShareStateOperations(ShareStateConfig config, ShareStateTa
     {
         ShareState state = Find(request.Key)!;
         if (state.LeaderEpoch != request.LeaderEpoch)
-            Add(request.Key, state with { LeaderEpoch = request.LeaderEpoch }, []);
+            Add(request.Key, state with { LeaderEpoch = request.LeaderEpoch, IsOfFirstEpoch = false }, []);
         return new ShareStateAnswer(ErrorCode.None, state);
     }
 
@@ -84,6 +84,7 @@ internal sealed class ShareStateOperations(ShareStateConfig config, ShareStateTa
         ShareState state = Find(request.Key)!;
         ShareState next = state with
         {
+            IsOfFirstEpoch = request.LeaderEpoch == 0,
             StartOffset = Math.Max(state.StartOffset, request.StartOffset),
             CompleteCount =
                 request.StartOffset > state.StartOffset ? request.CompleteCount
@@ -110,7 +111,6 @@ internal sealed class ShareStateOperations(ShareStateConfig config, ShareStateTa
         ShareState next = state with
         {
             Batches = DeliveryBatch.Combine(state.Batches, added, state.StartOffset),
-            HasEpoch = true,
             Updates = state.Updates + 1,
         };
         if (state.Updates < config.UpdatesPerSnapshot)

@@ -74,7 +74,7 @@ internal sealed class SummaryExchange()
         {
             StateEpoch = partition.StateEpoch,
             LeaderEpoch = partition.LeaderEpoch,
-            HasEpoch = OwnTags.ShareState.HasEpoch.In(partition.UnknownTags) is not null,
+            IsOfFirstEpoch = OwnTags.ShareState.IsOfFirstEpoch.In(partition.UnknownTags) is not null,
             StartOffset = partition.StartOffset,
             CompleteCount = partition.DeliveryCompleteCount,
         };
