@@ -112,6 +112,8 @@ public sealed class ShareResetTests
         Run(
             async (group, member) =>
             {
+                // A spike of the network's latency would look like a wait.
+                group.World.World.Weather.SpikePermille = 0;
                 await group.Scheduler.Delay(TimeSpan.FromSeconds(2));
                 group.CutOffLeader();
                 long begun = group.Scheduler.Time.GetTimestamp();
