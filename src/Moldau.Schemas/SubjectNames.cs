@@ -7,8 +7,8 @@ public static class SubjectNames
         ValueSuffix = "-value";
 
     /// <summary>
-    /// Returns <c>orders</c> for <c>orders-key</c> and <c>orders-value</c>, in any context (<c>:.lab:orders-value</c>). Other subjects, such as
-    /// names of records, count as topics of that name.
+    /// Returns <c>orders</c> for <c>orders-key</c> and <c>orders-value</c>, in any context (<c>:.lab:orders-value</c>). Other subjects,
+    /// such as names of records, count as topics of that name.
     /// </summary>
     public static string TopicOf(string subject) =>
         TopicOfName(subject.StartsWith(":.", StringComparison.Ordinal) ? subject[(subject.IndexOf(':', 1) + 1)..] : subject);

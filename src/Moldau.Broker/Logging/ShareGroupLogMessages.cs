@@ -39,7 +39,8 @@ internal static partial class ShareGroupLogMessages
     [LoggerMessage(
         3005,
         LogLevel.Warning,
-        "Share group {GroupId} keeps {Records} records of {Partition} until it can write them to its dead letter topic, and stalls meanwhile: {Reason} ({Times} times since the last warning)"
+        "Share group {GroupId} keeps {Records} records of {Partition} until it can write them to its dead letter topic, and stalls "
+            + "meanwhile: {Reason} ({Times} times since the last warning)"
     )]
     public static partial void DeadLettersWaiting(
         this ILogger logger,

@@ -12,7 +12,7 @@ using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Sharing;
 
-/// <summary>Writes records that a share group could not process to its dead letter topic (KIP-1191), with Kafka's headers. Thread-safe.</summary>
+/// <summary>Writes the failed records of a share group to its dead letter topic (KIP-1191), with Kafka's headers. Thread-safe.</summary>
 internal sealed class DeadLetterQueue(
     DeadLetterTopics topics,
     MetadataCache metadata,

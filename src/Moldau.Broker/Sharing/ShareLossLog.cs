@@ -9,7 +9,7 @@ namespace Moldau.Broker.Sharing;
 /// <summary>Reports and counts the records that share groups give up. Their members cannot see that. Thread-safe.</summary>
 internal sealed class ShareLossLog(EventLog events)
 {
-    /// <summary>Maximum number of groups with counts of their own. Clients choose the names. Further ones count as the empty name.</summary>
+    /// <summary>Maximum number of groups with their own counts. Clients choose the names. Further ones count as the empty name.</summary>
     private const int GroupsMax = 1000;
 
     private static readonly ShareLossCause[] Causes = Enum.GetValues<ShareLossCause>();

@@ -600,7 +600,8 @@ public static class EventCatalog
         1134,
         "records-discarded",
         SubjectTypes.Group,
-        $"Share group {{subject}} has given up {{records}} records of {{topic}}-{{partition}}, [the first at offset {{firstOffset}} and ]the last at offset {{offset}}{WhichSetting}",
+        $"Share group {{subject}} has given up {{records}} records of {{topic}}-{{partition}}, "
+            + $"[the first at offset {{firstOffset}} and ]the last at offset {{offset}}{WhichSetting}",
         "Records were delivered as often as a share group allows and never accepted, and the group has no dead letter queue."
     )
     {
@@ -721,7 +722,8 @@ public static class EventCatalog
             id,
             name,
             SubjectTypes.Group,
-            $"Share group {{subject}} has lost {{records}} records of {{topic}}-{{partition}}, from offset {{firstOffset}} to {{lastOffset}}: {cause}",
+            $"Share group {{subject}} has lost {{records}} records of {{topic}}-{{partition}}, "
+                + $"from offset {{firstOffset}} to {{lastOffset}}: {cause}",
             meaning
         )
         {

@@ -51,7 +51,8 @@ internal sealed class Registration(RequestScope scope)
         // Records with the former id could not be read any more, and references to the version would mean another schema.
         if (scope.State.Find(subject, version) is { } taken && taken.Id != id)
             throw RegistryException.NotPermitted(
-                $"Version {version} of subject {subject} has the id {taken.Id}, and cannot get the id {id}. Import the schema as another version, or delete this one permanently first."
+                $"Version {version} of subject {subject} has the id {taken.Id}, and cannot get the id {id}. "
+                    + "Import the schema as another version, or delete this one permanently first."
             );
         SchemaEntry entry = new(subject, version, id, content, IsDeleted: false);
         Write(entry, versions);

@@ -51,7 +51,7 @@ internal sealed record AddressRange
         return address.TryWriteBytes(bytes, out int count) && count > 4 == isIPv6 && (Number(bytes[..count]) & mask) == network;
     }
 
-    /// <summary>Returns the first address of an entry's host, and the first one after it. Between such addresses no decision changes.</summary>
+    /// <summary>Returns the first address of an entry's host, and the first after it. Between such addresses no decision changes.</summary>
     public static IEnumerable<string> BoundsOf(string host) =>
         (Parse(host) ?? Parse($"{host}/32")) is { } range
             ? [range.TextOf(range.network), range.TextOf((range.network | ~range.mask) + 1)]

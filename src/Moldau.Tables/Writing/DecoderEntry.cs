@@ -11,7 +11,7 @@ internal sealed class DecoderEntry
 
     public string? Problem { get; set; }
 
-    /// <summary>Gets why the table's owner may not see the schema, which then gets no columns and no other problem; null if the owner may.</summary>
+    /// <summary>Gets why the table's owner may not see the schema, which then gets no columns and no other problem; else null.</summary>
     public string? Refusal { get; private init; }
 
     public static DecoderEntry Of(Func<RecordDecoder> create, string? refusal = null)

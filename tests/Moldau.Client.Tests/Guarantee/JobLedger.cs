@@ -4,7 +4,7 @@ using Moldau.Client.Producing;
 
 namespace Moldau.Client.Tests.Guarantee;
 
-/// <summary>Knows what has become of the jobs of a share group: from its members, its dead letter topics and the logs of the nodes.</summary>
+/// <summary>Knows what has become of the jobs of a share group: from its members, its dead letters and the nodes' logs.</summary>
 internal sealed partial class JobLedger
 {
     private readonly Dictionary<string, (int Partition, long Offset)> jobs = [];
@@ -54,7 +54,7 @@ internal sealed partial class JobLedger
         long Number(string name) => long.Parse(loss.Groups[name].Value, CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Checks that each job has an outcome, that each report counts the jobs that depend on it, and that no deletion is made up.</summary>
+    /// <summary>Checks that each job has an outcome, that each report counts its jobs, and that no deletion is made up.</summary>
     public void Check()
     {
         Assert.DoesNotContain(reports, report => report.Outcome == "deleted" && report.Last >= trims[report.Partition]);
@@ -81,7 +81,8 @@ internal sealed partial class JobLedger
     }
 
     [GeneratedRegex(
-        @"(?<records>\d+) records of jobs-(?<partition>\d), (from|the first at) offset (?<first>\d+) (to|and the last at offset) (?<last>\d+)"
+        @"(?<records>\d+) records of jobs-(?<partition>\d), (from|the first at) offset (?<first>\d+) "
+            + @"(to|and the last at offset) (?<last>\d+)"
     )]
     private static partial Regex Loss();
 }

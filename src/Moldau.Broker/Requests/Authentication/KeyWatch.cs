@@ -5,8 +5,8 @@ using Moldau.Security.Sasl;
 namespace Moldau.Broker.Requests.Authentication;
 
 /// <summary>
-/// Checks that a listener with OAUTHBEARER has keys, also while no client authenticates. The doctor reports the messages for as long as they
-/// are repeated.
+/// Checks that a listener with OAUTHBEARER has keys, also while no client authenticates. The doctor reports the messages for as long as
+/// they are repeated.
 /// </summary>
 internal sealed class KeyWatch(SaslAuthenticator authenticator) : BackgroundLoop(authenticator.Scheduler, "keys of access tokens")
 {

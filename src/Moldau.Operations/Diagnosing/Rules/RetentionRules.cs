@@ -37,7 +37,8 @@ internal static class RetentionRules
                 group.Latest.Type == GroupPositions.ShareType
                     ? new Remedy("It goes on at the first remaining record by itself. Let the producers send the others again.")
                     : new Remedy(
-                        "With auto.offset.reset=latest it would skip the remaining ones too. While it has no members, let it go on at the first of them.",
+                        "With auto.offset.reset=latest it would skip the remaining ones too. "
+                            + "While it has no members, let it go on at the first of them.",
                         Proposals.Reset(group.Id, [.. overtaken.Select(static each => each.Partition)], "beginning")
                     ),
                 new Remedy(

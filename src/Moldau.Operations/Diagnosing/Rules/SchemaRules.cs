@@ -18,8 +18,10 @@ internal static class SchemaRules
                 ? Severity.Notice
                 : Severity.Warning,
             Subject.Topic(SchemaLog.Topic),
-            $"Topic {SchemaLog.Topic} has two schemas with the id {conflict.Id}. The registry serves the first{(conflict.Holder is null ? "" : $", of {conflict.Holder},")} "
-                + $"and ignores the later one, version {conflict.Version} of {conflict.Subject}: records that were written with it are read with the wrong schema.",
+            $"Topic {SchemaLog.Topic} has two schemas with the id {conflict.Id}. "
+                + $"The registry serves the first{(conflict.Holder is null ? "" : $", of {conflict.Holder},")} "
+                + $"and ignores the later one, version {conflict.Version} of {conflict.Subject}: "
+                + "records that were written with it are read with the wrong schema.",
             [
                 new Remedy("This shows both schemas.", ShellCommand.Of("consume", SchemaLog.Topic).With("--from", "beginning")),
                 RemedyFor(conflict),

@@ -38,7 +38,8 @@ internal static class ShareRules
                 + (
                     waiting == 0
                         ? ""
-                        : $" It keeps {Numbers.Of(waiting, "record")} until it can, and stalls share.partition.max.record.locks records after the first of a partition."
+                        : $" It keeps {Numbers.Of(waiting, "record")} until it can, "
+                            + "and stalls share.partition.max.record.locks records after the first of a partition."
                 ),
             [
                 RemedyFor(evidence, worst),
@@ -78,8 +79,10 @@ internal static class ShareRules
             RuleNames.RecordsDropped,
             evidence.SeverityOfLoss(last.LastMs, Severity.Warning)!.Value,
             Subject.Group(last.Subject),
-            $"Share group {last.Subject} has {(kind == EventCatalog.RecordsUndelivered ? "lost" : "given up")} at least {Numbers.Of(records, "record")}, "
-                + $"last {evidence.Ago(last.LastMs)} at offset {LastOffsetOf(last)} of {last.Text(EventField.Topic)}-{last.Text(EventField.Partition)}: {explanation.Why}.",
+            $"Share group {last.Subject} has {(kind == EventCatalog.RecordsUndelivered ? "lost" : "given up")} "
+                + $"at least {Numbers.Of(records, "record")}, "
+                + $"last {evidence.Ago(last.LastMs)} at offset {LastOffsetOf(last)} "
+                + $"of {last.Text(EventField.Topic)}-{last.Text(EventField.Partition)}: {explanation.Why}.",
             explanation.Remedies
         );
 
@@ -106,7 +109,8 @@ internal static class ShareRules
 
     private static (string, Remedy[]) Discarded(ClusterEvent last) =>
         (
-            $"no member has accepted them in {last.Text(EventField.Limit)} deliveries ({last.Text(EventField.Setting)}), and the group has no dead letter queue",
+            $"no member has accepted them in {last.Text(EventField.Limit)} deliveries ({last.Text(EventField.Setting)}), "
+                + "and the group has no dead letter queue",
             [
                 new Remedy(
                     "Its members fail on them, or need longer than share.record.lock.duration.ms. This shows the record.",

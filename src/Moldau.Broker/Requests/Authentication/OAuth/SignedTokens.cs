@@ -140,8 +140,8 @@ internal sealed class SignedTokens
         failure switch
         {
             SecurityTokenSignatureKeyNotFoundException when known.Find(token.Kid) is { } key => TokenVerdict.RefuseOpenly(
-                $"the key {SafeText.Quote(token.Kid)} (kty {SafeText.Quote(key.Kty ?? "")}, use {SafeText.Quote(key.Use ?? "sig")}) cannot verify "
-                    + $"the algorithm {SafeText.Quote(token.Alg)}: RSA, ECDSA and EdDSA keys for signatures are supported"
+                $"the key {SafeText.Quote(token.Kid)} (kty {SafeText.Quote(key.Kty ?? "")}, use {SafeText.Quote(key.Use ?? "sig")}) "
+                    + $"cannot verify the algorithm {SafeText.Quote(token.Alg)}: RSA, ECDSA and EdDSA keys for signatures are supported"
             ),
             SecurityTokenSignatureKeyNotFoundException => TokenVerdict.Refuse(
                 $"the token is signed with the key {SafeText.Quote(token.Kid ?? "")}, which {Options.Keys} does not have"
