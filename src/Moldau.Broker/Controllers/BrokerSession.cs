@@ -31,8 +31,11 @@ internal sealed class BrokerSession(TimeProvider time, ConfigValues values)
     public bool HasEnded => Volatile.Read(ref prolonged) is var since and not long.MinValue && time.GetElapsedTime(since) > session;
 
     /// <summary>Gets whether heartbeats have failed for so long that clients may soon be sent to other brokers.</summary>
-    public bool IsInterrupted =>
-        Volatile.Read(ref prolonged) is var since and not long.MinValue && time.GetElapsedTime(since) > Interruption;
+    public bool IsInterrupted => UntilInterrupted < TimeSpan.Zero;
+
+    /// <summary>Gets the time until <see cref="IsInterrupted"/>, if no further heartbeat is accepted.</summary>
+    public TimeSpan UntilInterrupted =>
+        Volatile.Read(ref prolonged) is var since and not long.MinValue ? Interruption - time.GetElapsedTime(since) : Interruption;
 
     /// <summary>
     /// Gets whether requests may arrive that clients have sent while this node was cut off, and have given up since. The network repeats

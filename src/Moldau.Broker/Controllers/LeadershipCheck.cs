@@ -30,23 +30,17 @@ internal sealed class LeadershipCheck(
     /// <summary>The time is counted in steps, so that a pause of the process or a leap of a test's clock does not use it up.</summary>
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The steps for which only the quorum is asked. Unlike the ISR, it also knows of unclean elections.</summary>
-    private const int HeadStart = 5;
+    /// <summary>The time for which only the quorum is asked. Unlike the ISR, it also knows of unclean elections.</summary>
+    private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock gate = new();
     private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning);
     private TaskCompletionSource<bool>? nextRound;
     private volatile bool isAwaitingMetadata;
 
-    private enum Witness
-    {
-        None,
-        Quorum,
-        Isr,
-    }
-
-    /// <summary>Gets or sets what asks the ISR of a partition. It returns null for a confirmation, and otherwise why there is none.</summary>
-    public Func<TopicPartition, LeaderEpoch, Task<string?>>? AskIsr { get; set; }
+    /// <summary>Gets or sets what asks the ISR of a partition. It returns null for a confirmation, or why there is none.</summary>
+    public Func<TopicPartition, LeaderEpoch, Task<string?>> AskIsr { get; set; } =
+        static (_, _) => Task.FromResult<string?>("this node is no broker");
 
     /// <summary>Gets what tells whether this node is the whole cluster, so that nobody can replace it.</summary>
     public Func<bool> IsAlone { get; init; } = static () => false;
@@ -58,15 +52,30 @@ internal sealed class LeadershipCheck(
     /// <param name="cancellation">Ends the wait.</param>
     /// <param name="patience">How long to wait; null for the default.</param>
     public async Task<bool> CatchUpAsync(CancellationToken cancellation, TimeSpan? patience = null) =>
-        await FindWitnessAsync(askIsr: null, patience ?? Patience, cancellation) == Witness.Quorum;
+        await AskQuorumAsync(waited => waited >= (patience ?? Patience), cancellation) || Unconfirmed(ofIsr: null, cancellation);
 
     /// <summary>Returns whether no leader of a later epoch served a partition before the call; false if that is unknown.</summary>
-    public async Task<bool> IsLatestAsync(TopicPartition partition, LeaderEpoch epoch, CancellationToken cancellation) =>
-        await FindWitnessAsync(AskIsr is { } ask ? () => ask(partition, epoch) : null, Patience, cancellation) switch
+    public async Task<bool> IsLatestAsync(TopicPartition partition, LeaderEpoch epoch, CancellationToken cancellation)
+    {
+        Task<string?>? isr = null;
+        TimeSpan left = Patience;
+        if (await AskQuorumAsync(IsOver, cancellation))
+            return IsCurrent(partition, epoch);
+        if (cancellation.IsCancellationRequested)
+            return false;
+        isr ??= AskIsr(partition, epoch);
+        string? doubt = await isr.EndsWithinAsync(left, Scheduler) ? await isr : "the ISR has not answered in time";
+        return doubt is null || Unconfirmed(doubt, cancellation);
+
+        // After the head start both are asked, and the first confirmation counts.
+        bool IsOver(TimeSpan waited)
         {
-            Witness.Quorum => IsCurrent(partition, epoch),
-            var witness => witness == Witness.Isr,
-        };
+            left = Patience - waited;
+            if (waited >= HeadStart)
+                isr ??= AskIsr(partition, epoch);
+            return left <= TimeSpan.Zero || isr is { IsCompletedSuccessfully: true, Result: null };
+        }
+    }
 
     /// <summary>Returns whether the published metadata have a leader epoch of a partition as its current one.</summary>
     public bool IsCurrent(TopicPartition partition, LeaderEpoch epoch) =>
@@ -82,56 +91,46 @@ internal sealed class LeadershipCheck(
         CancellationToken cancellation
     ) => known.Leader == nodeId && await IsLatestAsync(partition, known.Epoch, cancellation);
 
-    private async Task<Witness> FindWitnessAsync(Func<Task<string?>>? askIsr, TimeSpan patience, CancellationToken cancellation)
+    private async Task<bool> AskQuorumAsync(Func<TimeSpan, bool> isOverAfter, CancellationToken cancellation)
     {
         if (IsAlone())
-            return Witness.Quorum;
+            return true;
         Task<bool>? round = null;
-        Task<string?>? isr = null;
-        for (int step = 0; step < patience / Step && !cancellation.IsCancellationRequested; step++)
+        // Controllers of Apache Kafka and of earlier releases answer without asking the voters. They fence no broker that has a session.
+        for (
+            TimeSpan waited = default;
+            !session.MayHaveEnded && !cancellation.IsCancellationRequested && !isOverAfter(waited);
+            waited += Step
+        )
         {
-            // Controllers of Apache Kafka and of earlier releases answer without asking the voters. They fence no broker that has a session.
-            bool asksQuorum = !session.MayHaveEnded;
-            if (!asksQuorum || step >= HeadStart)
-                isr ??= askIsr?.Invoke();
-            if (asksQuorum)
-            {
-                round ??= JoinNextRound();
-                if (await round.EndsWithinAsync(Step, Scheduler))
-                {
-                    if (await round && !session.MayHaveEnded)
-                        return Witness.Quorum;
-                    round = null;
-                    await Scheduler.PauseAsync(Step, cancellation);
-                }
-            }
-
-            if (isr is not null && (asksQuorum ? isr.IsCompleted : await isr.EndsWithinAsync(Step, Scheduler)) && await isr is null)
-                return Witness.Isr;
-            if (!asksQuorum && isr is null or { IsCompletedSuccessfully: true, Result: not null })
-                break;
+            round ??= JoinNextRound();
+            if (!await round.EndsWithinAsync(Step, Scheduler))
+                continue;
+            if (await round)
+                return !session.MayHaveEnded;
+            round = null;
+            await Scheduler.PauseAsync(Step, cancellation);
         }
 
-        if (!cancellation.IsCancellationRequested)
-            ReportFailure(isr);
-        return Witness.None;
+        return false;
     }
 
-    private void ReportFailure(Task<string?>? isr)
+    // Logs the cause, and returns false.
+    private bool Unconfirmed(string? ofIsr, CancellationToken cancellation)
     {
         int times;
         lock (gate)
         {
-            if (!warnings.ShouldLog(out times))
-                return;
+            if (cancellation.IsCancellationRequested || !warnings.ShouldLog(out times))
+                return false;
         }
 
         string ofQuorum =
             session.MayHaveEnded ? "the controller has accepted no heartbeat within half of broker.session.timeout.ms"
             : isAwaitingMetadata ? "it has not applied the latest metadata in time"
             : "no leader of the KRaft quorum has answered in time";
-        string? ofIsr = isr is { IsCompletedSuccessfully: true } ? isr.Result : null;
-        Logger.LeadershipUnconfirmed(times, isr is null ? ofQuorum : $"{ofQuorum}, and {ofIsr ?? "the ISR has not answered in time"}");
+        Logger.LeadershipUnconfirmed(times, ofIsr is null ? ofQuorum : $"{ofQuorum}, and {ofIsr}");
+        return false;
     }
 
     // Not the round in progress, whose answer may be from before the call.

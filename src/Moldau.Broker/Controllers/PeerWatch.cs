@@ -17,7 +17,7 @@ internal enum Standing
     /// <summary>The controller answers, or all replicas that could lead do and have not heard of a fencing.</summary>
     Current,
 
-    /// <summary>No controller answers, and a replica that could lead has crashed. The broker goes on, as Apache Kafka does.</summary>
+    /// <summary>No controller answers, and a replica that could lead is down. The broker goes on, as Apache Kafka does.</summary>
     Unconfirmed,
 
     /// <summary>The broker was fenced, or may have been. It does not act as the leader, and sends clients to other brokers.</summary>
@@ -28,7 +28,7 @@ internal enum Standing
 /// Finds out whether the controllers are down or this broker is cut off, by asking the other brokers while its heartbeats fail
 /// (docs/adr/0048). Only availability depends on it: stale answers are prevented by <see cref="LeadershipCheck"/>. Thread-safe.
 /// </summary>
-/// <param name="brokers">Connections to all registered brokers, with a short timeout.</param>
+/// <param name="connect">Returns new connections to all registered brokers, with <see cref="AnswerTime"/> as their timeout.</param>
 /// <param name="probe">Tells crashed brokers from unreachable ones.</param>
 /// <param name="metadata">The published metadata.</param>
 /// <param name="session">The session of this broker.</param>
@@ -36,7 +36,7 @@ internal enum Standing
 /// <param name="scheduler">Measures the time.</param>
 /// <param name="logger">The log.</param>
 internal sealed class PeerWatch(
-    BrokerChannel brokers,
+    Func<BrokerChannel> connect,
     CrashProbe probe,
     MetadataCache metadata,
     BrokerSession session,
@@ -48,11 +48,13 @@ internal sealed class PeerWatch(
     /// <summary>The time that a broker has to answer. The first questions end before a session of the default length does.</summary>
     public static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(4);
 
-    private static readonly TimeSpan SessionCheck = TimeSpan.FromSeconds(1),
-        QuestionInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan QuestionInterval = TimeSpan.FromMilliseconds(500);
 
+    private readonly Lock gate = new();
+    private readonly BrokerChannel brokers = connect();
     private readonly Dictionary<int, Task<Answer>> questions = [];
     private readonly Dictionary<int, Answer> answers = [];
+    private Task<IReadOnlyList<UnreachedBroker>>? survey;
 
     // What follows from each broker whose answer is not Standing.Current.
     private volatile ImmutableSortedDictionary<int, Standing> doubts = ImmutableSortedDictionary<int, Standing>.Empty;
@@ -93,26 +95,19 @@ internal sealed class PeerWatch(
         return worst;
     }
 
-    /// <summary>Asks all unfenced brokers now, and returns those that do not answer.</summary>
-    public async Task<IReadOnlyList<UnreachedBroker>> FindUnreachedAsync()
+    /// <summary>Asks all unfenced brokers, and returns those that do not answer. Concurrent calls share the questions.</summary>
+    public Task<IReadOnlyList<UnreachedBroker>> FindUnreachedAsync()
     {
-        List<UnreachedBroker> unreached = [];
-        foreach (
-            (int peer, Task<Answer> question) in Peers.Where(static peer => !peer.Fenced).Select(peer => (peer.Id, AskAsync(peer))).ToList()
-        )
-        {
-            if (await question is { Contact: Contact.Crashed or Contact.Silent } answer)
-                unreached.Add(new UnreachedBroker(peer, answer.Reason));
-        }
-
-        return unreached;
+        lock (gate)
+            return survey is { IsCompleted: false } ? survey : survey = SurveyAsync();
     }
 
     /// <inheritdoc/>
-    public override Task StopAsync()
+    public override async Task StopAsync()
     {
         probe.Stop();
-        return base.StopAsync();
+        await base.StopAsync();
+        await brokers.CloseAsync();
     }
 
     // No turn waits for an answer, so that a silent broker delays nothing that the others tell.
@@ -131,7 +126,25 @@ internal sealed class PeerWatch(
         }
 
         Publish();
-        return Task.FromResult(Peers.Any() ? NextTurn.Within(isInterrupted ? QuestionInterval : SessionCheck) : NextTurn.WhenWoken);
+        TimeSpan pause = session.UntilInterrupted is var left && left > QuestionInterval ? left : QuestionInterval;
+        return Task.FromResult(Peers.Any() ? NextTurn.Within(pause) : NextTurn.WhenWoken);
+    }
+
+    // Over new connections: an old one may lead to a machine that has lost power since, or outlive a firewall rule or a certificate.
+    private async Task<IReadOnlyList<UnreachedBroker>> SurveyAsync()
+    {
+        BrokerChannel channel = connect();
+        List<UnreachedBroker> unreached = [];
+        foreach (
+            var (peer, question) in Peers.Where(static peer => !peer.Fenced).Select(peer => (peer.Id, AskAsync(channel, peer))).ToList()
+        )
+        {
+            if (await question is { Contact: Contact.Crashed or Contact.Silent } answer)
+                unreached.Add(new UnreachedBroker(peer, answer.Reason));
+        }
+
+        await channel.CloseAsync();
+        return unreached;
     }
 
     private void Continue(BrokerRegistration peer)
@@ -143,7 +156,7 @@ internal sealed class PeerWatch(
             answers[peer.Id] = question.GetAwaiter().GetResult();
         }
 
-        questions[peer.Id] = AskAsync(peer);
+        questions[peer.Id] = AskAsync(brokers, peer);
     }
 
     private void Publish()
@@ -154,11 +167,13 @@ internal sealed class PeerWatch(
         {
             Standing standing = answer.Contact switch
             {
+                Contact.ListsThisBroker => Standing.Current,
                 Contact.OmitsThisBroker => Standing.Doubtful,
                 // Until the session ends, the silence may be that of a controller whose successor is being elected.
-                Contact.Silent when session.HasEnded => Standing.Doubtful,
-                Contact.Crashed when session.HasEnded => Standing.Unconfirmed,
-                _ => Standing.Current,
+                _ when !session.HasEnded => Standing.Current,
+                // The silence of a broker that was down before is no sign that this one is cut off.
+                Contact.Silent when metadata.Image.Cluster.Broker(peer) is { Fenced: false } => Standing.Doubtful,
+                _ => Standing.Unconfirmed,
             };
             if (standing != Standing.Current)
                 next = next.Add(peer, standing);
@@ -175,11 +190,11 @@ internal sealed class PeerWatch(
     }
 
     // Metadata without topics needs no permission, and Apache Kafka answers it too. It lists the brokers that are not fenced.
-    private async Task<Answer> AskAsync(BrokerRegistration peer)
+    private async Task<Answer> AskAsync(BrokerChannel channel, BrokerRegistration peer)
     {
         try
         {
-            MetadataResponse response = await brokers.SendAsync(new BrokerId(peer.Id), new MetadataRequest { Topics = [] });
+            MetadataResponse response = await channel.SendAsync(new BrokerId(peer.Id), new MetadataRequest { Topics = [] });
             return response.Brokers.Any(broker => broker.NodeId == nodeId)
                 ? new Answer(Contact.ListsThisBroker, "")
                 : new Answer(Contact.OmitsThisBroker, "it lists this broker as fenced");

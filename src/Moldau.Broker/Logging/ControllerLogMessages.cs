@@ -43,7 +43,8 @@ internal static partial class ControllerLogMessages
         9501,
         LogLevel.Warning,
         "This broker cannot confirm that it still leads its partitions ({Times} times since the last such line): {Cause}. "
-            + "Until it can, it refuses stable offset fetches, reads beyond the end of a log and the end of _schemas, and deletes nothing from tiered storage"
+            + "Until it can, it refuses stable offset fetches, reads beyond the end of a log and requests for the end of _schemas, "
+            + "and deletes nothing from tiered storage"
     )]
     public static partial void LeadershipUnconfirmed(this ILogger logger, int times, string cause);
 

@@ -3,12 +3,16 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Tests.Node;
 using Moldau.Metadata.Image;
+using Moldau.Protocol;
 using Moldau.Simulation;
 
 namespace Moldau.Broker.Tests.Controllers;
 
 public sealed class LeadershipCheckTests : IDisposable
 {
+    private static readonly TopicPartition Partition = new("t", 0);
+    private static readonly LeaderEpoch Epoch = (LeaderEpoch)3;
+
     private readonly SimulatedWorld world = new(1);
     private readonly MetadataCache metadata = new();
     private readonly List<TaskCompletionSource<long?>> questions = [];
@@ -86,6 +90,46 @@ public sealed class LeadershipCheckTests : IDisposable
             Assert.DoesNotContain(later, static each => each.IsCompleted);
             await AnswerAsync(1, 10);
             Assert.Equal((true, true, 2), (await later[0], await later[1], questions.Count));
+        });
+
+    [Fact]
+    public void The_isr_is_not_asked_while_the_quorum_answers() =>
+        world.Run(async () =>
+        {
+            check.AskIsr = static (_, _) => throw new InvalidOperationException("the ISR was asked");
+            Task<bool> checking = check.IsLatestAsync(Partition, Epoch, default);
+            await AnswerAsync(0, 10);
+            // The metadata have no such partition.
+            Assert.False(await checking);
+        });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(31)]
+    public void The_isr_confirms_if_the_quorum_does_not_answer_or_the_session_has_lapsed(int secondsWithoutHeartbeat) =>
+        world.Run(async () =>
+        {
+            check.AskIsr = static (_, _) => Task.FromResult<string?>(null);
+            await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(secondsWithoutHeartbeat));
+            Assert.True(await check.IsLatestAsync(Partition, Epoch, default));
+            Assert.Empty(log.Of(9501));
+        });
+
+    [Theory]
+    [InlineData(0, "broker 2 is dead")]
+    [InlineData(31, "broker 2 is dead")]
+    [InlineData(0, null)]
+    [InlineData(28, null)]
+    public void A_check_that_nobody_confirms_ends_in_time_and_logs_why(int secondsWithoutHeartbeat, string? doubt) =>
+        world.Run(async () =>
+        {
+            check.AskIsr = (_, _) => doubt is null ? new TaskCompletionSource<string?>().Task : Task.FromResult<string?>(doubt);
+            await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(secondsWithoutHeartbeat));
+            Task<bool> checking = check.IsLatestAsync(Partition, Epoch, default);
+            await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(6));
+            Assert.True(checking.IsCompleted);
+            Assert.False(await checking);
+            Assert.Contains(doubt ?? "the ISR has not answered in time", Assert.Single(log.Of(9501)), StringComparison.Ordinal);
         });
 
     private Task<long?> Ask()
