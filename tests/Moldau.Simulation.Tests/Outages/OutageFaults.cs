@@ -1,4 +1,5 @@
 using Moldau.Simulation.Network;
+using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Nodes;
 
@@ -19,7 +20,10 @@ internal sealed class OutageFaults(SimulatedWorld world, OutageCluster cluster)
 
     private IReadOnlyList<SimulatedNode> Brokers => cluster.Nodes.Brokers;
 
-    public async Task<Outage> BeginAsync(OutageKind kind)
+    /// <summary>Begins an outage.</summary>
+    /// <param name="kind">What fails.</param>
+    /// <param name="aim">The partition whose leader is among the brokers that are cut off.</param>
+    public async Task<Outage> BeginAsync(OutageKind kind, Partition aim)
     {
         world.Driver.Note($"begins {kind}");
         switch (kind)
@@ -32,7 +36,7 @@ internal sealed class OutageFaults(SimulatedWorld world, OutageCluster cluster)
                 Cut([leader], cluster.Controllers, ControllerPort);
                 return new Outage(kind, MustServe: true);
             case OutageKind.CutOffBrokers:
-                return CutOffBrokers();
+                return CutOffBrokers(aim);
             case OutageKind.ClosedListener:
                 Cut(Brokers, [random.Pick(Brokers)], BrokerPort);
                 return new Outage(kind, MustServe: false);
@@ -96,9 +100,10 @@ internal sealed class OutageFaults(SimulatedWorld world, OutageCluster cluster)
         }
     }
 
-    private Outage CutOffBrokers()
+    private Outage CutOffBrokers(Partition aim)
     {
-        List<SimulatedNode> minority = [random.Pick(Brokers)];
+        int leader = Brokers[0].Running!.Context.Metadata.Image.Topics.Find(aim.Topic)!.Partition(aim.Index)!.Leader;
+        List<SimulatedNode> minority = [Nodes[leader - 1]];
         if (Brokers.Count == 5 && random.Chance(500))
             minority.Add(random.Pick([.. Brokers.Except(minority)]));
         SimulatedNode[] others = [.. Nodes.Except(minority)];

@@ -1,3 +1,4 @@
+using Moldau.Broker.Coordination.Runtime;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Protocol.Messages;
@@ -44,16 +45,24 @@ internal sealed class OutageScenario
         ledger = new ClusterLedger { Servers = cluster.Nodes.Servers };
     }
 
+    /// <summary>Gets the partition of the committed offsets that are checked.</summary>
+    public static Partition OfOffsets { get; } = new("__consumer_offsets", KeyPartitioner.Partition(OffsetGroup, 3));
+
+    /// <summary>Gets the partition of the registries.</summary>
+    public static Partition OfSchemas { get; } = new("_schemas", 0);
+
     /// <summary>Plays it. Returns the trace hash, and each outage with what was checked in it.</summary>
     /// <param name="seed">The seed.</param>
     /// <param name="lines">Receives the trace.</param>
     /// <param name="only">The roles of the nodes, and the one outage; null to let the seed decide.</param>
     /// <param name="lie">A planted bug; null for none.</param>
+    /// <param name="aim">The partition whose leader is cut off, if a broker is; null to let the seed decide.</param>
     public static (ulong Hash, IReadOnlyList<string> Seen) Play(
         ulong seed,
         Action<string>? lines = null,
         (IReadOnlyList<string> Roles, OutageKind Kind)? only = null,
-        MessageLie? lie = null
+        MessageLie? lie = null,
+        Partition? aim = null
     )
     {
         using SimulatedWorld world = new(seed);
@@ -64,18 +73,18 @@ internal sealed class OutageScenario
         OutageKind[] kinds = only is { } one
             ? [one.Kind]
             : [.. Enumerable.Range(0, 1 + world.Random.Below(3)).Select(_ => world.Random.Pick(Enum.GetValues<OutageKind>()))];
-        world.Run(() => scenario.RunAsync(kinds), TimeSpan.FromMinutes(30));
+        world.Run(() => scenario.RunAsync(kinds, aim), TimeSpan.FromMinutes(30));
         return (world.Trace.Hash, scenario.seen);
     }
 
-    private async Task RunAsync(OutageKind[] kinds)
+    private async Task RunAsync(OutageKind[] kinds, Partition? aim)
     {
         await PrepareAsync();
         List<Func<string?>> checks = StartClients();
         foreach (OutageKind kind in kinds)
         {
             await cluster.WithinHealingTimeAsync(cluster.Nodes.FindTrouble);
-            await CheckAsync(await faults.BeginAsync(kind));
+            await CheckAsync(await faults.BeginAsync(kind, aim ?? world.Random.Pick([OfOffsets, OfSchemas, Partitions[0]])));
             await faults.EndAsync();
         }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
@@ -18,10 +19,11 @@ public sealed class OutageTests
     public void Clients_work_without_controllers_and_whenever_the_cluster_is_healthy()
     {
         ConcurrentBag<string> seen = [];
+        int seeds = Math.Max(1, NodeTests.SeedCount / 10);
 
         (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
             ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
-            : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
+            : (seeds, Seeds.PlayAll(NodeTests.FirstSeed, seeds, Play));
 
         string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail";
         IEnumerable<string> counts = seen.CountBy(static each => each)
@@ -41,6 +43,7 @@ public sealed class OutageTests
     }
 
     [Fact]
+    [Trait("category", "long")]
     public void The_same_seed_has_the_same_outages() => Assert.Equal(OutageScenario.Play(1).Hash, OutageScenario.Play(1).Hash);
 
     [Fact]
@@ -56,7 +59,8 @@ public sealed class OutageTests
         AssertFound(
             "was acknowledged, and",
             ([Both, Both, Both], OutageKind.CutOffBrokers),
-            new MessageLie(ApiKey.OffsetFetch) { Asked = static request => ((OffsetFetchRequest)request).RequireStable = false }
+            new MessageLie(ApiKey.OffsetFetch) { Asked = static request => ((OffsetFetchRequest)request).RequireStable = false },
+            OutageScenario.OfOffsets
         );
 
     // Nobody confirms the end of a log for a replica.
@@ -65,7 +69,8 @@ public sealed class OutageTests
         AssertFound(
             "a registry denies the id",
             ([Both, Both, Both], OutageKind.CutOffBrokers),
-            new MessageLie(ApiKey.ListOffsets) { Asked = static request => ((ListOffsetsRequest)request).ReplicaId = 0 }
+            new MessageLie(ApiKey.ListOffsets) { Asked = static request => ((ListOffsetsRequest)request).ReplicaId = 0 },
+            OutageScenario.OfSchemas
         );
 
     [Fact]
@@ -79,10 +84,13 @@ public sealed class OutageTests
             }
         );
 
-    // No seed is kept, because each change of a node's scheduling would shift it.
-    private static void AssertFound(string finding, (IReadOnlyList<string>, OutageKind) outage, MessageLie lie)
+    // Most seeds find these bugs, so that none is kept, and they are played one at a time.
+    private static void AssertFound(string finding, (IReadOnlyList<string>, OutageKind) outage, MessageLie lie, Partition? aim = null)
     {
-        (ulong Seed, Exception Failure)? found = Seeds.PlayUntilFailure(1, 30, seed => OutageScenario.Play(seed, only: outage, lie: lie));
+        (ulong Seed, Exception Failure)? found = null;
+        for (ulong next = 1; next <= 30 && found is null; next++)
+            found = Seeds.PlayUntilFailure(next, 1, seed => OutageScenario.Play(seed, only: outage, lie: lie, aim: aim));
+        TestContext.Current.TestOutputHelper?.WriteLine($"{found?.Failure.Message}");
         Assert.Contains(finding, found?.Failure.Message, StringComparison.Ordinal);
     }
 }
