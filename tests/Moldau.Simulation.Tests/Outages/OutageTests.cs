@@ -63,8 +63,26 @@ public sealed class OutageTests
             OutageScenario.OfOffsets
         );
 
-    // Nobody confirms the end of a log for a replica.
     [Fact]
+    public void A_registry_that_is_told_an_old_end_is_found()
+    {
+        int answers = 0;
+        var lie = new MessageLie(ApiKey.ListOffsets)
+        {
+            Answered = (request, response) =>
+            {
+                if (((ListOffsetsRequest)request).IsolationLevel == 0 || ++answers % 2 == 0)
+                    return;
+                foreach (var topic in ((ListOffsetsResponse)response).Topics.Where(static topic => topic.Name == "_schemas"))
+                    topic.Partitions[0].Offset = Math.Min(topic.Partitions[0].Offset, 0);
+            },
+        };
+        AssertFound("a registry denies the id", ([Both, Both, Both], OutageKind.CutOffBrokers), lie);
+    }
+
+    // Nobody confirms the end of a log for a replica. Few seeds register a schema before the replaced leader gives way.
+    [Fact]
+    [Trait("category", "long")]
     public void A_registry_that_relies_on_a_replaced_leader_is_found() =>
         AssertFound(
             "a registry denies the id",
@@ -84,11 +102,11 @@ public sealed class OutageTests
             }
         );
 
-    // Most seeds find these bugs, so that none is kept, and they are played one at a time.
+    // No seed is kept, because the first few find most of these bugs. They are played one at a time.
     private static void AssertFound(string finding, (IReadOnlyList<string>, OutageKind) outage, MessageLie lie, Partition? aim = null)
     {
         (ulong Seed, Exception Failure)? found = null;
-        for (ulong next = 1; next <= 30 && found is null; next++)
+        for (ulong next = 1; next <= 100 && found is null; next++)
             found = Seeds.PlayUntilFailure(next, 1, seed => OutageScenario.Play(seed, only: outage, lie: lie, aim: aim));
         TestContext.Current.TestOutputHelper?.WriteLine($"{found?.Failure.Message}");
         Assert.Contains(finding, found?.Failure.Message, StringComparison.Ordinal);
