@@ -39,10 +39,15 @@ internal sealed record ReplicationServices(
 /// <summary>Reads the status of brokers from the published metadata.</summary>
 internal sealed class PublishedBrokers(MetadataCache metadata) : IBrokerStates
 {
-    public BrokerStatus StatusOf(BrokerId broker) =>
-        metadata.Image.Cluster.Broker(broker) is { } known
-            ? new BrokerStatus(known.Epoch, !known.Fenced, known.InControlledShutdown, known.Rack)
+    // A broker that shuts down leaves the ISRs before the image says so, and still fetches. A proposal to add it again would hold back the
+    // high watermark until a controller refuses it, and the broker may be the only controller.
+    public BrokerStatus StatusOf(BrokerId broker)
+    {
+        bool isLeaving = metadata.Upcoming?.Broker(broker) is { InControlledShutdown: true };
+        return metadata.Image.Cluster.Broker(broker) is { } known
+            ? new BrokerStatus(known.Epoch, !known.Fenced, known.InControlledShutdown || isLeaving, known.Rack)
             : default;
+    }
 
     public bool HasListener(BrokerId broker, string listener) =>
         metadata.Image.Cluster.Broker(broker) is { } known && MetadataCache.EndpointOf(known, listener) is not null;

@@ -19,6 +19,13 @@ internal sealed class MetadataCache
     /// <summary>Gets the current image.</summary>
     public MetadataImage Image => image;
 
+    /// <summary>Gets or sets the brokers of the image that the partitions apply before it is published; null if there is none.</summary>
+    public ClusterImage? Upcoming
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Gets or sets the node id of the active controller; -1 if there is none.</summary>
     public int ControllerId { get; set; } = -1;
 

@@ -102,12 +102,14 @@ internal sealed class MetadataPublisher(
         {
             batchesTaken = 0;
             MetadataImage next = delta.Apply(last);
+            cache.Upcoming = next.Cluster;
             // Opening, creating and deleting logs blocks on the disk.
             if (partitions?.HasWork(delta, next) == true)
                 await Scheduler.RunBlockingOn(OwnThreads, () => partitions.Apply(delta, next));
             foreach (IMetadataObserver observer in observers)
                 observer.MetadataChanged(delta, next);
             cache.Publish(next);
+            cache.Upcoming = null;
             partitions?.Published();
             delta = new MetadataDelta(next);
             snapshots.Published(next);

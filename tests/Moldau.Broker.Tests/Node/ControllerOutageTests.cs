@@ -49,7 +49,12 @@ public sealed class ControllerOutageTests
             cluster.Kill(Controller);
             cluster.Machines[2].Pause();
             await OutlastSessionAsync(cluster);
-            Assert.Equal([-1, 1, 3], await LeadersAsync(await cluster.ConnectAsync(1)));
+            RawClient client = await cluster.ConnectAsync(1);
+            Assert.Equal([-1, 1, 3], await LeadersAsync(client));
+            // Only a new connection stays open.
+            await OutlastSessionAsync(cluster);
+            Assert.Equal([-1, 1, 3], await LeadersAsync(client));
+            Assert.Null(await client.ReadFrameAsync());
 
             cluster.Machines[2].Resume();
             await OutlastSessionAsync(cluster);
@@ -78,6 +83,7 @@ public sealed class ControllerOutageTests
             await LoseControllerAsync(cluster);
 
             RawClient client = await cluster.ConnectAsync(1);
+            await OutlastSessionAsync(cluster);
             Assert.Equal([1, 1, 2], await LeadersAsync(client));
             Assert.Equal([1, 1, 2], await LeadersAsync(client));
         });

@@ -134,6 +134,23 @@ public sealed class LeaderTests
     }
 
     [Fact]
+    public async Task A_follower_whose_shutdown_is_applied_but_not_yet_published_is_not_proposed_for_the_ISR()
+    {
+        await using LedPartition led = await LedPartition.CreateAsync(1);
+        var cluster = led.Metadata.Image.Cluster;
+        led.Metadata.Upcoming = cluster with
+        {
+            Brokers = cluster.Brokers.SetItem(2, cluster.Broker(2)! with { InControlledShutdown = true }),
+        };
+        led.Fetch(2, 0);
+        Assert.Empty(led.Changes);
+
+        led.Metadata.Upcoming = null;
+        led.Fetch(2, 0);
+        Assert.Single(led.Changes);
+    }
+
+    [Fact]
     public async Task An_append_for_another_leader_epoch_is_refused()
     {
         await using LedPartition led = await LedPartition.CreateAsync(1);

@@ -60,10 +60,13 @@ internal sealed class ClientConnection : IResponseOwner
         frames = new FrameReader(connection, parts.Buffers, WaitWhileMutedAsync, Leases);
         decoder = new RequestDecoder(parts.Handlers, listener.Kind, this);
         responses = new ResponseQueue(connection, parts, this, Leases);
-        lastActive = parts.Scheduler.Time.GetTimestamp();
+        AcceptedAt = lastActive = parts.Scheduler.Time.GetTimestamp();
         if (parts.Outcomes is { } outcomes && listener.Kind != ListenerKind.Controller)
             Accounting = new ConnectionAccounting(this, outcomes.Clients);
     }
+
+    /// <summary>Gets the timestamp at which the connection was accepted.</summary>
+    public long AcceptedAt { get; }
 
     /// <summary>Gets the listener that accepted the connection.</summary>
     public ListenerEndpoint Listener { get; }
