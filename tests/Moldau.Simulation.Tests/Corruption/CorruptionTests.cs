@@ -54,10 +54,10 @@ public sealed class CorruptionTests
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
     [Trait("category", "full")]
-    [InlineData("refused-repairs", 5)]
+    [InlineData("refused-repairs", 6)]
     [InlineData("emptied-repairs", 201)]
     [InlineData("forged-repairs", 1)]
-    [InlineData("blind-scrubber", 1)]
+    [InlineData("blind-scrubber", 7)]
     [InlineData("false-alarms", 1)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(CorruptionLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => CorruptionScenario.Play(seed, lie));

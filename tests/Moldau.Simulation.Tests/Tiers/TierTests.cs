@@ -55,7 +55,7 @@ public sealed class TierTests
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
     [Trait("category", "full")]
-    [InlineData("dropped-puts", 1)]
+    [InlineData("dropped-puts", 2)]
     [InlineData("other-segments", 2)]
     [InlineData("forged-records", 1)]
     [InlineData("hidden-aborts", 6)]

@@ -10,16 +10,16 @@ public sealed class UpkeepLieTests
     public void Cleaned_segments_that_are_not_durable_are_found() => Find(UpkeepLies.LostCleanedSegments, 9);
 
     [Fact]
-    public void Tombstones_that_are_removed_early_are_found() => Find(UpkeepLies.EarlyTombstoneRemoval, 6);
+    public void Tombstones_that_are_removed_early_are_found() => Find(UpkeepLies.EarlyTombstoneRemoval, 1);
 
     [Fact]
-    public void Index_entries_that_lead_to_other_batches_are_found() => Find(UpkeepLies.MisleadingIndexes, 1);
+    public void Index_entries_that_lead_to_other_batches_are_found() => Find(UpkeepLies.MisleadingIndexes, 6);
 
     [Fact]
     public void Records_that_a_search_by_time_skips_are_found() => Find(UpkeepLies.SkippedRecords, 1);
 
     [Fact]
-    public void Producers_that_a_cleaned_log_forgets_are_found() => Find(UpkeepLies.ForgottenProducers, 1);
+    public void Producers_that_a_cleaned_log_forgets_are_found() => Find(UpkeepLies.ForgottenProducers, 3);
 
     [Fact]
     public void A_recovery_point_above_durable_records_is_found() => Find(UpkeepLies.EarlyRecoveryPoint, 201);
