@@ -184,7 +184,9 @@ internal sealed class SchemaLog(
 
     private void Replay(SchemaRegistry registry, ConsumedRecord record)
     {
-        string? problem = registry.Replay(new RegistryRecord(record.Key.ToArray() ?? [], record.Value.ToArray()));
+        string? problem = registry.Replay(
+            new RegistryRecord(record.Key.ToArray() ?? [], record.Value.ToArray()) { Offset = record.Offset }
+        );
         if (problem is not null)
             logger.SchemaRecordIgnored($"{Partition} at offset {record.Offset}: {problem}");
         receipt?.Note(record.Offset, problem);

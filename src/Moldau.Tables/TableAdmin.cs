@@ -287,6 +287,7 @@ public sealed class TableAdmin(KafkaClient client, SchemaRegistryClient? registr
         {
             LastChange = entry.LastChange,
             Ignored = entry.Ignored,
+            Id = table.Id,
         };
     }
 

@@ -8,6 +8,9 @@ public sealed record TableDescription(TableDefinition Definition, TableStatus St
 
     /// <summary>Gets the latest record that was ignored since then; null if there is none.</summary>
     public IgnoredChange? Ignored { get; init; }
+
+    /// <summary>Gets the id that tells the table from earlier ones with its name.</summary>
+    internal string? Id { get; init; }
 }
 
 /// <summary>Represents the state of a table, as its worker publishes it after each commit and at least every 30 seconds.</summary>

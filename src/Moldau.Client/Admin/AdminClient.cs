@@ -23,6 +23,7 @@ public sealed class AdminClient
         Quotas = new QuotaAdmin(requests);
         Acls = new AclAdmin(requests);
         ScramUsers = new ScramAdmin(cluster, requests);
+        AccessIds = new AccessIds(requests);
         DelegationTokens = new TokenAdmin(requests);
         Transactions = new TransactionAdmin(cluster, requests, Partitions);
     }
@@ -68,6 +69,8 @@ public sealed class AdminClient
 
     /// <summary>Gets the calls for transactions.</summary>
     public TransactionAdmin Transactions { get; }
+
+    internal AccessIds AccessIds { get; }
 }
 
 /// <summary>Represents the result of an admin call for one item.</summary>

@@ -83,9 +83,11 @@ internal sealed class AclKind : ResourceKind
     {
         await planner.RequireAlterAsync("ACLs and roles");
         Dictionary<AclEntry, string> risks = await LockOut.FindAsync(planner.Target, existing, added, removed);
+        ILookup<AclEntry, string>? ids = shared.Count > 0 ? await planner.Admin.AccessIds.OfAclsAsync(planner.Cancellation) : null;
         ResourceChange ChangeOf(ChangeAction action, AclEntry entry) =>
             new(action, IsMember(entry) ? "role" : "acl", IsMember(entry) ? $"{RoleOf(entry)}: {MemberOf(entry)}" : AclText.Of(entry))
             {
+                Id = shared.Contains(entry) ? ids![entry].FirstOrDefault() : "",
                 Risks =
                     risks.TryGetValue(entry, out string? risk) ? [risk]
                     : shared.Contains(entry) ? ["its user or its resource is outside the scope, and another team's files may declare it"]

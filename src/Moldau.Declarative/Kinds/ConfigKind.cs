@@ -116,6 +116,7 @@ internal sealed class ConfigKind : ResourceKind
         List<SettingChange> changes = [];
         planner.Problems.ForEach([settings], _ => changes = settings.Compare(entries, family.Source, planner));
         List<string> risks = [];
+        string id = "";
         if (family.Type == ConfigResourceType.Broker)
         {
             bool isPruned = planner.Pruned.Includes(Noun, null);
@@ -123,6 +124,8 @@ internal sealed class ConfigKind : ResourceKind
             risks.AddRange(
                 RetentionRisks.OfBrokers(changes, family.Source, family == Brokers ? entries : await planner.Target.SettingsAsync() ?? [])
             );
+            if (risks.Count > 0)
+                id = await IdOfTopicsAsync(planner);
             if (changes.Exists(static each => IsAccessKey(each.Request.Name)))
                 risks.Add("a change of listeners, certificates or authentication can lock clients out");
         }
@@ -140,6 +143,7 @@ internal sealed class ConfigKind : ResourceKind
         planner.Check(() => RunAsync(validateOnly: true), settings.Explain);
         var change = new ResourceChange(action, Noun, family.TitleOf(name))
         {
+            Id = id,
             Fields = changes.ConvertAll(static each => each.Shown),
             Risks = risks,
         };
@@ -149,6 +153,14 @@ internal sealed class ConfigKind : ResourceKind
                 Phase = risks.Count > 0 ? PlanPhase.Defaults : PlanPhase.Resources,
             }
         );
+    }
+
+    // A default deletes the records of all topics, so consent to it must not cover later ones.
+    private static async Task<string> IdOfTopicsAsync(Planner planner)
+    {
+        ExistingTopics topics = await ExistingTopics.ReadAsync(planner.Target, static _ => false);
+        string[] names = await topics.OfUsersAsync(Scope.Everything);
+        return string.Join(',', names.Select(name => $"{topics.All[name].Id}").Order(StringComparer.Ordinal));
     }
 
     private static bool IsAccessKey(string key) =>

@@ -67,10 +67,17 @@ internal sealed class SchemaKind : ResourceKind
         foreach (Subject subject in InOrderOfReferences())
             await PlanAsync(subject, setsGlobalLevel, changed, registry, planner);
         string[] pruned = [.. (await ListAsync(registry, planner.Pruned)).Where(name => !declared.Contains(name))];
-        ResourceChange Deletion(string name) =>
-            new(ChangeAction.Delete, Noun, name) { Risks = ["producers can no longer look up its versions"] };
+        List<ResourceChange> deletions = [];
+        foreach (string name in pruned)
+            deletions.Add(
+                new ResourceChange(ChangeAction.Delete, Noun, name)
+                {
+                    Id = await IdOfAsync(name, await VersionsAsync(name, registry), registry),
+                    Risks = ["producers can no longer look up its versions"],
+                }
+            );
         if (pruned.Length > 0)
-            planner.Add(new PlanStep([.. pruned.Select(Deletion)], () => DeleteAsync(pruned, registry)));
+            planner.Add(new PlanStep(deletions, () => DeleteAsync(pruned, registry)));
     }
 
     /// <inheritdoc/>
@@ -96,8 +103,8 @@ internal sealed class SchemaKind : ResourceKind
             if (await LevelAsync(name, registry) is { } level)
                 subject["compatibility"] = level;
             string path = $"subjects/{Escape(name)}/versions";
-            JsonElement[] numbers = Items(await registry(HttpMethod.Get, path));
-            if (numbers is [.., var last] && last.GetInt32() != numbers.Length)
+            int[] numbers = await VersionsAsync(name, registry);
+            if (numbers is [.., var last] && last != numbers.Length)
                 target.Warn(
                     $"'{name}' has deleted versions. Another registry gives the rest other numbers: correct the references to them"
                 );
@@ -119,6 +126,23 @@ internal sealed class SchemaKind : ResourceKind
             .Select(static name => name.GetString()!)
             .Where(name => scope.Includes(Noun, name))
             .Order(StringComparer.Ordinal);
+
+    private static async Task<int[]> VersionsAsync(string subject, RegistryCall registry) =>
+        Array.ConvertAll(Items(await registry(HttpMethod.Get, $"subjects/{Escape(subject)}/versions")), static number => number.GetInt32());
+
+    // After a permanent deletion, numbers and ids can repeat. Moldau's registry then has another offset, and Confluent's another time.
+    private static async Task<string> IdOfAsync(string subject, int[] numbers, RegistryCall registry)
+    {
+        List<string> facts = [];
+        foreach (int number in numbers)
+        {
+            JsonElement? version = await registry(HttpMethod.Get, $"subjects/{Escape(subject)}/versions/{number}?offset=true");
+            foreach (string key in (string[])["version", "id", "offset", "ts"])
+                facts.Add(version is { } found && found.TryGetProperty(key, out JsonElement fact) ? fact.GetRawText() : "");
+        }
+
+        return string.Join(',', facts);
+    }
 
     private static string ConfigOf(string? subject) => subject is null ? "config" : $"config/{Escape(subject)}";
 
@@ -159,7 +183,7 @@ internal sealed class SchemaKind : ResourceKind
     )
     {
         string path = $"subjects/{Escape(subject.Name)}";
-        int[] numbers = Array.ConvertAll(Items(await registry(HttpMethod.Get, $"{path}/versions")), static number => number.GetInt32());
+        int[] numbers = await VersionsAsync(subject.Name, registry);
         string? level = await LevelAsync(subject.Name, registry);
         List<FieldChange> fields = subject.Level is not null && subject.Level != level ? [new("compatibility", level, subject.Level)] : [];
         bool setsLevel = fields.Count > 0;
@@ -170,7 +194,7 @@ internal sealed class SchemaKind : ResourceKind
             registered--;
         SchemaVersion[] missing = subject.Versions[registered..];
         if (missing.Length == 0 && Array.FindAll(numbers, number => number > last) is [_, ..] later)
-            PlanLaterVersions(subject.Name, later, registry, planner);
+            await PlanLaterVersionsAsync(subject.Name, later, registry, planner);
         foreach (SchemaVersion version in missing)
         {
             bool isNext = version == missing[0] && !setsLevel && !(setsGlobalLevel && level is null);
@@ -195,12 +219,13 @@ internal sealed class SchemaKind : ResourceKind
     }
 
     // Registering an earlier schema again does not make it the latest. Producers may have registered the later ones.
-    private static void PlanLaterVersions(string subject, int[] later, RegistryCall registry, Planner planner)
+    private static async Task PlanLaterVersionsAsync(string subject, int[] later, RegistryCall registry, Planner planner)
     {
         if (!planner.Pruned.IncludesByKind(Noun, subject))
         {
             planner.Drift.Add(
-                $"{Noun} {subject}: its latest version is {later.Max()}, and not the last one of the files. Declare it, or prune the later versions with --scope {Noun}:{subject}"
+                $"{Noun} {subject}: its latest version is {later.Max()}, and not the last one of the files. "
+                    + $"Declare it, or prune the later versions with --scope {Noun}:{subject}"
             );
             return;
         }
@@ -209,6 +234,7 @@ internal sealed class SchemaKind : ResourceKind
             planner.Add(
                 new ResourceChange(ChangeAction.Delete, Noun, $"{subject} (version {number})")
                 {
+                    Id = await IdOfAsync(subject, [number], registry),
                     Risks = ["producers can no longer look it up"],
                 },
                 () => registry(HttpMethod.Delete, $"subjects/{Escape(subject)}/versions/{number}")

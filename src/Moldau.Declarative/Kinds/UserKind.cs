@@ -48,20 +48,14 @@ internal sealed class UserKind : ResourceKind
         List<PlanStep> steps = [];
         planner.Problems.ForEach(declared.All, each => steps.AddRange(PlanUser(each.Name, each.Value, [.. existing[each.Name]], planner)));
         var wanted = declared.All.SelectMany(static user => user.Value.Mechanisms.Select(each => (user.Name, each.Name))).ToHashSet();
-        steps.AddRange(
-            from credential in existing.SelectMany(static user => user).OrderBy(static each => each.User, StringComparer.Ordinal)
+        ScramUser[] pruned =
+        [
+            .. from credential in existing.SelectMany(static user => user).OrderBy(static each => each.User, StringComparer.Ordinal)
             where planner.Pruned.Includes(Noun, credential.User) && !wanted.Contains((credential.User, credential.Mechanism))
-            let change = new ResourceChange(ChangeAction.Delete, Noun, $"{credential.User} ({credential.Mechanism})")
-            {
-                Risks =
-                [
-                    IsCaller(credential.User, planner) ? "you are this user, and may be locked out" : "its password cannot be restored",
-                ],
-            }
-            select new PlanStep([change], () =>
-                planner.Admin.ScramUsers.DeleteAsync(credential.User, credential.Mechanism, planner.Cancellation)
-            )
-        );
+            select credential,
+        ];
+        if (pruned.Length > 0)
+            steps.AddRange(await PlanDeletionsAsync(pruned, planner));
         steps.ForEach(step => planner.Add(step with { Phase = PlanPhase.Access }));
         if (steps.Count > 0)
             await planner.RequireAlterAsync("users");
@@ -91,6 +85,18 @@ internal sealed class UserKind : ResourceKind
     private static int IterationsOf(YamlValue number) => number.AsNumber(ScramMechanism.IterationsMin, ScramMechanism.IterationsMax);
 
     private static bool IsCaller(string user, Planner planner) => planner.Target.Caller == $"User:{user}";
+
+    private static async Task<IEnumerable<PlanStep>> PlanDeletionsAsync(ScramUser[] credentials, Planner planner)
+    {
+        var ids = await planner.Admin.AccessIds.OfCredentialsAsync(planner.Cancellation);
+        return from each in credentials
+            let change = new ResourceChange(ChangeAction.Delete, Noun, $"{each.User} ({each.Mechanism})")
+            {
+                Id = ids[(each.User, each.Mechanism)].FirstOrDefault(),
+                Risks = [IsCaller(each.User, planner) ? "you are this user, and may be locked out" : "its password cannot be restored"],
+            }
+            select new PlanStep([change], () => planner.Admin.ScramUsers.DeleteAsync(each.User, each.Mechanism, planner.Cancellation));
+    }
 
     private static List<PlanStep> PlanUser(string name, User user, ScramUser[] existing, Planner planner)
     {

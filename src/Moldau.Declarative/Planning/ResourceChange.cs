@@ -19,8 +19,11 @@ internal sealed record ResourceChange(ChangeAction Action, string Kind, string N
 {
     public IReadOnlyList<FieldChange> Fields { get; init; } = [];
 
-    /// <summary>Gets what tells the resource from an earlier or later one of its name; null if it has no id.</summary>
-    public string? Id { get; init; }
+    /// <summary>
+    /// Gets what tells the data that the change destroys from later data of the same name. Empty if it destroys none; null if the cluster
+    /// does not tell, so that no code can consent to it.
+    /// </summary>
+    public string? Id { get; init; } = "";
 
     /// <summary>Gets the consequences that need consent.</summary>
     public IReadOnlyList<string> Risks { get; init; } = [];

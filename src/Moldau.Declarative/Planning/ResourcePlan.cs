@@ -23,15 +23,22 @@ internal sealed class ResourcePlan(string clusterId, IReadOnlyList<PlanStep> ste
     public IReadOnlyList<string> Risks => [.. Changes.SelectMany(static change => change.Risks.Select(risk => $"{change}: {risk}"))];
 
     /// <summary>
-    /// Gets the code with which a script consents to this plan on this cluster; null if it needs no consent. It covers the harmless changes
-    /// too, because they may be what limits the others. It begins with a word, so that YAML does not take it for a number.
+    /// Gets the code with which a script consents to this plan on this cluster; null if it needs no consent, or can have no code. It begins
+    /// with a word, so that YAML does not take it for a number.
     /// </summary>
-    public string? Consent
+    public string? Consent => Risks.Count > 0 && WhyNoCode is null ? $"plan-{Hash}" : null;
+
+    /// <summary>Gets why no code can stand for this plan; null if one can.</summary>
+    public string? WhyNoCode =>
+        Changes.FirstOrDefault(static change => change is { Id: null, Risks.Count: > 0 }) is { } unknown
+            ? $"the brokers report no id for the {unknown}, so a code would also delete a later one"
+            : null;
+
+    /// <summary>Gets a hash of the cluster id and all changes. The harmless ones count, because they may be what limits the others.</summary>
+    public string Hash
     {
         get
         {
-            if (Risks.Count == 0)
-                return null;
             // Brokers list resources and configs in different orders.
             IEnumerable<string> changes = Changes
                 .Select(static change =>
@@ -43,7 +50,7 @@ internal sealed class ResourcePlan(string clusterId, IReadOnlyList<PlanStep> ste
                 .Select(static change => $"{change.Id} {ToJson(change with { Risks = [] }).ToJsonString()} {change.Risks.Count}")
                 .Order(StringComparer.Ordinal);
             byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', changes.Prepend(clusterId))));
-            return $"plan-{Convert.ToHexStringLower(hash, 0, ConsentBytes)}";
+            return Convert.ToHexStringLower(hash, 0, ConsentBytes);
         }
     }
 
@@ -67,18 +74,19 @@ internal sealed class ResourcePlan(string clusterId, IReadOnlyList<PlanStep> ste
         {
             yield return $"{"+~-"[(int)change.Action]} {change}";
             foreach ((string key, string? before, string? after) in change.Fields)
-                yield return $"    {key}: {(change.Action == ChangeAction.Create ? after : $"{before ?? "(not set)"} -> {after ?? "(not set)"}")}";
+                yield return change.Action == ChangeAction.Create ? $"    {key}: {after}" : $"    {key}: {before ?? "(not set)"} -> {after ?? "(not set)"}";
             foreach (string risk in change.Risks)
                 yield return $"    ! {risk}";
         }
 
         foreach (string difference in drift)
             yield return $"? {difference}";
-        if (Consent is { } consent)
-            yield return $"Consent: {consent}";
+        if (Risks.Count > 0)
+            yield return $"Consent: {Consent ?? $"no code, because {WhyNoCode}"}";
         yield return Changes.Count == 0
             ? "No changes."
-            : $"Plan: {Count(ChangeAction.Create)} to create, {Count(ChangeAction.Update)} to update, {Count(ChangeAction.Delete)} to delete.";
+            : $"Plan: {Count(ChangeAction.Create)} to create, {Count(ChangeAction.Update)} to update, "
+                + $"{Count(ChangeAction.Delete)} to delete.";
     }
 
     /// <summary>Returns the plan for scripts.</summary>

@@ -44,16 +44,15 @@ internal sealed class TableKind : ResourceKind
         if (declared.Count == 0 && !planner.Pruned.Reaches(Noun))
             return;
         var admin = new TableAdmin(planner.Target.Client) { User = planner.Target.Caller };
-        Dictionary<string, TableDefinition> existing = (await admin.ListAsync(planner.Cancellation)).ToDictionary(
-            static each => each.Definition.Name,
-            static each => each.Definition
+        Dictionary<string, TableDescription> existing = (await admin.ListAsync(planner.Cancellation)).ToDictionary(static each =>
+            each.Definition.Name
         );
         HashSet<string> destinations = [];
         foreach ((string name, Place place, TableDefinition table) in declared.All)
         {
             if (!destinations.Add(table.Destination))
                 planner.Problems.Add(place.Error($"another table is written to {table.Destination} too"));
-            if (existing.TryGetValue(name, out TableDefinition? stored))
+            if (existing.GetValueOrDefault(name)?.Definition is { } stored)
                 planner.Problems.ForEach([table], _ =>
                     PlanUpdate(stored, table with { Owner = table.Owner ?? stored.Owner }, place, admin, planner)
                 );
@@ -65,6 +64,7 @@ internal sealed class TableKind : ResourceKind
             planner.Add(
                 new ResourceChange(ChangeAction.Delete, Noun, name)
                 {
+                    Id = existing[name].Id,
                     Risks = ["it is no longer written, and misses what retention deletes. Its files stay"],
                 },
                 () => admin.DeleteAsync(name, planner.Cancellation)
@@ -197,7 +197,8 @@ internal sealed class TableKind : ResourceKind
         List<FieldChange> fields = Compare(ToJson(stored), ToJson(table));
         if (fields.Find(static each => each.Key is not (Owner or Paused)) is { } fixedField)
             throw place.Error(
-                $"'{fixedField.Key}' of the table '{table.Name}' is {fixedField.Before ?? "not set"}, and cannot change while the table exists"
+                $"'{fixedField.Key}' of the table '{table.Name}' is {fixedField.Before ?? "not set"}, "
+                    + "and cannot change while the table exists"
             );
         if (fields.Count == 0)
             return;

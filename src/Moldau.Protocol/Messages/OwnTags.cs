@@ -78,6 +78,13 @@ public static class OwnTags
         public static readonly OwnField FromNode = new(0x4D4F);
     }
 
+    /// <summary>The fields of DescribeUserScramCredentials and DescribeAcls.</summary>
+    public static class CredentialsAndAcls
+    {
+        /// <summary>Without data in the request; in the response the id of each credential or ACL (docs/adr/0053).</summary>
+        public static readonly OwnField Id = new(0x4D61);
+    }
+
     /// <summary>The fields of BrokerHeartbeat.</summary>
     public static class BrokerHeartbeat
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Moldau.Registry.State;
 using Moldau.Registry.Storage;
 
@@ -12,12 +13,14 @@ internal static class EntryText
     /// <param name="isQualified">Whether references name the contexts of their subjects.</param>
     /// <param name="aliases">Other names of the subject.</param>
     /// <param name="tags">The tags that the client asked for, as JSON.</param>
+    /// <param name="withOffset">Whether the client asked for the offset of its record.</param>
     public static string Write(
         SchemaEntry entry,
         string? text = null,
         bool isQualified = false,
         string[]? aliases = null,
-        string? tags = null
+        string? tags = null,
+        bool withOffset = false
     ) =>
         AddContent(
                 new JsonObjectText()
@@ -30,6 +33,7 @@ internal static class EntryText
                 isQualified
             )
             .AddJson("schemaTags", tags)
+            .AddJson("offset", withOffset ? entry.Offset?.ToString(CultureInfo.InvariantCulture) : null)
             .AddJson("aliases", aliases is { Length: > 0 } ? JsonObjectText.TextsOf(aliases) : null)
             .ToString();
 

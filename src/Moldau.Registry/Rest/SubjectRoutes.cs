@@ -196,6 +196,7 @@ internal sealed class SubjectRoutes(RequestScope scope, RequestTarget target, Re
             entry,
             SchemaRoutes.Format(scope, target, entry),
             SchemaRoutes.IsQualified(target),
-            tags: TagFields.Find(scope, target, entry)
+            tags: TagFields.Find(scope, target, entry),
+            withOffset: target.Flag("offset")
         );
 }

@@ -68,7 +68,7 @@ internal sealed class RegistryState
             // Karapace deletes with an empty value instead of a tombstone.
             byte[]? value = record.Value is { Length: > 0 } ? record.Value : null;
             forms.Replay(WithFullName(key), record.Key, value is null);
-            return value is null ? Remove(key) : Apply(key, value);
+            return value is null ? Remove(key) : Apply(key, value, record.Offset);
         }
         // The latter for text that is no valid Unicode.
         catch (Exception error) when (error is JsonException or InvalidOperationException)
@@ -110,12 +110,12 @@ internal sealed class RegistryState
             }
             : key;
 
-    private string? Apply(RegistryKey key, byte[] value)
+    private string? Apply(RegistryKey key, byte[] value, long? offset)
     {
         switch (key.Type)
         {
             case RegistryKeyType.Schema:
-                return Register(SchemaFormat.Read(key, value));
+                return Register(SchemaFormat.Read(key, value) with { Offset = offset });
             case RegistryKeyType.Config:
                 Settings.SetConfig(key.Subject, SettingFormat.ReadConfig(value));
                 break;

@@ -4,7 +4,11 @@ using Moldau.Schemas;
 namespace Moldau.Registry.State;
 
 /// <summary>Represents a version of a subject.</summary>
-internal sealed record SchemaEntry(SubjectName Subject, int Version, int Id, SchemaContent Content, bool IsDeleted);
+internal sealed record SchemaEntry(SubjectName Subject, int Version, int Id, SchemaContent Content, bool IsDeleted)
+{
+    /// <summary>Gets the offset of its record, which tells it from an equal version that was deleted permanently.</summary>
+    public long? Offset { get; init; }
+}
 
 /// <summary>Represents another schema that a schema uses.</summary>
 /// <param name="Name">The name by which the schema refers to it.</param>

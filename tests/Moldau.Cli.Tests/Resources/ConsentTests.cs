@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Moldau.Declarative.Planning;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Resources;
@@ -40,6 +41,48 @@ public sealed class ConsentTests
         await staging.PlanAsync(Before, consent);
         Assert.Equal(2, (await staging.ApplyAsync(After, consent)).ExitCode);
         Assert.Equal(pinned, await staging.ExportAsync("--pin"));
+    }
+
+    [Fact]
+    public async Task An_old_code_destroys_nothing_that_was_created_later()
+    {
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        const string Subject = "{versions: [{type: avro, schema: '\"long\"'}]}",
+            Kept = $"topics: {{kept: }}\nschemas: {{kept: {Subject}}}\n",
+            All = $$"""
+                {{Kept}}---
+                users: {billing-app: {password: {env: BILLING_PASSWORD} } }
+                schemas: {billing-key: {{Subject}} }
+                tables: {billing-lake: {topic: kept, to: /lake/billing} }
+                acls: [{principal: shipping, allow: read, resource: 'topic:billing-invoices'}]
+                """;
+        string[] kinds = ["user", "schema", "table", "acl"];
+        Task<string[]> CodesAsync() => Task.WhenAll(kinds.Select(kind => CodeAsync(node, Kept, "--prune", $"--scope={kind}:billing-*")));
+        await node.PlanAsync(All);
+        string[] old = await CodesAsync();
+        foreach ((string kind, string code) in kinds.Zip(old))
+            Assert.Single(Deletions(await node.PlanAsync(Kept, "--prune", $"--scope={kind}:billing-*", "--consent", code)));
+
+        // The subject then returns with the same version and, as the other one has that schema too, with the same id.
+        using var http = new HttpClient();
+        var subject = new Uri($"{node.Registry}/subjects/billing-key?permanent=true");
+        (await http.DeleteAsync(subject, TestContext.Current.CancellationToken)).EnsureSuccessStatusCode();
+        await node.PlanAsync(All);
+        Assert.Empty(old.Intersect(await CodesAsync()));
+
+        const string Shorter = "configs: {cluster: {log.retention.ms: 5}}";
+        string before = await CodeAsync(node, Shorter);
+        await node.PlanAsync("topics: {newer: }");
+        Assert.Equal(2, (await node.ApplyAsync(Shorter, "--consent", before)).ExitCode);
+    }
+
+    [Fact]
+    public void A_plan_that_deletes_something_without_an_id_has_no_code()
+    {
+        var change = new ResourceChange(ChangeAction.Delete, "user", "alice") { Id = null, Risks = ["its password cannot be restored"] };
+        var plan = new ResourcePlan("cluster", [new PlanStep([change], static () => Task.CompletedTask)], []);
+        Assert.Null(plan.Consent);
+        Assert.Contains(plan.Lines(), static line => line.StartsWith("Consent: no code, because", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -125,6 +168,9 @@ public sealed class ConsentTests
         );
         Assert.Equal(["No changes."], await node.PlanAsync(Versions("long"), "--check"));
     }
+
+    private static async Task<string> CodeAsync(ManagedNode node, string file, params string[] options) =>
+        JsonElement.Parse((await node.ApplyAsync(file, [.. options, "--dry-run", "--json"])).Succeeded().Output).GetProperty("consent").GetString()!;
 
     private static string[] Deletions(string[] plan) => Array.FindAll(plan, static line => line.StartsWith('-'));
 }

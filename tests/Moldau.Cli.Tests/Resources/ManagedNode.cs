@@ -10,6 +10,8 @@ internal sealed class ManagedNode : TemporaryNode
 
     private readonly int registry = FreePorts.NextPair();
 
+    public string Registry => $"http://127.0.0.1:{registry}";
+
     /// <summary>Starts a node without topics, whose clients are super users, or else may do what no ACL covers.</summary>
     public static async Task<ManagedNode> StartAsync(bool isSuperUser = true)
     {
@@ -29,7 +31,7 @@ internal sealed class ManagedNode : TemporaryNode
 
     /// <summary>Runs <c>moldau apply</c> with a file on standard input.</summary>
     public Task<Finished> ApplyAsync(string file, params string[] options) =>
-        RunAsync(file, ["apply", "-f", "-", "--registry", $"http://127.0.0.1:{registry}", .. options]);
+        RunAsync(file, ["apply", "-f", "-", "--registry", Registry, .. options]);
 
     /// <summary>Returns the lines of a run that succeeds.</summary>
     public async Task<string[]> PlanAsync(string file, params string[] options) => (await ApplyAsync(file, options)).Succeeded().Lines;

@@ -1,3 +1,4 @@
+using System.Text;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Protocol;
@@ -37,6 +38,8 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata, AclAuthorizer?
             Decide(authorizer, request, response);
         else
             Describe(filter, response);
+        if (OwnTags.CredentialsAndAcls.Id.In(request.UnknownTags) is not null)
+            AddIds(response);
         return ValueTask.CompletedTask;
     }
 
@@ -81,6 +84,21 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata, AclAuthorizer?
                 DescribeAclsResponse.AclDescription description = entry.Acls.Add();
                 (description.Principal, description.Host) = (acl.Principal, acl.Host);
                 (description.Operation, description.PermissionType) = ((sbyte)acl.Operation, (sbyte)acl.Permission);
+            }
+        }
+    }
+
+    private void AddIds(DescribeAclsResponse response)
+    {
+        ILookup<Acl, Uuid> ids = metadata.Image.Acls.Entries.ToLookup(static each => each.Value, static each => each.Key);
+        foreach (DescribeAclsResponse.DescribeAclsResource resource in response.Resources)
+        {
+            (var type, var pattern) = ((ResourceType)resource.ResourceType, (PatternType)resource.PatternType);
+            foreach (DescribeAclsResponse.AclDescription each in resource.Acls)
+            {
+                (var operation, var permission) = ((AclOperation)each.Operation, (AclPermission)each.PermissionType);
+                var acl = new Acl(type, resource.ResourceName, pattern, each.Principal, each.Host, operation, permission);
+                each.UnknownTags = [OwnTags.CredentialsAndAcls.Id.With(Encoding.ASCII.GetBytes(string.Join(',', ids[acl])))];
             }
         }
     }

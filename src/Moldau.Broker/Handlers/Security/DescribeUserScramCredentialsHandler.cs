@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Metadata.Image;
@@ -26,6 +27,7 @@ internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata
     )
     {
         ScramImage image = metadata.Image.Scram;
+        bool withIds = OwnTags.CredentialsAndAcls.Id.In(context.Request.UnknownTags) is not null;
         if (context.Request.Users is { Count: > 0 } asked)
         {
             foreach (
@@ -33,7 +35,7 @@ internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata
                     .Select(static user => user.Name)
                     .GroupBy(static name => name, StringComparer.Ordinal)
             )
-                Add(context.Response, user.Key, user.Count() > 1, image);
+                Add(context.Response, user.Key, user.Count() > 1, withIds, image);
         }
         else
         {
@@ -43,13 +45,13 @@ internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata
                     .Distinct(StringComparer.Ordinal)
                     .Order(StringComparer.Ordinal)
             )
-                Add(context.Response, user, false, image);
+                Add(context.Response, user, false, withIds, image);
         }
 
         return ValueTask.CompletedTask;
     }
 
-    private static void Add(DescribeUserScramCredentialsResponse response, string user, bool isRepeated, ScramImage image)
+    private static void Add(DescribeUserScramCredentialsResponse response, string user, bool isRepeated, bool withIds, ScramImage image)
     {
         DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult result = response.Results.Add();
         result.User = user;
@@ -66,6 +68,9 @@ internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata
                 continue;
             DescribeUserScramCredentialsResponse.CredentialInfo info = result.CredentialInfos.Add();
             (info.Mechanism, info.Iterations) = (mechanism.Type, credential.Iterations);
+            // Clients choose a new salt for each password. It is no secret: a login begins with it.
+            if (withIds)
+                info.UnknownTags = [OwnTags.CredentialsAndAcls.Id.With(SHA256.HashData(credential.Salt.AsSpan()))];
         }
 
         if (result.CredentialInfos.Count > 0)

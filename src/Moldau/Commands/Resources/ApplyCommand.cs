@@ -118,7 +118,8 @@ internal static class ApplyCommand
     {
         string scope = session.Parsed.GetValue(Scopes) is [_, ..] patterns ? $", pruning '{string.Join("' '", patterns)}'" : "",
             heading =
-                $"Cluster: {plan.ClusterId} at {string.Join(',', session.Options.BootstrapServers)}\nFiles: {string.Join(", ", session.Parsed.GetValue(Files)!)}{scope}";
+                $"Cluster: {plan.ClusterId} at {string.Join(',', session.Options.BootstrapServers)}\n"
+                + $"Files: {string.Join(", ", session.Parsed.GetValue(Files)!)}{scope}";
         // Scripts compare the output with "No changes."
         (plan.Changes.Count == 0 ? Console.Error : Console.Out).WriteLine(Terminal.Printable(heading));
         Console.Out.WriteLine(Terminal.Printable(string.Join('\n', plan.Lines())));
@@ -128,8 +129,11 @@ internal static class ApplyCommand
     private static async Task<bool> HasConsentAsync(Session session, ResourcePlan plan, Func<Task<ResourcePlan>> planAgain)
     {
         string? given = session.Parsed.GetValue(Consent);
-        if (plan.Consent is not { } code || given == code || session.Parsed.GetValue(Confirmation.Yes))
+        string? code = plan.Consent;
+        if (plan.Risks.Count == 0 || (code is not null && given == code) || session.Parsed.GetValue(Confirmation.Yes))
             return true;
+        if (code is null && (given is not null || Console.IsInputRedirected))
+            throw new UsageException($"nothing was changed: {plan.WhyNoCode}. Answer at a terminal, or pass --yes to this run only");
         if (given is not null)
             throw new UsageException($"nothing was changed: the consent '{given}' is not for this plan on this cluster, which has {code}");
         if (Console.IsInputRedirected)
@@ -140,7 +144,7 @@ internal static class ApplyCommand
             session.Cancellation
         );
         // The question may have been open for hours.
-        if (agrees && (await planAgain()).Consent == code)
+        if (agrees && (await planAgain()).Hash == plan.Hash)
             return true;
         Terminal.Error(
             agrees ? "nothing was changed: the cluster has changed since the plan. Run the command again" : "nothing was changed"
