@@ -6,62 +6,86 @@ using Moldau.Security.Authorization;
 
 namespace Moldau.Declarative;
 
+/// <summary>Represents why an ACL may not do what it seems to say.</summary>
+/// <param name="Reason">The reason.</param>
+/// <param name="IsRefused">Whether the ACL is refused. Otherwise the reason is a warning.</param>
+internal sealed record AclProblem(string Reason, bool IsRefused);
+
 /// <summary>
 /// Validates the patterns of scopes and ACLs: one name each, with <c>*</c> as the wildcard. Any other syntax would be taken for a name
 /// that nothing has, so that an exception or a deny ACL would silently have no effect.
 /// </summary>
+/// <remarks>
+/// Only topics have a fixed alphabet. Another name that looks like a list or a regular expression may be real, so it is refused only where
+/// a mistake would never show, and each caller has a way to give it literally.
+/// </remarks>
 internal static partial class PatternSyntax
 {
-    /// <summary>The beginning of a user's principal.</summary>
-    public const string UserPrefix = "User:";
+    /// <summary>The reason for refusing the syntax of other tools.</summary>
+    public const string IsOtherSyntax = "a pattern is a name with * for any text: no regular expression, quotes, braces or second kind";
 
-    private const string IsList = "a pattern is not a list: give each by itself";
+    private const string UserPrefix = "User:",
+        IsList = "a pattern is not a list: give each by itself";
 
-    /// <summary>Returns why a text is not a pattern; null if it is one.</summary>
+    /// <summary>Returns why a text does not look like one pattern; null if it does.</summary>
     /// <param name="kind">The kind of resource; null for all.</param>
     /// <param name="names">The text after the kind.</param>
     public static string? Reject(string? kind, string names)
     {
         // Identity providers have subjects such as auth0|42, and Active Directory has HOST$.
         bool isOfUsers = kind is "user" or "quota" or "acl";
-        if (SecondPattern().IsMatch(names) || HasSeparator(names) || (kind is null && names.Contains(' ') && !IsDistinguishedName(names)))
+        if (LooksLikeList(names) || (kind is null && names.Contains(' ') && !IsDistinguishedName(names)))
             return IsList;
         if (OtherSyntax().IsMatch(names) || (!isOfUsers && (names.Contains('|') || names.EndsWith('$'))))
-            return "a pattern is a name with * for any text: no regular expression, quotes, braces or second kind";
+            return IsOtherSyntax;
         return kind == "topic" ? RejectTopic(names.Replace("*", "").Replace("?", "")) : null;
     }
 
-    /// <summary>Returns why the resource of an entry, which was written as a pattern, is not one that an ACL can have; null if it is.</summary>
-    public static string? RejectResource(AclEntry entry)
+    /// <summary>Returns whether a name has brackets or braces, which real names have as well as the patterns of other tools.</summary>
+    public static bool HasBrackets(string name) => name.AsSpan().ContainsAny("[]{}");
+
+    /// <summary>Returns the problem of a resource that was written as a pattern; null if it has none.</summary>
+    public static AclProblem? OfResource(AclEntry entry)
     {
         string whole = AclText.ResourceOf(entry);
         if (whole.Split(':', 2) is not [var kind, var names] || names == Acl.Wildcard)
             return null;
         if (entry.ResourceType == ResourceType.User && names.StartsWith(UserPrefix, StringComparison.Ordinal))
             names = names[UserPrefix.Length..];
-        string? problem = Reject(kind, names)
-            ?? (
-                entry.ResourceName.AsSpan().ContainsAny('*', '?') && !IsDistinguishedName(names)
-                    ? "an ACL takes a wildcard only at the end of a name, as in 'pii-*'"
-                    : null
-            );
-        return problem is null ? null : $"'{whole}': {problem}";
+        bool hasWildcard = entry.ResourceName.AsSpan().ContainsAny('*', '?') && !IsDistinguishedName(names),
+            isMistake = kind == "topic" || SecondPattern().IsMatch(names) || (hasWildcard && entry.ResourceName.Contains('*'));
+        string? reason = Reject(kind, names) ?? (hasWildcard ? "an ACL takes a wildcard only at the end of a name, as in 'pii-*'" : null);
+        return reason is not null ? new($"'{whole}': {reason}", isMistake || MayDeny(entry))
+            : MayDeny(entry) && HasBrackets(names) ? new($"'{whole}': its brackets are a part of the name, and no pattern", false)
+            : null;
     }
 
-    /// <summary>Returns why an entry applies to no request; null if it may apply to one.</summary>
-    public static string? WhyIneffective(AclEntry entry)
+    /// <summary>Returns the problem of a principal that looks like several; null if it has none.</summary>
+    public static AclProblem? OfPrincipal(AclEntry entry)
     {
-        string user = entry.Principal[(entry.Principal.IndexOf(':') + 1)..];
+        string name = entry.Principal[(entry.Principal.IndexOf(':') + 1)..];
+        return LooksLikeList(name) || (name != Acl.Wildcard && name.Contains('*') && !IsDistinguishedName(name))
+            ? new($"'{entry.Principal}': a principal is one name, or '*' for all. Give several users a role", IsDeny(entry))
+            : null;
+    }
+
+    /// <summary>Returns why an entry applies to no request, however it was written; null if it may apply to one.</summary>
+    public static AclProblem? OfEffect(AclEntry entry)
+    {
         bool isAll = entry is { ResourceName: Acl.Wildcard, Pattern: PatternType.Literal };
         string? reason =
             entry.ResourceType == ResourceType.Topic && !isAll && RejectTopic(entry.ResourceName) is { } problem ? problem
-            : HasSeparator(user) || (user != Acl.Wildcard && user.Contains('*') && !IsDistinguishedName(user))
-                ? "a principal is one name, or '*' for all. Give several users a role"
             : entry.Host != Acl.Wildcard && !AclText.ToAcl(entry).HasRange && !IPAddress.TryParse(entry.Host, out _)
                 ? "a host is one IP address, or a range such as 10.0.0.0/8"
             : null;
-        return reason is null ? null : $"'{AclText.Of(entry)}' has no effect: {reason}";
+        return reason is null ? null : new($"'{AclText.Of(entry)}' has no effect: {reason}", IsDeny(entry));
     }
+
+    // An allow ACL without an effect shows at the first request, and is common in existing files. A deny ACL would never show.
+    private static bool IsDeny(AclEntry entry) => entry.Permission == AclPermission.Deny;
+
+    // A role may have deny ACLs.
+    private static bool MayDeny(AclEntry entry) => IsDeny(entry) || RoleEntries.IsMembership(entry);
 
     private static string? RejectTopic(string name) =>
         name.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-')
@@ -71,14 +95,16 @@ internal static partial class PatternSyntax
     // The subject of a certificate, such as CN=*.example.com, O=Example.
     private static bool IsDistinguishedName(string name) => name.Contains('=');
 
-    private static bool HasSeparator(string name) => Separator().IsMatch(name) && !IsDistinguishedName(name);
+    private static bool LooksLikeList(string name) =>
+        SecondPattern().IsMatch(name) || (Separator().IsMatch(name) && !IsDistinguishedName(name));
 
     [GeneratedRegex(@"[,;\t\r\n]|\* | \*|^ | $")]
     private static partial Regex Separator();
 
-    [GeneratedRegex(@"[,;\s](!|[a-z-]+:)")]
+    [GeneratedRegex(@"[,;\s](!|(topic|group|transactional-id|token|user|User|role|Role|config|acl|quota|schema|table):)")]
     private static partial Regex SecondPattern();
 
-    [GeneratedRegex("""^[!^\\'"]|[\[\]{}]|(^|[-_])\.\*|^(topic|group|user|User|transactional-id):""")]
+    // Also a range such as [0-9], and a variable that a template has left.
+    [GeneratedRegex("""^[!^\\'"]|\[\^|\[\w-\w|\\[dw.]|[${]\{|(^|[-_])\.\*|^(topic|group|user|User|transactional-id):""")]
     private static partial Regex OtherSyntax();
 }

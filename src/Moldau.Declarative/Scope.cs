@@ -52,9 +52,11 @@ internal sealed class Scope
         string rest = text.Trim()[(excludes ? 1 : 0)..];
         (string? noun, string names) = rest.Split(':', 2) is [var first, var second] ? (first.ToLowerInvariant(), second) : (null, rest);
         string? problem =
-            names.Length > 0 && (noun is null || Nouns.Contains(noun))
-                ? PatternSyntax.Reject(noun, names)
-                : $"expected one NAMES or KIND:NAMES, where KIND is {string.Join(", ", Nouns)}";
+            names.Length == 0 || (noun is not null && !Nouns.Contains(noun))
+                ? $"expected one NAMES or KIND:NAMES, where KIND is {string.Join(", ", Nouns)}"
+                // It would protect no topic.
+                : excludes && noun is null && PatternSyntax.HasBrackets(names) ? PatternSyntax.IsOtherSyntax
+                : PatternSyntax.Reject(noun, names);
         return problem is null ? new Pattern(excludes, noun, names) : throw new FormatException($"'{text}': {problem}");
     }
 

@@ -16,6 +16,7 @@ internal sealed class AclKind : ResourceKind
 
     private readonly OrderedDictionary<AclEntry, Place> declared = [];
     private readonly HashSet<string> declaredUsers = [];
+    private readonly List<string> warnings = [];
 
     /// <inheritdoc/>
     public override IReadOnlyList<string> Sections => ["acls", "roles"];
@@ -27,7 +28,7 @@ internal sealed class AclKind : ResourceKind
         problems.ForEach(document["roles"]?.AsMap() ?? [], role =>
         {
             foreach (YamlValue member in role.Value.AsList())
-                Declare(RoleEntries.Membership(role.Key, member.AsName()), member.Place, isPattern: true);
+                Declare(RoleEntries.Membership(role.Key, member.AsName()), member.Place);
         });
         declaredUsers.UnionWith(document["users"]?.Entries?.Select(static user => user.Key) ?? []);
     }
@@ -44,12 +45,8 @@ internal sealed class AclKind : ResourceKind
             return;
         }
 
-        foreach ((AclEntry entry, Place place) in declared)
-        {
-            if (PatternSyntax.WhyIneffective(entry) is { } reason)
-                planner.Target.Warn($"{place}: {reason}");
-        }
-
+        foreach (string warning in warnings.Distinct())
+            planner.Target.Warn(warning);
         ILookup<Fate, AclEntry> others = existing.Where(entry => !declared.ContainsKey(entry)).ToLookup(entry => FateOf(entry, planner));
         foreach (string principal in others[Fate.LeftToItsUser].Select(static entry => entry.Principal).Distinct())
             planner.Target.Warn($"the ACLs of {principal} stay: they belong to that user, who is not within the scope");
@@ -63,7 +60,10 @@ internal sealed class AclKind : ResourceKind
     protected override async Task ExportAsync(ResourceTarget target, Scope scope, JsonObject document)
     {
         AclEntry[] all = [.. (Reaches(scope) ? await ListAsync(target) ?? [] : []).Where(entry => Includes(scope, entry))];
-        foreach (string reason in all.Select(PatternSyntax.WhyIneffective).OfType<string>())
+        IEnumerable<AclProblem?> problems = all.SelectMany(static entry =>
+            new[] { PatternSyntax.OfEffect(entry), PatternSyntax.OfPrincipal(entry) }
+        );
+        foreach (string reason in problems.Select(static problem => problem?.Reason).OfType<string>().Distinct())
             target.Warn(reason);
         AddList(
             document,
@@ -125,7 +125,7 @@ internal sealed class AclKind : ResourceKind
     private static bool IsMember(AclEntry entry) =>
         RoleEntries.IsMembership(entry)
         && RoleEntries.Membership(RoleOf(entry), MemberOf(entry)) == entry
-        && PatternSyntax.RejectResource(entry) is null;
+        && PatternSyntax.OfResource(entry) is null;
 
     private static string RoleOf(AclEntry entry) => entry.Principal[RoleEntries.Prefix.Length..];
 
@@ -157,13 +157,15 @@ internal sealed class AclKind : ResourceKind
     {
         var item = new JsonObject
         {
-            ["principal"] = shared.Principal,
+            ["principal"] = PatternSyntax.OfPrincipal(shared) is null
+                ? shared.Principal
+                : new JsonObject { ["literal"] = shared.Principal },
             [shared.Permission == AclPermission.Deny ? "deny" : "allow"] = TextsOf(
                 entries.Select(static entry => AclText.Of(entry.Operation))
             ),
             ["resource"] = AclText.ResourceOf(shared),
         };
-        if (shared is { Pattern: PatternType.Literal, ResourceName: [_, .., '*'] } || PatternSyntax.RejectResource(shared) is not null)
+        if (shared is { Pattern: PatternType.Literal, ResourceName: [_, .., '*'] } || PatternSyntax.OfResource(shared) is not null)
         {
             item["resource"] = AclText.ResourceOf(shared with { Pattern = PatternType.Literal });
             item["pattern"] = shared.Pattern == PatternType.Literal ? "literal" : "prefixed";
@@ -202,14 +204,21 @@ internal sealed class AclKind : ResourceKind
         };
     }
 
-    // An allow ACL without an effect shows at the first request, and is common in existing files. A deny ACL would never show.
-    private void Declare(AclEntry entry, Place place, bool isPattern)
+    private void Declare(AclEntry entry, Place place, bool isLiteralResource = false, bool isLiteralPrincipal = false)
     {
-        if (isPattern && PatternSyntax.RejectResource(entry) is { } syntax)
-            throw place.Error($"{syntax}. If the name really has these characters, add 'pattern: literal' or 'pattern: prefixed'");
-        if (entry.Permission == AclPermission.Deny && PatternSyntax.WhyIneffective(entry) is { } problem)
-            throw place.Error(problem);
+        const string IfReal = ". If the name really has these characters, ";
+        if (!isLiteralResource)
+            Check(PatternSyntax.OfResource(entry), $"{IfReal}write an ACL with 'pattern: literal' or 'pattern: prefixed'");
+        if (!isLiteralPrincipal)
+            Check(PatternSyntax.OfPrincipal(entry), $"{IfReal}write 'principal: {{literal: NAME}}'");
+        Check(PatternSyntax.OfEffect(entry), "");
         declared.TryAdd(entry, place);
+
+        void Check(AclProblem? problem, string advice)
+        {
+            if (problem is not null)
+                warnings.Add(problem.IsRefused ? throw place.Error(problem.Reason + advice) : $"{place}: {problem.Reason}{advice}");
+        }
     }
 
     private void ReadAcl(YamlValue item)
@@ -218,6 +227,8 @@ internal sealed class AclKind : ResourceKind
         if (fields["allow"] is null == fields["deny"] is null)
             throw item.Place.Error("an ACL needs either 'allow' or 'deny', with its operations");
         PatternType? pattern = fields["pattern"]?.AsChoice(("literal", PatternType.Literal), ("prefixed", PatternType.Prefixed));
+        YamlValue principal = fields.Require("principal");
+        YamlValue? literal = principal.Entries is null ? null : principal.AsFields("literal").Require("literal");
         foreach (YamlValue resource in fields.Require("resource").AsList())
         {
             (ResourceType type, string name, PatternType shown) = ReadResource(resource);
@@ -228,7 +239,7 @@ internal sealed class AclKind : ResourceKind
                 var entry = new AclEntry(
                     type,
                     whole,
-                    AclText.Principal(fields.Require("principal").AsName()),
+                    AclText.Principal((literal ?? principal).AsName()),
                     operation.AsChoice(AclText.Operations)
                 )
                 {
@@ -238,7 +249,7 @@ internal sealed class AclKind : ResourceKind
                 };
                 if (entry.Host.Contains('/') && !AclText.ToAcl(entry).HasRange)
                     throw item.Place.Error($"'{entry.Host}' is not a range of addresses such as 10.0.0.0/8");
-                Declare(entry, item.Place, isPattern: pattern is null);
+                Declare(entry, item.Place, pattern is not null, literal is not null);
             }
         }
     }

@@ -21,16 +21,27 @@ internal static class AclArguments
         }
     }
 
-    /// <summary>Returns entries that are about to be added. Existing ones are not validated, so that they can be listed and deleted.</summary>
+    /// <summary>Returns the warnings about entries to add. Existing ones are not validated, so that they can be deleted.</summary>
+    /// <param name="entries">The entries.</param>
+    /// <param name="areLiteral">Whether names that look like lists or patterns are meant as they are.</param>
     /// <exception cref="UsageException">An entry has an invalid pattern, or would have no effect.</exception>
-    public static AclEntry[] Validated(IEnumerable<AclEntry> entries) =>
-        [
-            .. entries.Select(static entry =>
-                (PatternSyntax.RejectResource(entry) ?? PatternSyntax.WhyIneffective(entry)) is { } problem
-                    ? throw new UsageException(problem)
-                    : entry
-            ),
-        ];
+    public static string[] Validate(IEnumerable<AclEntry> entries, bool areLiteral)
+    {
+        List<string> warnings = [];
+        foreach (AclEntry entry in entries)
+        {
+            AclProblem[] doubts = areLiteral
+                ? []
+                : [.. new[] { PatternSyntax.OfResource(entry), PatternSyntax.OfPrincipal(entry) }.OfType<AclProblem>()];
+            if (Array.Find(doubts, static doubt => doubt.IsRefused) is { } refused)
+                throw new UsageException($"{refused.Reason}. If the name really has these characters, use --literal on the command line");
+            if (PatternSyntax.OfEffect(entry) is { } ineffective)
+                throw new UsageException(ineffective.Reason);
+            warnings.AddRange(doubts.Select(static doubt => doubt.Reason));
+        }
+
+        return [.. warnings.Distinct()];
+    }
 
     /// <summary>Parses operations that are separated by commas.</summary>
     /// <exception cref="UsageException">An operation is unknown.</exception>

@@ -38,7 +38,9 @@ internal static class UserActions
 
     public static async Task<string> AddPermissionAsync(PageRequest form)
     {
-        AclEntry[] entries = AclArguments.Validated(EntriesOf(form));
+        AclEntry[] entries = [.. EntriesOf(form)];
+        // The page that follows lists the names as they were taken.
+        _ = AclArguments.Validate(entries, areLiteral: false);
         await form.Cluster.Admin.Acls.CreateAsync(entries, form.Cluster.Cancellation);
         return Result;
     }

@@ -49,13 +49,14 @@ public sealed class ConsentTests
         await using ManagedNode node = await ManagedNode.StartAsync();
         const string Subject = "{versions: [{type: avro, schema: '\"long\"'}]}",
             Kept = $"topics: {{kept: }}\nschemas: {{kept: {Subject}}}\n",
-            All = $$"""
-                {{Kept}}---
-                users: {billing-app: {password: {env: BILLING_PASSWORD} } }
-                schemas: {billing-key: {{Subject}} }
-                tables: {billing-lake: {topic: kept, to: /lake/billing} }
-                acls: [{principal: shipping, allow: read, resource: 'topic:billing-invoices'}]
-                """;
+            All =
+                $$"""
+                    {{Kept}}---
+                    users: {billing-app: {password: {env: BILLING_PASSWORD} } }
+                    schemas: {billing-key: {{Subject}} }
+                    tables: {billing-lake: {topic: kept, to: /lake/billing} }
+                    acls: [{principal: shipping, allow: read, resource: 'topic:billing-invoices'}]
+                    """;
         string[] kinds = ["user", "schema", "table", "acl"];
         Task<string[]> CodesAsync() => Task.WhenAll(kinds.Select(kind => CodeAsync(node, Kept, "--prune", $"--scope={kind}:billing-*")));
         await node.PlanAsync(All);
@@ -127,6 +128,22 @@ public sealed class ConsentTests
     }
 
     [Fact]
+    public async Task ACLs_with_unusual_names_are_added_exported_and_declared()
+    {
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        async Task<string> AddAsync(params string[] words) => (await node.RunAsync(null, ["acl", "add", .. words])).Succeeded().Errors;
+        Assert.Empty(await AddAsync("CN=Doe, Jane", "read", "group:app[0]", "transactional-id:{tenant} db:1*"));
+        Assert.Contains("not a list", await AddAsync("a", "write", "transactional-id:Source: (Map, Sink)*"), StringComparison.Ordinal);
+        Assert.Contains("brackets", await AddAsync("User:CN=Doe, Jane", "read", "group:app[1]", "--deny"), StringComparison.Ordinal);
+        Assert.Equal(2, (await node.RunAsync(null, "acl", "add", "Doe, Jane", "read", "topic:a", "--deny")).ExitCode);
+        Assert.Empty(await AddAsync("Doe, Jane", "read", "group:a*b,c", "--deny", "--literal"));
+        (await node.RunAsync(null, "role", "assign", "readers", "Doe, Jane", "app[0]", "--literal")).Succeeded();
+
+        Finished again = (await node.ApplyAsync(await node.ExportAsync(), [.. PruneAll, "--check"])).Succeeded();
+        Assert.DoesNotContain("warning", again.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Topics_of_tools_are_exported_and_pruned_only_by_name_and_paused_ones_stay_as_they_are()
     {
         await using ManagedNode node = await ManagedNode.StartAsync();
@@ -170,7 +187,10 @@ public sealed class ConsentTests
     }
 
     private static async Task<string> CodeAsync(ManagedNode node, string file, params string[] options) =>
-        JsonElement.Parse((await node.ApplyAsync(file, [.. options, "--dry-run", "--json"])).Succeeded().Output).GetProperty("consent").GetString()!;
+        JsonElement
+            .Parse((await node.ApplyAsync(file, [.. options, "--dry-run", "--json"])).Succeeded().Output)
+            .GetProperty("consent")
+            .GetString()!;
 
     private static string[] Deletions(string[] plan) => Array.FindAll(plan, static line => line.StartsWith('-'));
 }

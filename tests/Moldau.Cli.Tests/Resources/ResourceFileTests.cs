@@ -35,6 +35,11 @@ public sealed class ResourceFileTests
     [InlineData("acls:\n- {principal: a, deny: read, resource: 'topic:pii-.*'}", 2, "no regular expression")]
     [InlineData("acls:\n- {principal: a, deny: read, resource: 'topic:pii-*', pattern: literal}", 2, "has no effect")]
     [InlineData("acls:\n- {principal: 'a,b', deny: read, resource: cluster}", 2, "one name")]
+    [InlineData("acls:\n- {principal: 'User:CN=a,User:CN=b', deny: read, resource: cluster}", 2, "one name")]
+    [InlineData("acls:\n- {principal: a, deny: read, resource: 'group:d, e'}", 2, "not a list")]
+    [InlineData("acls:\n- {principal: a, deny: read, resource: 'group:app-[0-9]*'}", 2, "no regular expression")]
+    [InlineData("acls:\n- {principal: a, deny: read, resource: 'group:${TEAM}-*'}", 2, "no regular expression")]
+    [InlineData("acls:\n- {principal: a, allow: read, resource: 'topic:app[0]'}", 2, "only letters")]
     [InlineData("acls:\n- {principal: 'team-*', deny: read, resource: cluster}", 2, "one name")]
     [InlineData("acls:\n- {principal: a, deny: read, resource: cluster, host: '10.0.0.*'}", 2, "one IP address")]
     [InlineData("roles:\n  a: '*-app'", 2, "only at the end")]
@@ -152,6 +157,7 @@ public sealed class ResourceFileTests
     [InlineData("!a|b")]
     [InlineData("!*-{changelog,repartition}")]
     [InlineData("!^app-[0-9]+")]
+    [InlineData("!app-[12]")]
     [InlineData("!.*-changelog")]
     [InlineData("!*-changelog$")]
     [InlineData("'!*-changelog'")]
@@ -168,6 +174,7 @@ public sealed class ResourceFileTests
     [InlineData("user", "auth0|*", "auth0|42")]
     [InlineData("schema", ":.team:*", ":.team:orders-value")]
     [InlineData("config", "my group?1", "my group,1")]
+    [InlineData("config", "app[0]*", "app[0]-a")]
     [InlineData("topic", "billing.*", "billing.orders")]
     public void A_scope_takes_unusual_names(string noun, string pattern, string name) =>
         Assert.True(new Scope([$"{noun}:{pattern}"]).Includes(noun, name));

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Operations.Permissions;
+using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Security;
 
@@ -30,14 +31,29 @@ internal static class AclAddCommand
         Description = "Deny instead of allow. A deny ACL overrides every allow ACL.",
     };
 
+    public static readonly Option<bool> Literal = new("--literal")
+    {
+        Description = "Take names as they are, also if they look like a list or a pattern. A final * still makes a prefix.",
+    };
+
     public static Command Create() =>
         Session
-            .SetAction(new Command("add", "Add ACLs that allow or deny operations.") { User, Operations, Resources, Host, Deny }, RunAsync)
+            .SetAction(
+                new Command("add", "Add ACLs that allow or deny operations.") { User, Operations, Resources, Host, Deny, Literal },
+                RunAsync
+            )
             .WithExamples(
                 "moldau acl add alice read topic:orders group:billing",
                 "moldau acl add alice write,create topic:team-*",
                 "moldau acl add '*' describe cluster --host 10.0.0.0/8"
             );
+
+    /// <summary>Validates entries, and adds them.</summary>
+    public static Task AddAsync(Session session, IReadOnlyList<AclEntry> entries)
+    {
+        Array.ForEach(AclArguments.Validate(entries, session.Parsed.GetValue(Literal)), Terminal.Warning);
+        return session.Admin.Acls.CreateAsync(entries, session.Cancellation);
+    }
 
     private static async Task<int> RunAsync(Session session)
     {
@@ -58,7 +74,7 @@ internal static class AclAddCommand
             );
         }
 
-        await session.Admin.Acls.CreateAsync(AclArguments.Validated(entries), session.Cancellation);
+        await AddAsync(session, entries);
         var report = new ResultReport(session.Json, "added");
         foreach (AclEntry entry in entries)
             report.Add(AclText.Of(entry), ErrorCode.None, null);

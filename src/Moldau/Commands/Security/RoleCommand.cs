@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
-using Moldau.Operations.Permissions;
 using Moldau.Protocol;
 using Moldau.Security;
 
@@ -22,7 +21,10 @@ internal static class RoleCommand
                 new Command("role", "Manage the members of roles (RBAC). 'moldau acl add Role:NAME …' gives a role ACLs.")
                 {
                     Session
-                        .SetAction(new Command("assign", "Make users members of a role.") { Role, Users }, AssignAsync)
+                        .SetAction(
+                            new Command("assign", "Make users members of a role.") { Role, Users, AclAddCommand.Literal },
+                            AssignAsync
+                        )
                         .WithExamples("moldau role assign billing alice team-*"),
                     Session
                         .SetAction(new Command("remove", "Remove members from a role.") { Role, Users }, RemoveAsync)
@@ -34,8 +36,8 @@ internal static class RoleCommand
 
     private static async Task<int> AssignAsync(Session session)
     {
-        AclEntry[] members = AclArguments.Validated(MembersOf(session));
-        await session.Admin.Acls.CreateAsync(members, session.Cancellation);
+        AclEntry[] members = MembersOf(session);
+        await AclAddCommand.AddAsync(session, members);
         var report = new ResultReport(session.Json, "assigned");
         foreach (AclEntry member in members)
             report.Add(RoleListCommand.MemberOf(member), ErrorCode.None, null);
