@@ -21,7 +21,9 @@ internal sealed class DevelopmentStart
         files.Read(paths);
     }
 
-    /// <summary>Applies the files. Nobody can consent here, so that a cluster with earlier data is never changed in a way that needs it.</summary>
+    /// <summary>
+    /// Applies the files. Nobody can consent here, so that a cluster with earlier data is never changed in a way that needs it.
+    /// </summary>
     /// <exception cref="ResourceException">A resource does not fit the cluster, or a change needs consent.</exception>
     public async Task ApplyAsync(ResourceTarget target)
     {

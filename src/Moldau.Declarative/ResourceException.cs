@@ -12,7 +12,9 @@ internal readonly record struct Place(string File, int Line)
     public override string ToString() => Line > 0 ? $"{File}, line {Line}" : File;
 }
 
-/// <summary>Thrown if resources are invalid, or do not fit the cluster. Nothing has been changed. The message has a line for each problem.</summary>
+/// <summary>
+/// Thrown if resources are invalid, or do not fit the cluster. Nothing has been changed. The message has a line for each problem.
+/// </summary>
 [SuppressMessage("Design", "CA1064", Justification = "Caught within the program.")]
 internal sealed class ResourceException(string message) : Exception(message);
 

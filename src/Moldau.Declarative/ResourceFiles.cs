@@ -28,7 +28,9 @@ internal sealed class ResourceFiles(IReadOnlyList<ResourceKind> kinds, Action<st
     /// <summary>Gets the ids of the clusters for which a document is meant, for each that names any.</summary>
     public IReadOnlyList<(Place Place, string[] Ids)> Pins => pins;
 
-    /// <summary>Gets whether only a <c>KafkaUser</c> can declare an ACL here, so that ACLs belong to their users and not to their resources.</summary>
+    /// <summary>
+    /// Gets whether only a <c>KafkaUser</c> can declare an ACL here, so that ACLs belong to their users and not to their resources.
+    /// </summary>
     public bool AclsFollowUsers => Strimzi.IsUsed && !hasOwnAcls;
 
     /// <summary>Gets the function that opens standard input; null if the path <c>-</c> is a file.</summary>

@@ -36,7 +36,9 @@ internal sealed class Scope
     /// <summary>Returns whether any resource of a kind may be included.</summary>
     public bool Reaches(string noun) => Of(noun).Any(static pattern => !pattern.Excludes) && !Excludes(noun, null);
 
-    /// <summary>Returns whether a resource is included. One without a name concerns everybody, and only the pattern <c>*</c> includes it.</summary>
+    /// <summary>
+    /// Returns whether a resource is included. One without a name concerns everybody, and only the pattern <c>*</c> includes it.
+    /// </summary>
     public bool Includes(string noun, string? name) => Of(noun).Any(pattern => pattern.Matches(name)) && !Excludes(noun, name);
 
     /// <summary>Returns whether a resource is included by a pattern that names its kind.</summary>
@@ -54,9 +56,9 @@ internal sealed class Scope
         string? problem =
             names.Length == 0 || (noun is not null && !Nouns.Contains(noun))
                 ? $"expected one NAMES or KIND:NAMES, where KIND is {string.Join(", ", Nouns)}"
-                // It would protect no topic.
-                : excludes && noun is null && PatternSyntax.HasBrackets(names) ? PatternSyntax.IsOtherSyntax
-                : PatternSyntax.Reject(noun, names);
+            // It would protect no topic.
+            : excludes && noun is null && PatternSyntax.HasBrackets(names) ? PatternSyntax.IsOtherSyntax
+            : PatternSyntax.Reject(noun, names);
         return problem is null ? new Pattern(excludes, noun, names) : throw new FormatException($"'{text}': {problem}");
     }
 

@@ -3,7 +3,9 @@ using Moldau.Http;
 
 namespace Moldau.Web;
 
-/// <summary>Sends the style, the script and the icon of the pages, which are embedded in the program, in the colour of the cluster.</summary>
+/// <summary>
+/// Sends the style, the script and the icon of the pages, which are embedded in the program, in the colour of the cluster.
+/// </summary>
 internal static class ConsoleAssets
 {
     private static readonly OrderedDictionary<string, (string Back, string Text)> Palette = new(StringComparer.Ordinal)

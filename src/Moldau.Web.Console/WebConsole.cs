@@ -25,7 +25,8 @@ internal sealed class WebConsole : IAsyncDisposable
     // Records are written by strangers. Should their text ever become markup, it could neither run a script nor ask another server.
     private static readonly string[] PageHeaders =
     [
-        "Content-Security-Policy: default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
+        "Content-Security-Policy: default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; "
+            + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
         "X-Content-Type-Options: nosniff",
         "Referrer-Policy: same-origin",
         "Cross-Origin-Resource-Policy: same-origin",

@@ -88,7 +88,8 @@ internal static class AclText
 
     /// <summary>Returns an entry in one line.</summary>
     public static string Of(AclEntry entry) =>
-        $"{(entry.Permission == AclPermission.Deny ? "deny" : "allow")} {entry.Principal} {Of(entry.Operation)} {ResourceOf(entry)}{(entry.Host == "*" ? "" : $" from {entry.Host}")}";
+        $"{(entry.Permission == AclPermission.Deny ? "deny" : "allow")} {entry.Principal} {Of(entry.Operation)} {ResourceOf(entry)}"
+        + (entry.Host == "*" ? "" : $" from {entry.Host}");
 
     /// <summary>Returns an entry as an authorizer takes it.</summary>
     public static Acl ToAcl(AclEntry entry) =>

@@ -7,7 +7,9 @@ namespace Moldau.Declarative.Kinds;
 /// <summary>Finds the changes of ACLs after which the caller could not change ACLs any more, and so could not undo them.</summary>
 internal static class LockOut
 {
-    /// <summary>Returns the consequence for each entry that is to blame. If the caller is not known, every user may be the caller.</summary>
+    /// <summary>
+    /// Returns the consequence for each entry that is to blame. If the caller is not known, every user may be the caller.
+    /// </summary>
     public static async Task<Dictionary<AclEntry, string>> FindAsync(
         ResourceTarget target,
         AclEntry[] existing,

@@ -11,7 +11,8 @@ internal abstract class ResourceKind
     public abstract IReadOnlyList<string> Sections { get; }
 
     /// <summary>
-    /// Returns all kinds in the order of their changes. Schemas come first, because a registry can judge some only when they are registered.
+    /// Returns all kinds in the order of their changes. Schemas come first, because a registry can judge some only when they are
+    /// registered.
     /// </summary>
     /// <param name="tables">The kind for tables, which needs a library that not every host has.</param>
     public static ResourceKind[] All(ResourceKind tables) =>

@@ -84,7 +84,7 @@ internal sealed record SchemaVersion(
 
     /// <summary>Has the registry parse the schema.</summary>
     /// <param name="path">The subject.</param>
-    /// <param name="isNext">Whether it follows the latest version under the current level, so that the verdict on compatibility counts.</param>
+    /// <param name="isNext">Whether it follows the latest version under the current level, so that its compatibility counts.</param>
     /// <param name="registry">The registry.</param>
     /// <exception cref="ResourceException">The schema is not compatible.</exception>
     public async Task CheckAsync(string path, bool isNext, RegistryCall registry)

@@ -169,7 +169,8 @@ internal sealed class TopicKind : ResourceKind
             throw topic.Configs.Place.Error($"the topic '{topic.Name}' has {partitions} partitions, and their number cannot be reduced");
         if (topic.Replicas is { } wanted && wanted != replicas)
             throw topic.Configs.Place.Error(
-                $"the topic '{topic.Name}' has {replicas} replicas, and not {wanted}. Change that with 'moldau topic move', or leave 'replicas' out"
+                $"the topic '{topic.Name}' has {replicas} replicas, and not {wanted}. Change that with 'moldau topic move', "
+                    + $"or leave 'replicas' out"
             );
         return topic.Configs.Compare(existing.ConfigsOf(topic.Name), ConfigSource.DynamicTopic, planner);
     }

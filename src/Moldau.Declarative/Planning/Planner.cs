@@ -26,7 +26,9 @@ internal sealed class Planner(ResourceTarget target, ResourceFiles files)
     /// <inheritdoc cref="ResourcePlan.Drift"/>
     public List<string> Drift { get; } = [];
 
-    /// <summary>Gets the resources that are deleted unless they are declared. Those that the files name as unmanaged are not among them.</summary>
+    /// <summary>
+    /// Gets the resources that are deleted unless they are declared. Those that the files name as unmanaged are not among them.
+    /// </summary>
     public Scope Pruned
     {
         get;

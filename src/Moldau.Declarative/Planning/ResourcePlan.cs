@@ -34,7 +34,9 @@ internal sealed class ResourcePlan(string clusterId, IReadOnlyList<PlanStep> ste
             ? $"the brokers report no id for the {unknown}, so a code would also delete a later one"
             : null;
 
-    /// <summary>Gets a hash of the cluster id and all changes. The harmless ones count, because they may be what limits the others.</summary>
+    /// <summary>
+    /// Gets a hash of the cluster id and all changes. The harmless ones count, because they may be what limits the others.
+    /// </summary>
     public string Hash
     {
         get
@@ -74,7 +76,9 @@ internal sealed class ResourcePlan(string clusterId, IReadOnlyList<PlanStep> ste
         {
             yield return $"{"+~-"[(int)change.Action]} {change}";
             foreach ((string key, string? before, string? after) in change.Fields)
-                yield return change.Action == ChangeAction.Create ? $"    {key}: {after}" : $"    {key}: {before ?? "(not set)"} -> {after ?? "(not set)"}";
+                yield return change.Action == ChangeAction.Create
+                    ? $"    {key}: {after}"
+                    : $"    {key}: {before ?? "(not set)"} -> {after ?? "(not set)"}";
             foreach (string risk in change.Risks)
                 yield return $"    ! {risk}";
         }

@@ -126,7 +126,8 @@ internal sealed class YamlReader
         size = new Size(size.Values + more.Values, size.Characters + more.Characters);
         if (size.Values > Limits.Values || size.Characters > Limits.Characters)
             throw place.Error(
-                $"the files have more than {Limits.Values:N0} values or {Limits.Characters:N0} characters, with what their aliases stand for"
+                $"the files have more than {Limits.Values:N0} values or {Limits.Characters:N0} characters, "
+                    + $"with what their aliases stand for"
             );
     }
 

@@ -104,7 +104,9 @@ internal sealed class YamlFields(Place place, Dictionary<string, YamlValue> valu
     /// <summary>Gets the value of a key; null if it is absent or empty.</summary>
     public YamlValue? this[string key] => values.GetValueOrDefault(key) is { IsEmpty: false } value ? value : null;
 
-    /// <summary>Returns the value of a key whose absence widens a rule, and which an unset variable of a template must not leave empty.</summary>
+    /// <summary>
+    /// Returns the value of a key whose absence widens a rule, and which an unset variable of a template must not leave empty.
+    /// </summary>
     /// <exception cref="ResourceException">The key is there without a value.</exception>
     public YamlValue? IfGiven(string key) =>
         values.GetValueOrDefault(key) is { IsEmpty: true } empty ? throw empty.Place.Error($"'{key}' has no value") : this[key];

@@ -16,7 +16,9 @@ namespace Moldau.Web.Actions;
 /// <summary>Writes records: new ones, and copies of others.</summary>
 internal static class RecordActions
 {
-    /// <summary>Writes a record from the texts of a form. They are encoded with the schemas of the topic, unless the form forbids it.</summary>
+    /// <summary>
+    /// Writes a record from the texts of a form. They are encoded with the schemas of the topic, unless the form forbids it.
+    /// </summary>
     public static async Task<string> WriteAsync(PageRequest form)
     {
         RecordHeader[] headers =
@@ -38,7 +40,8 @@ internal static class RecordActions
     }
 
     /// <summary>
-    /// Writes a record once more, byte by byte. A dead letter that goes back to its topic is none any more: it loses the headers that say why.
+    /// Writes a record once more, byte by byte. A dead letter that goes back to its topic is none any more: it loses the headers that say
+    /// why.
     /// </summary>
     public static async Task<string> CopyAsync(PageRequest form)
     {

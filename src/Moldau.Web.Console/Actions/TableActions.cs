@@ -2,7 +2,9 @@ using Moldau.Tables;
 
 namespace Moldau.Web.Actions;
 
-/// <summary>Pauses, resumes and retries tables. The cluster checks the visitor's permissions, and records the change under that name.</summary>
+/// <summary>
+/// Pauses, resumes and retries tables. The cluster checks the visitor's permissions, and records the change under that name.
+/// </summary>
 internal static class TableActions
 {
     public static Task<string> PauseAsync(PageRequest form) =>

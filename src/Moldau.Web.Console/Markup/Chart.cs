@@ -81,7 +81,8 @@ internal sealed class Chart(Html html, DateTimeOffset now)
             <figure class="chart"><figcaption>{title} <b>{(Sample.Latest(shown, now) is { } latest ? text(latest) : "–")}</b>
             <span class="hint">{range}</span></figcaption>
             <div class="y" aria-hidden="true"><span>{text(top)}</span><span>{text(top / 2)}</span><span>0</span></div>
-            <svg role="img" aria-label="{title} in the last {minutes} min: {range}" viewBox="0 0 {Width} {Height}" preserveAspectRatio="none">
+            <svg role="img" aria-label="{title} in the last {minutes} min: {range}" viewBox="0 0 {Width} {Height}"
+            preserveAspectRatio="none">
             <path class="grid" d="M0 0H{Width}M0 {Height / 2}H{Width}M{Width / 2} 0V{Height}"/><path class="values" d="{PathOf(
                 shown,
                 top

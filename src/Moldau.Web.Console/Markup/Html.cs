@@ -17,7 +17,9 @@ internal sealed class Html
     /// <summary>Gets the name of the cluster; empty if it has none.</summary>
     public string Cluster { get; init; } = "";
 
-    /// <summary>Gets the query of the page's address, from which links to other orders and time spans follow; null if it answers a form.</summary>
+    /// <summary>
+    /// Gets the query of the page's address, from which links to other orders and time spans follow; null if it answers a form.
+    /// </summary>
     public FormFields? Query { get; init; }
 
     /// <summary>Gets the name with which the reader has logged in; null where there are no logins.</summary>

@@ -31,7 +31,8 @@ internal static class Sparkline
                 $"{i * (double)Width / (values.Count - 1):0.#},{Height - 1 - values[i].Value / highest * (Height - 2):0.#} "
             );
         html.Write(
-            $"<svg class=\"line\" role=\"img\" aria-label=\"{label}\" viewBox=\"0 0 {Width} {Height}\"><polyline points=\"{points.ToString()}\"/></svg>"
+            $"<svg class=\"line\" role=\"img\" aria-label=\"{label}\" viewBox=\"0 0 {Width} {Height}\">"
+                + $"<polyline points=\"{points.ToString()}\"/></svg>"
         );
     }
 }

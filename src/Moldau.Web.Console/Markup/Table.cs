@@ -4,8 +4,8 @@ using Moldau.Protocol;
 namespace Moldau.Web.Markup;
 
 /// <summary>
-/// Collects rows and writes them as a table whose headers are links that sort it. The field <c>sort</c> of the address names the column, with
-/// a minus sign for the descending order. The server sorts, so that the order holds across the pages of a long list.
+/// Collects rows and writes them as a table whose headers are links that sort it. The field <c>sort</c> of the address names the column,
+/// with a minus sign for the descending order. The server sorts, so that the order holds across the pages of a long list.
 /// </summary>
 internal sealed class Table(params Column[] columns)
 {

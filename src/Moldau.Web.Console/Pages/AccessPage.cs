@@ -69,7 +69,8 @@ internal static class AccessPage
             IReadOnlyList<ScramUser> users = await cluster.Admin.ScramUsers.ListAsync(cluster.Cancellation);
             if (users.Count > 0 && users.All(user => user.User != principal.Name))
                 html.Write(
-                    $"<p class=\"hint\">No <a href=\"users\">user with a password</a> is called '{principal.Name}'. Users with mTLS certificates or OAuth tokens, and those in the nodes' files, are not in that list.</p>"
+                    $"<p class=\"hint\">No <a href=\"users\">user with a password</a> is called '{principal.Name}'. "
+                        + $"Users with mTLS certificates or OAuth tokens, and those in the nodes' files, are not in that list.</p>"
                 );
         }
         catch (KafkaException e) when (AccessErrors.IsRefusal(e.Code)) { }

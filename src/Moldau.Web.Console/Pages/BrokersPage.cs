@@ -18,7 +18,8 @@ internal static class BrokersPage
         PageFrame.Begin(html, "Brokers", "brokers", RefreshSeconds);
         HtmlTable.Write(html, StatusTables.Brokers(status), "There are no brokers.", static id => $"broker?id={id}");
         html.Write(
-            $"<p class=\"hint\">The page of a broker has its settings. Lag: the records that its followers lack.</p><h2>Log directories (JBOD)</h2>"
+            $"<p class=\"hint\">The page of a broker has its settings. Lag: the records that its followers lack.</p>"
+                + $"<h2>Log directories (JBOD)</h2>"
         );
         WriteDirectories(html, status.View.Directories.OrderBy(static each => each.Key));
         PageFrame.End(html);

@@ -52,7 +52,8 @@ internal static class ClientPage
         );
         if (client.RecordsPerProduceRequest is { } records && client.Compression.Count > 0)
             html.Write(
-                $"<dt>Records per request</dt><dd>{Chart.TextOf(records)}</dd><dt>Compression</dt><dd>{string.Join(", ", client.Compression)}</dd>"
+                $"<dt>Records per request</dt><dd>{Chart.TextOf(records)}</dd><dt>Compression</dt>"
+                    + $"<dd>{string.Join(", ", client.Compression)}</dd>"
             );
         if (client.TransactionalIds.Count > 0)
             html.Write($"<dt>Transactional ids</dt><dd>{string.Join(", ", client.TransactionalIds)}</dd>");

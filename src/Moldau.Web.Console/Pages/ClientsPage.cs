@@ -36,7 +36,8 @@ internal static class ClientsPage
         list.WriteField(html, "Client id", "shop-*");
         html.Write(
             $"""
-            <label>User <input name="user" value="{user}" size="14"></label><label>Topic <input name="topic" value="{topic}" size="14"></label>
+            <label>User <input name="user" value="{user}" size="14"></label>
+            <label>Topic <input name="topic" value="{topic}" size="14"></label>
             <label>Nodes, and who has left <select name="all"><option value="">hidden</option>
             <option value="1"{new Flag("selected", showsAll)}>shown</option></select></label><button>Show</button></form>
             """

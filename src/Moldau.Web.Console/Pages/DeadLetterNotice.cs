@@ -20,7 +20,8 @@ internal static class DeadLetterNotice
         string topic = Uri.EscapeDataString(letter.Topic);
         if (letter.Place is ({ } partition, { } offset))
             html.Write(
-                $"<a href=\"record?topic={topic}&amp;partition={partition}&amp;offset={offset}\">record {offset} of {letter.Topic}-{partition}</a>.</p>"
+                $"<a href=\"record?topic={topic}&amp;partition={partition}&amp;offset={offset}\">record {offset} of "
+                    + $"{letter.Topic}-{partition}</a>.</p>"
             );
         else
             html.Write($"the topic <a href=\"records?topic={topic}\">{letter.Topic}</a>.</p>");

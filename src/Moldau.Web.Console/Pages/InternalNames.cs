@@ -4,7 +4,9 @@ using Moldau.Operations.Tables;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Tells the topics and groups that the cluster and its tools keep for themselves, and that lists hide unless they are asked for.</summary>
+/// <summary>
+/// Tells the topics and groups that the cluster and its tools keep for themselves, and that lists hide unless they are asked for.
+/// </summary>
 internal static class InternalNames
 {
     /// <summary>Returns whether a topic is one of Kafka or of a built-in service.</summary>

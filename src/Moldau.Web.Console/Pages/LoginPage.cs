@@ -24,7 +24,8 @@ internal static class LoginPage
                 <form method="post" action="login" class="login"><input type="hidden" name="next" value="{next}">
                 <label>User <input name="user" required autofocus autocomplete="username" autocapitalize="none"></label>
                 <label>Password <input name="password" type="password" required autocomplete="current-password"></label>
-                <button class="primary">Log in</button></form><p class="hint">With a user of the cluster. You see and change what this user may.</p>
+                <button class="primary">Log in</button></form>
+                <p class="hint">With a user of the cluster. You see and change what this user may.</p>
                 """
             );
         PageFrame.End(html);

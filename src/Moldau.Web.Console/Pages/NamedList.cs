@@ -4,7 +4,8 @@ using Moldau.Web.Markup;
 namespace Moldau.Web.Pages;
 
 /// <summary>
-/// Represents the fields that narrow a long list of things with names: <c>q</c> is a part of a name or a pattern, and <c>page</c> counts from 1.
+/// Represents the fields that narrow a long list of things with names: <c>q</c> is a part of a name or a pattern, and <c>page</c> counts
+/// from 1.
 /// </summary>
 internal sealed class NamedList(PageRequest page, int pageSize)
 {

@@ -6,8 +6,8 @@ using Moldau.Security;
 namespace Moldau.Web.Pages;
 
 /// <summary>
-/// Answers what the reader himself may do. The brokers decide it, so that super users count, and readers who may not see permissions learn it
-/// too.
+/// Answers what the reader himself may do. The brokers decide it, so that super users count, and readers who may not see permissions learn
+/// it too.
 /// </summary>
 internal static class OwnAccess
 {

@@ -41,7 +41,8 @@ internal static class ReassignmentsPage
             ShownSizes.WriteWhyUnknown(html, silent);
         html.Write($"<p class=\"hint\">");
         html.WriteWithCode(
-            "`moldau cluster rebalance`, `moldau cluster drain` and `moldau topic move` begin moves. `moldau topic move TOPIC --cancel` ends them."
+            "`moldau cluster rebalance`, `moldau cluster drain` and `moldau topic move` begin moves. "
+                + "`moldau topic move TOPIC --cancel` ends them."
         );
         html.Write($"</p>");
         PageFrame.End(html);

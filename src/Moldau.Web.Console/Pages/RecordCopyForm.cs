@@ -17,7 +17,8 @@ internal static class RecordCopyForm
         bar.Form(origin is null ? "Write it once more" : "Send it back", "copy-record", ("topic", record.Partition.Topic), () =>
             html.Write(
                 $"""
-                <input type="hidden" name="partition" value="{record.Partition.Partition}"><input type="hidden" name="offset" value="{record.Offset}">
+                <input type="hidden" name="partition" value="{record.Partition.Partition}">
+                <input type="hidden" name="offset" value="{record.Offset}">
                 <p class="hint">With the same key, value and headers{exception}.</p>
                 <label class="wide">To topic <input name="target" required value="{origin
                     ?? record.Partition.Topic}"></label><button>Write</button>

@@ -28,7 +28,8 @@ internal static class RecordPage
         PageFrame.Begin(html, $"Record {record.Offset} of {partition}", "records", actions: bar => RecordCopyForm.Write(html, bar, record));
         if (transaction is not null)
             html.Write(
-                $"<p class=\"warning\"><span class=\"mark {transaction}\">{transaction} transaction</span> {RecordTable.MeaningOf(transaction)}</p>"
+                $"<p class=\"warning\"><span class=\"mark {transaction}\">{transaction} transaction</span> "
+                    + $"{RecordTable.MeaningOf(transaction)}</p>"
             );
         html.Write(
             $"""
@@ -116,7 +117,8 @@ internal static class RecordPage
         html.Write(
             $"""
             <form action="record"><input type="hidden" name="topic" value="{record.Partition.Topic}">
-            <input type="hidden" name="partition" value="{record.Partition.Partition}"><input type="hidden" name="offset" value="{record.Offset}">
+            <input type="hidden" name="partition" value="{record.Partition.Partition}">
+            <input type="hidden" name="offset" value="{record.Offset}">
             """
         );
         RecordDeserializer.WriteFields(html, page);
@@ -136,7 +138,8 @@ internal static class RecordPage
         bool isChosen = deserializer.IsChosen(isKey);
         if (decoded.Problem is not null)
             html.Write(
-                $"<p class=\"bad\">{(isChosen ? "It is not decoded, because" : "It looks like data with a schema, but")} {decoded.Problem}</p>"
+                $"<p class=\"bad\">{(isChosen ? "It is not decoded, because" : "It looks like data with a schema, but")} "
+                    + $"{decoded.Problem}</p>"
             );
         if (decoded.Schema is not { } schema)
         {

@@ -125,7 +125,11 @@ internal sealed class RecordSelection(PageRequest page)
     /// <param name="path">The page.</param>
     /// <param name="further">Further fields that it keeps.</param>
     public string AddressOf(string path, params string[] further) =>
-        $"{path}?{string.Join('&', Fields.Concat(further).Where(name => page[name].Length > 0).Select(name => $"{name}={Uri.EscapeDataString(page[name])}"))}";
+        $"{path}?"
+        + string.Join(
+            '&',
+            Fields.Concat(further).Where(name => page[name].Length > 0).Select(name => $"{name}={Uri.EscapeDataString(page[name])}")
+        );
 
     /// <summary>Returns the field of an address from which a page continues.</summary>
     public static string FieldOf(IEnumerable<(int Partition, long? Offset)> positions) =>

@@ -105,8 +105,10 @@ internal static class SchemaEditor
         int rows = Math.Clamp(text.Count('\n') + 3, RowsMin, RowsMax);
         html.Write(
             $"""
-            </select></label><label class="wide">Schema <textarea name="schema" required rows="{rows}" spellcheck="false">{text}</textarea></label>
-            <label class="wide">Uses <textarea name="references" rows="2" placeholder="NAME=SUBJECT:VERSION on each line">{references}</textarea></label>
+            </select></label>
+            <label class="wide">Schema <textarea name="schema" required rows="{rows}" spellcheck="false">{text}</textarea></label>
+            <label class="wide">Uses <textarea name="references" rows="2"
+            placeholder="NAME=SUBJECT:VERSION on each line">{references}</textarea></label>
             <button formaction="check-schema">Check</button><button class="primary">Register</button></form>
             """
         );

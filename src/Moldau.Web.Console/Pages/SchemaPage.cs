@@ -89,7 +89,8 @@ internal static class SchemaPage
                     <p class="hint">Producers cannot use it any more. Records that were written with it can still be read.</p>
                     <label>What <select name="version">
                     <option value="{shown.Version}">version {shown.Version}</option><option value="">all versions</option></select></label>
-                    <label>The subject, to confirm <input name="confirmed" required autocomplete="off"></label><button class="danger">Delete</button>
+                    <label>The subject, to confirm <input name="confirmed" required autocomplete="off"></label>
+                    <button class="danger">Delete</button>
                     """
                 ),
             Emphasis.Danger

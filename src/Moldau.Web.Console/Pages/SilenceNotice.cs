@@ -58,7 +58,8 @@ internal sealed class SilenceNotice(PageRequest page, Html html)
             string address = page.Cluster.Client.Snapshot.Broker(id) is BrokerEndpoint broker ? $" at {broker.Host}:{broker.Port}" : "";
             html.WriteAtTop(() =>
                 html.Write(
-                    $"<p class=\"missing\" role=\"alert\"><a href=\"broker?id={id}\">Broker {id}</a>{address} does not answer. What only it knows is missing here.</p>"
+                    $"<p class=\"missing\" role=\"alert\"><a href=\"broker?id={id}\">Broker {id}</a>{address} does not answer. "
+                        + $"What only it knows is missing here.</p>"
                 )
             );
         }

@@ -5,7 +5,9 @@ using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Lists the topics that are written as tables, and shows one of them. The reader needs Read on the two topics of tables.</summary>
+/// <summary>
+/// Lists the topics that are written as tables, and shows one of them. The reader needs Read on the two topics of tables.
+/// </summary>
 internal static class TablesPage
 {
     private const int PageSize = 100,

@@ -96,7 +96,8 @@ internal static class TailPage
         if (waiting.Length > 0)
         {
             html.Write(
-                $"<p class=\"warning\">Records of {(waiting.Length == 1 ? "partition" : "partitions")} {string.Join(", ", waiting.Order())} wait for an <a href=\"transactions\">open transaction</a>. "
+                $"<p class=\"warning\">Records of {(waiting.Length == 1 ? "partition" : "partitions")} "
+                    + $"{string.Join(", ", waiting.Order())} wait for an <a href=\"transactions\">open transaction</a>. "
             );
             RecordSelection.WriteLinkToUncommitted(html);
             html.Write($"</p>");

@@ -48,7 +48,8 @@ internal static class TierFigures
             return;
         Write(html, stores, [.. insight.TieredLogs.Values]);
         html.Write(
-            $"<p class=\"hint\">Tiered partitions: {Numbers.Of(insight.TieredLogs.Count)}. Remote read cache: {ByteSize.Text(insight.Reports.Sum(static report => report.Tier?.CacheBytes ?? 0))}.</p>"
+            $"<p class=\"hint\">Tiered partitions: {Numbers.Of(insight.TieredLogs.Count)}. Remote read cache: "
+                + $"{ByteSize.Text(insight.Reports.Sum(static report => report.Tier?.CacheBytes ?? 0))}.</p>"
         );
         html.WriteGaps(insight.Gaps);
     }

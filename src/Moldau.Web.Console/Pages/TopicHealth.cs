@@ -4,7 +4,9 @@ using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Judges topics by their metadata, which needs no permission for the cluster. A replica that a move is adding counts as behind.</summary>
+/// <summary>
+/// Judges topics by their metadata, which needs no permission for the cluster. A replica that a move is adding counts as behind.
+/// </summary>
 /// <param name="minIsr">The value of <c>min.insync.replicas</c>; 1 if it is unknown.</param>
 /// <param name="silent">The brokers that do not answer, although the metadata may still name them as leaders.</param>
 internal sealed class TopicHealth(int minIsr, IReadOnlyList<int> silent)

@@ -50,7 +50,8 @@ internal static class TransactionsPage
             "There are none that you may see. A producer with a transactional.id makes one."
         );
         html.Write(
-            $"<p class=\"hint\">Consumers with read_committed wait for an open transaction. <code>moldau transaction find-hanging</code> finds those that no coordinator knows.</p>"
+            $"<p class=\"hint\">Consumers with read_committed wait for an open transaction. "
+                + $"<code>moldau transaction find-hanging</code> finds those that no coordinator knows.</p>"
         );
         PageFrame.End(html);
     }

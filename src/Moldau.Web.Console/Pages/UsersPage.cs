@@ -38,7 +38,8 @@ internal static class UsersPage
             $"""
             <form action="access"><label>User <input name="user" required value="{user}"></label>
             <label>Operation <input name="operation" required value="{operation}" list="operations"></label>
-            <datalist id="operations"><option>read</option><option>write</option><option>create</option><option>delete</option><option>describe</option><option>alter</option></datalist>
+            <datalist id="operations"><option>read</option><option>write</option><option>create</option>
+            <option>delete</option><option>describe</option><option>alter</option></datalist>
             <label>On <input name="resource" required value="{resource}" placeholder="orders, group:billing, cluster"></label>
             <button>Ask</button></form>
             """
@@ -71,7 +72,8 @@ internal static class UsersPage
                 html.Write(
                     $"""
                     <label>User <input name="user" required autocomplete="off" autocapitalize="none"></label>
-                    <label>Password <input name="password" type="password" required autocomplete="new-password"></label><button>Save</button>
+                    <label>Password <input name="password" type="password" required autocomplete="new-password"></label>
+                    <button>Save</button>
                     """
                 ),
             Emphasis.Primary

@@ -21,7 +21,9 @@ internal sealed class BatchOutlineReader(IClusterAccess cluster)
     private const int FetchBytes = 256 * 1024;
     private const short LastVersionByName = 12;
 
-    /// <summary>Returns the batches of one fetch, and the aborted transactions that the broker lists. None if the offset is not in the log.</summary>
+    /// <summary>
+    /// Returns the batches of one fetch, and the aborted transactions that the broker lists. None if the offset is not in the log.
+    /// </summary>
     /// <exception cref="KafkaException">The partition cannot be read.</exception>
     public async Task<(List<BatchOutline> Batches, List<(long Producer, long First)> Aborted)> ReadAsync(
         TopicPartition partition,

@@ -6,7 +6,9 @@ using Moldau.Protocol.Batches;
 
 namespace Moldau.Web.Records;
 
-/// <summary>Selects records by a text in their key, value or headers, whose letters match in both cases; by their key; and by JSON fields.</summary>
+/// <summary>
+/// Selects records by a text in their key, value or headers, whose letters match in both cases; by their key; and by JSON fields.
+/// </summary>
 /// <exception cref="PageException">The conditions on fields are invalid.</exception>
 internal sealed class ContentFilter(string text, string key, string fields = "")
 {

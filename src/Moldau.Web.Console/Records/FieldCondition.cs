@@ -88,7 +88,8 @@ internal sealed partial class FieldCondition
     private static PageException Invalid(string rest) =>
         new(
             400,
-            $"JSON fields: '{rest}' is no condition. Write them as in '{Example}', with =, !=, <, <=, >, >= or ~, and quote texts with blanks."
+            $"JSON fields: '{rest}' is no condition. Write them as in '{Example}', with =, !=, <, <=, >, >= or ~, "
+                + $"and quote texts with blanks."
         );
 
     private static (byte[]?, int) StepOf(string step) =>

@@ -5,8 +5,8 @@ using Moldau.Protocol.Batches;
 namespace Moldau.Web.Records;
 
 /// <summary>
-/// Represents a record in a list. Of its key, value and headers only the beginnings are kept: whole ones would keep the batches that they came
-/// in.
+/// Represents a record in a list. Of its key, value and headers only the beginnings are kept: whole ones would keep the batches that they
+/// came in.
 /// </summary>
 internal sealed record FoundRecord(TopicPartition Partition, long Offset, long TimestampMs, RecordText Key, RecordText Value)
 {

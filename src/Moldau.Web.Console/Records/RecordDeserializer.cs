@@ -28,7 +28,9 @@ internal sealed class RecordDeserializer(ConsoleSchemas schemas)
     /// <summary>Gets whether data that names no schema stays as it is, so that it can be searched without decoding it.</summary>
     public bool IsAutomatic => key is null && value is null;
 
-    /// <summary>Gets a sentence about the first key or value of a list that a chosen deserializer could not read; null if there is none.</summary>
+    /// <summary>
+    /// Gets a sentence about the first key or value of a list that a chosen deserializer could not read; null if there is none.
+    /// </summary>
     public string? Failure { get; private set; }
 
     /// <summary>Returns the deserializers that a request has chosen for a topic.</summary>
@@ -87,7 +89,8 @@ internal sealed class RecordDeserializer(ConsoleSchemas schemas)
         DecodedPart decoded = data.Length > bytesMax ? new DecodedPart(data, Problem: "it is too large") : decode(data);
         if (decoded.Problem is not null)
             Failure ??=
-                $"The {(isKey ? "key" : "value")} at offset {record.Offset} of {record.Partition} is not decoded: {decoded.Problem.TrimEnd('.')}.";
+                $"The {(isKey ? "key" : "value")} at offset {record.Offset} of {record.Partition} is not decoded: "
+                + $"{decoded.Problem.TrimEnd('.')}.";
         return new(decoded);
     }
 

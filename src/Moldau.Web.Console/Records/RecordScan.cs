@@ -239,7 +239,8 @@ internal sealed class RecordScan : IAsyncDisposable
         string numbers = string.Join(", ", partitions.Select(static each => each.Partition).Order()),
             where = brokers.Length == 0 ? "" : $" (broker {string.Join(", ", brokers)})";
         if (isCold)
-            return $"The object store does not answer for the older records of partition{(partitions.Length == 1 ? "" : "s")} {numbers}{where}";
+            return $"The object store does not answer for the older records of partition{(partitions.Length == 1 ? "" : "s")} "
+                + $"{numbers}{where}";
         return partitions.Length == 1 ? $"Partition {numbers} does not answer{where}" : $"Partitions {numbers} do not answer{where}";
     }
 

@@ -8,7 +8,9 @@ namespace Moldau.Web.Records;
 /// </summary>
 internal sealed class TailConnections
 {
-    /// <summary>Maximum number of unused sets that are kept. A set has a connection to each broker, and serves one poll at a time.</summary>
+    /// <summary>
+    /// Maximum number of unused sets that are kept. A set has a connection to each broker, and serves one poll at a time.
+    /// </summary>
     private const int IdleSetsMax = 2;
 
     private readonly Lock gate = new();

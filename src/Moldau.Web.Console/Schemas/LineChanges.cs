@@ -7,7 +7,9 @@ internal static class LineChanges
         Added = "+",
         Removed = "-";
 
-    /// <summary>The table has the square of it. Of longer texts, all lines between the first change and the last one count as changed.</summary>
+    /// <summary>
+    /// The table has the square of it. Of longer texts, all lines between the first change and the last one count as changed.
+    /// </summary>
     private const int ComparedLinesMax = 2000;
 
     /// <summary>Returns the lines of both texts in order, each with its sign.</summary>

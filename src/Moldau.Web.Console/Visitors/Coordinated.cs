@@ -52,7 +52,8 @@ internal static class Coordinated
             catch (KafkaException e) when (!AccessErrors.IsRefusal(e.Code))
             {
                 gaps.Add(
-                    $"{name} that broker {broker} coordinates are missing{(e.Code == ErrorCode.BrokerNotAvailable ? "" : $": {e.Message}")}."
+                    $"{name} that broker {broker} coordinates are "
+                        + $"missing{(e.Code == ErrorCode.BrokerNotAvailable ? "" : $": {e.Message}")}."
                 );
             }
         }

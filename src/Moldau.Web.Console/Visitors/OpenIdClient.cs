@@ -129,7 +129,8 @@ internal sealed class OpenIdClient(OpenIdOptions options, Uri returnUrl, TimePro
         static TimeSpan KeptFor(Task document) => document.IsCompletedSuccessfully ? DiscoveryTime : PauseAfterFailure;
     }
 
-    // Not GetDiscoveryDocumentAsync, which fails with the key set and with endpoints that the console does not use. Brokers check the tokens.
+    // Not GetDiscoveryDocumentAsync, which fails with the key set and with endpoints that the console does not use. Brokers check the
+    // tokens.
     private async Task<ProtocolResponse> FetchDocumentAsync()
     {
         ProtocolResponse document;

@@ -28,14 +28,17 @@ internal static class StartCommand
     private static readonly Option<string?> Store = new("--store")
     {
         Description =
-            "Object storage for tiered storage: a directory, s3://BUCKET/PREFIX (S3-compatible), azure://CONTAINER/PREFIX or webhdfs://HOST:PORT/FOLDER; overrides moldau.store. Without --config it also keeps a backup there.",
+            "Object storage for tiered storage: a directory, s3://BUCKET/PREFIX (S3-compatible), "
+            + "azure://CONTAINER/PREFIX or webhdfs://HOST:PORT/FOLDER; overrides moldau.store. "
+            + "Without --config it also keeps a backup there.",
         HelpName = "URL",
     };
 
     private static readonly Option<string[]> Tables = new("--tables")
     {
         Description =
-            "Write topics as Iceberg tables under this warehouse location, a directory or object storage URL; overrides moldau.tables.places. Repeatable. See 'moldau table create'.",
+            "Write topics as Iceberg tables under this warehouse location, a directory or object storage URL; "
+            + "overrides moldau.tables.places. Repeatable. See 'moldau table create'.",
         HelpName = "LOCATION",
         DefaultValueFactory = _ => [],
     };
@@ -49,7 +52,8 @@ internal static class StartCommand
     private static readonly Option<string?> Cluster = new("--cluster")
     {
         Description =
-            "The addresses for clients of all nodes of a cluster, in the same order on each node. The first three form the KRaft quorum and also use their port + 10000.",
+            "The addresses for clients of all nodes of a cluster, in the same order on each node. "
+            + "The first three form the KRaft quorum and also use their port + 10000.",
         HelpName = "HOST:PORT,...",
     };
 
@@ -69,14 +73,16 @@ internal static class StartCommand
     private static readonly Option<string?> WebConsole = new("--console")
     {
         Description =
-            "Serve the web console on this port, to browsers on this machine, or at https://0.0.0.0:8443 with authentication; overrides moldau.console.listener.",
+            "Serve the web console on this port, to browsers on this machine, or at https://0.0.0.0:8443 with authentication; "
+            + "overrides moldau.console.listener.",
         HelpName = "PORT",
     };
 
     private static readonly Option<string?> Registry = new("--registry")
     {
         Description =
-            "Serve the schema registry on this port, to clients on this machine, or at https://0.0.0.0:8081 with authentication; overrides moldau.registry.listener.",
+            "Serve the schema registry on this port, to clients on this machine, or at https://0.0.0.0:8081 with authentication; "
+            + "overrides moldau.registry.listener.",
         HelpName = "PORT",
     };
 
@@ -97,7 +103,8 @@ internal static class StartCommand
     private static readonly Option<bool> KafkaEnv = new("--kafka-env")
     {
         Description =
-            $"Read the KAFKA_* variables of the images apache/kafka, confluentinc/cp-kafka and bitnami/kafka. Moldau's image does, with {KafkaEnvironment.Switch}=true.",
+            $"Read the KAFKA_* variables of the images apache/kafka, confluentinc/cp-kafka and bitnami/kafka. Moldau's image does, "
+            + $"with {KafkaEnvironment.Switch}=true.",
     };
 
     public static readonly Option<LogLevel> Level = new("--log-level")

@@ -5,7 +5,9 @@ using Moldau.Operations.Formats;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
-/// <summary>Finds processes that share what each needs for itself: a <c>group.instance.id</c>, or the committed offset of a partition.</summary>
+/// <summary>
+/// Finds processes that share what each needs for itself: a <c>group.instance.id</c>, or the committed offset of a partition.
+/// </summary>
 /// <remarks>The old and the new process of a deployment do both for a moment. It is a warning only if it repeats or lasts.</remarks>
 internal static class SharingRules
 {
@@ -126,7 +128,8 @@ internal static class SharingRules
                 + "subscribe(), so both read these records, and after a restart each continues at the other's offset.",
             [
                 new Remedy(
-                    "If each needs all records, give it a group.id of its own. To share the work, use subscribe(), or assign each partition once."
+                    "If each needs all records, give it a group.id of its own. To share the work, use subscribe(), "
+                        + "or assign each partition once."
                 ),
             ]
         );

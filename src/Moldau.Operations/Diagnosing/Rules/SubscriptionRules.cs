@@ -2,7 +2,9 @@ using Moldau.Operations.Diagnosing.Observing;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
-/// <summary>Finds consumers that want a topic which does not exist. With other topics beside it, they show no lag and look healthy.</summary>
+/// <summary>
+/// Finds consumers that want a topic which does not exist. With other topics beside it, they show no lag and look healthy.
+/// </summary>
 internal static class SubscriptionRules
 {
     // Each is compared with the names of all topics.
@@ -62,8 +64,8 @@ internal static class SubscriptionRules
             where topic is not null
             select new Want(
                 own is [var only] ? Subject.Group(only.Id) : Subject.Client(client.Identity.ClientId),
-                $"Client {Phrases.Client(client.Identity)}, a member of group {Phrases.List(own.Select(static each => each.Id))}, has asked "
-                    + $"{evidence.Ago(error.LastMs)} for",
+                $"Client {Phrases.Client(client.Identity)}, a member of group {Phrases.List(own.Select(static each => each.Id))}, "
+                    + $"has asked {evidence.Ago(error.LastMs)} for",
                 topic,
                 own
             );

@@ -1,6 +1,8 @@
 namespace Moldau.Starting.Images;
 
-/// <summary>Applies what the entry point of <c>bitnami/kafka</c> derives from its own variables: users, certificates and defaults.</summary>
+/// <summary>
+/// Applies what the entry point of <c>bitnami/kafka</c> derives from its own variables: users, certificates and defaults.
+/// </summary>
 internal sealed class BitnamiRules(KafkaVariables variables)
 {
     private const string Origin = "Bitnami's defaults",

@@ -12,8 +12,8 @@ using Moldau.Storage.Files;
 namespace Moldau.Starting.Images;
 
 /// <summary>
-/// Configures and formats a node as the images <c>apache/kafka</c>, <c>confluentinc/cp-kafka</c> and <c>bitnami/kafka</c> do. Variables with
-/// <c>process.roles</c> describe a whole node, with Kafka's defaults. Others add to what <c>moldau start</c> does without them.
+/// Configures and formats a node as the images <c>apache/kafka</c>, <c>confluentinc/cp-kafka</c> and <c>bitnami/kafka</c> do. Variables
+/// with <c>process.roles</c> describe a whole node, with Kafka's defaults. Others add to what <c>moldau start</c> does without them.
 /// </summary>
 internal sealed class KafkaEnvironment
 {

@@ -81,7 +81,9 @@ internal sealed partial class KafkaVariables
     public string[] ListOf(string key) =>
         (this[key] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
-    /// <summary>Returns the value of a variable that names no key, or the text of the file in <c>NAME_FILE</c>; null if it is empty.</summary>
+    /// <summary>
+    /// Returns the value of a variable that names no key, or the text of the file in <c>NAME_FILE</c>; null if it is empty.
+    /// </summary>
     /// <exception cref="ConfigException">The file does not exist.</exception>
     public string? Take(string variable)
     {

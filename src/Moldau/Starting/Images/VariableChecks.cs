@@ -68,7 +68,8 @@ internal static partial class VariableChecks
     private static partial Regex OfConfluentServer();
 
     [GeneratedRegex(
-        @"ssl|sasl|auth|acl|super\.users|security|listener|log\.dir|retention\.(ms|minutes|hours|bytes)|cleanup|insync|min\.isr|replication\.factor|unclean"
+        @"ssl|sasl|auth|acl|super\.users|security|listener|log\.dir|retention\.(ms|minutes|hours|bytes)"
+            + @"|cleanup|insync|min\.isr|replication\.factor|unclean"
     )]
     private static partial Regex OfSecurityOrData();
 }
