@@ -25,7 +25,10 @@ internal static partial class PatternSyntax
     public const string IsOtherSyntax = "a pattern is a name with * for any text: no regular expression, quotes, braces or second kind";
 
     private const string UserPrefix = "User:",
-        IsList = "a pattern is not a list: give each by itself";
+        IsList = "a pattern is not a list: give each by itself",
+        IsInvisible = "the name has an invisible character, such as a no-break space";
+
+    private static readonly string[] PrincipalTypes = [UserPrefix, RoleEntries.Prefix];
 
     /// <summary>Returns why a text does not look like one pattern; null if it does.</summary>
     /// <param name="kind">The kind of resource; null for all.</param>
@@ -36,6 +39,8 @@ internal static partial class PatternSyntax
         bool isOfUsers = kind is "user" or "quota" or "acl";
         if (LooksLikeList(names) || (kind is null && names.Contains(' ') && !IsDistinguishedName(names)))
             return IsList;
+        if (Invisible().IsMatch(names))
+            return IsInvisible;
         if (OtherSyntax().IsMatch(names) || (!isOfUsers && (names.Contains('|') || names.EndsWith('$'))))
             return IsOtherSyntax;
         return kind == "topic" ? RejectTopic(names.Replace("*", "").Replace("?", "")) : null;
@@ -60,13 +65,24 @@ internal static partial class PatternSyntax
             : null;
     }
 
-    /// <summary>Returns the problem of a principal that looks like several; null if it has none.</summary>
+    /// <summary>Returns the problem of a principal that looks like several, or has a type that nobody has; null if it has none.</summary>
     public static AclProblem? OfPrincipal(AclEntry entry)
     {
-        string name = entry.Principal[(entry.Principal.IndexOf(':') + 1)..];
-        return LooksLikeList(name) || (name != Acl.Wildcard && name.Contains('*') && !IsDistinguishedName(name))
-            ? new($"'{entry.Principal}': a principal is one name, or '*' for all. Give several users a role", IsDeny(entry))
-            : null;
+        Principal principal = Principal.Parse(entry.Principal);
+        string name = principal.Name;
+        if (LooksLikeList(name) || (name != Acl.Wildcard && name.Contains('*') && !IsDistinguishedName(name)))
+            return new($"'{entry.Principal}': a principal is one name, or '*' for all. Give several users a role", IsDeny(entry));
+        if (Invisible().IsMatch(name))
+            return new($"'{entry.Principal}': {IsInvisible}", IsDeny(entry));
+        // Plug-ins of Apache Kafka have other types.
+        string? meant = Array.Find(PrincipalTypes, type => entry.Principal.StartsWith(type, StringComparison.OrdinalIgnoreCase));
+        return meant is null
+            ? IsDeny(entry)
+                ? new($"'{entry.Principal}': a user's principal begins with {UserPrefix}", false)
+                : null
+            : entry.Principal.StartsWith(meant, StringComparison.Ordinal)
+                ? null
+                : new($"'{entry.Principal}': case matters, so write {meant}{name}", IsDeny(entry));
     }
 
     /// <summary>Returns why an entry applies to no request, however it was written; null if it may apply to one.</summary>
@@ -75,7 +91,7 @@ internal static partial class PatternSyntax
         bool isAll = entry is { ResourceName: Acl.Wildcard, Pattern: PatternType.Literal };
         string? reason =
             entry.ResourceType == ResourceType.Topic && !isAll && RejectTopic(entry.ResourceName) is { } problem ? problem
-            : entry.Host != Acl.Wildcard && !AclText.ToAcl(entry).HasRange && !IPAddress.TryParse(entry.Host, out _)
+            : entry.Host != Acl.Wildcard && !AclText.ToAcl(entry).HasRange && !IsAddress(entry.Host)
                 ? "a host is one IP address, or a range such as 10.0.0.0/8"
             : null;
         return reason is null ? null : new($"'{AclText.Of(entry)}' has no effect: {reason}", IsDeny(entry));
@@ -92,6 +108,9 @@ internal static partial class PatternSyntax
             ? null
             : "the name of a topic has only letters, digits, '.', '_' and '-'";
 
+    // Brokers compare it as text, and the parser also takes forms such as 10.1.
+    private static bool IsAddress(string host) => IPAddress.TryParse(host, out IPAddress? address) && address.ToString() == host;
+
     // The subject of a certificate, such as CN=*.example.com, O=Example.
     private static bool IsDistinguishedName(string name) => name.Contains('=');
 
@@ -103,6 +122,10 @@ internal static partial class PatternSyntax
 
     [GeneratedRegex(@"[,;\s](!|(topic|group|transactional-id|token|user|User|role|Role|config|acl|quota|schema|table):)")]
     private static partial Regex SecondPattern();
+
+    // What comes with a name that is copied from a wiki or a chat.
+    [GeneratedRegex(@"[\u00A0\u200B\u202F\uFEFF]")]
+    private static partial Regex Invisible();
 
     // Also a range such as [0-9], and a variable that a template has left.
     [GeneratedRegex("""^[!^\\'"]|\[\^|\[\w-\w|\\[dw.]|[${]\{|(^|[-_])\.\*|^(topic|group|user|User|transactional-id):""")]

@@ -208,7 +208,10 @@ internal sealed class AclKind : ResourceKind
     {
         const string IfReal = ". If the name really has these characters, ";
         if (!isLiteralResource)
-            Check(PatternSyntax.OfResource(entry), $"{IfReal}write an ACL with 'pattern: literal' or 'pattern: prefixed'");
+            Check(
+                PatternSyntax.OfResource(entry),
+                entry.ResourceType == ResourceType.Topic ? "" : $"{IfReal}write an ACL with 'pattern: literal' or 'pattern: prefixed'"
+            );
         if (!isLiteralPrincipal)
             Check(PatternSyntax.OfPrincipal(entry), $"{IfReal}write 'principal: {{literal: NAME}}'");
         Check(PatternSyntax.OfEffect(entry), "");

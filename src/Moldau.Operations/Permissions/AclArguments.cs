@@ -33,10 +33,11 @@ internal static class AclArguments
             AclProblem[] doubts = areLiteral
                 ? []
                 : [.. new[] { PatternSyntax.OfResource(entry), PatternSyntax.OfPrincipal(entry) }.OfType<AclProblem>()];
-            if (Array.Find(doubts, static doubt => doubt.IsRefused) is { } refused)
-                throw new UsageException($"{refused.Reason}. If the name really has these characters, use --literal on the command line");
+            AclProblem? refused = Array.Find(doubts, static doubt => doubt.IsRefused);
             if (PatternSyntax.OfEffect(entry) is { } ineffective)
-                throw new UsageException(ineffective.Reason);
+                throw new UsageException((refused ?? ineffective).Reason);
+            if (refused is not null)
+                throw new UsageException($"{refused.Reason}. If the name really has these characters, use --literal on the command line");
             warnings.AddRange(doubts.Select(static doubt => doubt.Reason));
         }
 
