@@ -38,7 +38,7 @@ internal static class ClientsPage
             $"""
             <label>User <input name="user" value="{user}" size="14"></label>
             <label>Topic <input name="topic" value="{topic}" size="14"></label>
-            <label>Nodes, and who has left <select name="all"><option value="">hidden</option>
+            <label>Nodes and past clients <select name="all"><option value="">hidden</option>
             <option value="1"{new Flag("selected", showsAll)}>shown</option></select></label><button>Show</button></form>
             """
         );
