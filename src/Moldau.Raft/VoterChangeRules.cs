@@ -73,15 +73,19 @@ internal static class VoterChangeRules
     }
 
     /// <summary>Returns the refusal of a change for which too few voters were confirmed in time.</summary>
-    public static VoterChangeRefusal Unconfirmed(VoterConfirmation confirmation, List<VoterNode> missing) =>
-        confirmation.Added is { } added && missing.Contains(added)
-            ? new(ErrorCode.InvalidRequest, $"Nothing was changed: node {added.Id} does not answer the leader, or is behind it")
-            : new(
-                ErrorCode.InvalidRequest,
-                $"Nothing was changed: the voters {string.Join(", ", confirmation.Next.Nodes.Select(static each => each.Id))} would have no "
-                    + $"majority, because these do not answer the leader or are behind it: {string.Join(", ", missing.Select(static each => each.Id))}. "
-                    + "Start them first or, if they are lost, remove them"
-            );
+    public static VoterChangeRefusal Unconfirmed(VoterConfirmation confirmation, List<VoterNode> missing)
+    {
+        // Retriable, as in Kafka: a node that has just started may be slow.
+        if (confirmation.Added is { } added && missing.Contains(added))
+            return Lagging(added.Key);
+        return new(
+            ErrorCode.InvalidRequest,
+            $"Nothing was changed: the voters {Ids(confirmation.Next.Nodes)} would have no majority, because these do not answer the "
+                + $"leader or are behind it: {Ids(missing)}. Start them first or, if they are lost, remove them"
+        );
+
+        static string Ids(IEnumerable<VoterNode> voters) => string.Join(", ", voters.Select(static each => each.Id));
+    }
 
     private static VoterChangeRefusal? CheckContent(RaftVoterChangeRequest request, RaftOptions options)
     {

@@ -77,6 +77,17 @@ public sealed class VoterChangeTests
     }
 
     [Fact]
+    public void Adding_a_node_that_does_not_answer_in_time_can_be_repeated()
+    {
+        Script script = Ready();
+        script.Receive(Add(4));
+        script.Answer(4, Versions);
+        Confirm(script, 2, 3);
+        Assert.Equal(ErrorCode.RequestTimedOut, AnswerTo(script.After(2000))?.Error);
+        Assert.Equal(Script.Voters(3), script.Core.Voters.Current);
+    }
+
+    [Fact]
     public void A_voter_without_a_controller_does_not_stand_for_election()
     {
         Script script = Script.Of(3, options: new RaftOptions { Local = Script.Key(1), CanLead = false });

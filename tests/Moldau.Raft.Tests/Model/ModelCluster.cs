@@ -186,7 +186,8 @@ internal sealed class ModelCluster
             case < 85 when mayAppend && replica.Core.IsLeader:
                 replica.Append(NowMs, 1 + random.Next(3));
                 break;
-            case 86 when !isCalm:
+            // A change of the voters takes several round trips, which a long pause ends.
+            case 86 when !isCalm && (Replicas.Length == 3 || random.Next(3) == 0):
                 Advance(random.Next(3000));
                 break;
             case 87 when !isCalm && random.Next(4) == 0:
