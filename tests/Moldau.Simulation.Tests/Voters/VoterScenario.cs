@@ -6,6 +6,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
 
 namespace Moldau.Simulation.Tests.Voters;
@@ -48,12 +49,25 @@ internal sealed class VoterScenario
     /// <summary>Gets the id of the node that is only a broker. It never fails, and forwards the requests of the operator.</summary>
     private int Broker => cluster.Nodes.Count;
 
+    private bool HidesFaults { get; init; }
+
     /// <summary>Plays a seed. Returns the trace hash, and what the operator has tried with which outcome.</summary>
-    public static (ulong Hash, IReadOnlyList<string> Seen) Play(ulong seed, Action<string>? lines = null)
+    /// <param name="seed">The seed.</param>
+    /// <param name="lines">Gets the trace.</param>
+    /// <param name="lie">A planted bug; null for none.</param>
+    /// <param name="hidesFaults">Plants a leader that overlooks failed voters: they fail only when it has answered.</param>
+    public static (ulong Hash, IReadOnlyList<string> Seen) Play(
+        ulong seed,
+        Action<string>? lines = null,
+        MessageLie? lie = null,
+        bool hidesFaults = false
+    )
     {
         using SimulatedWorld world = new(seed);
         world.Trace.Lines = lines;
-        VoterScenario scenario = new(world);
+        if (lie is not null)
+            world.Network.Seam = transport => new LyingTransport(transport, lie);
+        VoterScenario scenario = new(world) { HidesFaults = hidesFaults };
         world.Run(scenario.RunAsync, TimeSpan.FromMinutes(30));
         return (world.Trace.Hash, scenario.seen);
     }
@@ -73,24 +87,29 @@ internal sealed class VoterScenario
     {
         await UntilWholeAsync();
         QuorumDescription before = await client.Admin.Quorum.DescribeAsync();
-        int[] failed = Fail(before);
+        int[] failed = ChooseFailing(before);
+        if (!HidesFaults)
+            Array.ForEach(failed, Fail);
         await PassAsync(world.Random.Pick([TimeSpan.Zero, TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(10)]));
 
         (string what, IRequest request, bool isRight) = Choose(before);
         ErrorCode error = await SendAsync(request);
+        if (HidesFaults)
+            Array.ForEach(failed, Fail);
         world.Driver.Note($"{what} without {string.Join(',', failed)}: {error}");
         seen.Add($"{what}{(isRight && failed.Length > 0 ? " after a fault" : "")}: {error}");
         if (isRight ? failed.Length == 0 && error != ErrorCode.None : error == ErrorCode.None)
             throw new BrokenPromiseException($"{what} is answered with {error}");
 
-        await UntilAsync(async () => await CommitsAsync() ? null : $"after '{what}' ({error}) the quorum does not commit");
+        if (!await CommitsAsync())
+            throw new BrokenPromiseException($"after '{what}' ({error}) the quorum does not commit");
         if (error == ErrorCode.InvalidRequest && !IdsOf((await DescribeAsync()).Voters).SequenceEqual(IdsOf(before.Voters)))
             throw new BrokenPromiseException($"{what} was refused, and has changed the voters");
         await HealAsync();
     }
 
-    // Takes away less than half of the voters, and any other controllers.
-    private int[] Fail(QuorumDescription quorum)
+    // Less than half of the voters, and any other controllers.
+    private int[] ChooseFailing(QuorumDescription quorum)
     {
         List<int> failed = [];
         int spare = (quorum.Voters.Count - 1) / 2;
@@ -100,14 +119,14 @@ internal sealed class VoterScenario
             if (failed.Contains(id) || (IdsOf(quorum.Voters).Contains(id) && --spare < 0))
                 continue;
             failed.Add(id);
-            Fail(cluster.Nodes[id - 1]);
         }
 
         return [.. failed];
     }
 
-    private void Fail(SimulatedNode node)
+    private void Fail(int id)
     {
+        SimulatedNode node = cluster.Nodes[id - 1];
         node.IsSupervised = false;
         switch (world.Random.Below(4))
         {
@@ -214,15 +233,17 @@ internal sealed class VoterScenario
 
     private async Task<bool> CommitsAsync()
     {
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2), world.Driver.Scheduler.Time);
         try
         {
             await client.Admin.Quotas.AlterAsync(
                 [new QuotaEntityPart(QuotaEntityType.User, "somebody")],
-                new Dictionary<string, double?> { ["producer_byte_rate"] = ++writes }
+                new Dictionary<string, double?> { ["producer_byte_rate"] = ++writes },
+                cancellation: patience.Token
             );
             return true;
         }
-        catch (KafkaException)
+        catch (OperationCanceledException)
         {
             return false;
         }
@@ -231,19 +252,20 @@ internal sealed class VoterScenario
     private Task<QuorumDescription> DescribeAsync() => ManagedClient.AskAsync(world.Driver, () => client.Admin.Quorum.DescribeAsync());
 
     // A new leader knows the other nodes only after their first fetches.
-    private Task UntilWholeAsync() =>
-        UntilAsync(async () =>
-        {
-            if (cluster.FindTrouble() is { } trouble)
-                return trouble;
-            QuorumDescription quorum = await DescribeAsync();
-            int following = quorum.Voters.Concat(quorum.Observers).Count(each => each.LogEndOffset >= quorum.HighWatermark);
-            return following == cluster.Nodes.Count ? null : $"only {following} nodes follow the leader";
-        });
-
-    private async Task UntilAsync(Func<Task<string?>> findTrouble)
+    private async Task<string?> FindLaggingAsync()
     {
-        for (long end = world.NowTicks + TimeSpan.FromMinutes(2).Ticks; await findTrouble() is { } trouble; )
+        QuorumDescription quorum = await DescribeAsync();
+        int following = quorum.Voters.Concat(quorum.Observers).Count(each => each.LogEndOffset >= quorum.HighWatermark);
+        return following == cluster.Nodes.Count ? null : $"only {following} nodes follow the leader";
+    }
+
+    private async Task UntilWholeAsync()
+    {
+        for (
+            long end = world.NowTicks + TimeSpan.FromMinutes(2).Ticks;
+            (cluster.FindTrouble() ?? await FindLaggingAsync()) is { } trouble;
+
+        )
         {
             if (world.NowTicks > end)
                 throw new BrokenPromiseException(trouble);

@@ -1,4 +1,7 @@
 using System.Collections.Concurrent;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
 
 namespace Moldau.Simulation.Tests.Voters;
@@ -32,4 +35,19 @@ public sealed class VoterTests
                 seen.Add(each);
         }
     }
+
+    [Fact]
+    public void A_leader_that_overlooks_failed_voters_is_found() =>
+        AssertFound("the quorum does not commit", static seed => VoterScenario.Play(seed, hidesFaults: true));
+
+    [Fact]
+    public void A_controller_that_answers_for_another_node_is_found()
+    {
+        var lie = new MessageLie(ApiKey.BeginQuorumEpoch) { Asked = static request => ((BeginQuorumEpochRequest)request).VoterId = -1 };
+        AssertFound("at the address of a voter is answered with None", seed => VoterScenario.Play(seed, lie: lie));
+    }
+
+    // No seed is kept, because each change of a node's scheduling would shift it.
+    private static void AssertFound(string finding, Action<ulong> play) =>
+        Assert.Contains(finding, Seeds.PlayUntilFailure(1, 60, play)?.Failure.Message, StringComparison.Ordinal);
 }
