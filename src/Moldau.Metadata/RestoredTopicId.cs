@@ -36,6 +36,16 @@ public readonly record struct RestoredTopicId(Uuid TopicId, int LeaderEpoch)
         : access.AllowsOnCluster(AclOperation.Alter) ? ApiError.None
         : new ApiError(ErrorCode.ClusterAuthorizationFailed, "Restoring a topic needs the permission Alter on the cluster.");
 
+    /// <summary>Checks that for the value that a client has given the setting. The audit log gets the topic that it names.</summary>
+    public static ApiError Authorize(Access access, string topic, string wanted) =>
+        Authorize(
+            access with
+            {
+                AuditDetail = ("source", TopicAtTime.Parse(wanted)?.Topic ?? DeletedTopicName.Parse(wanted, topic).Topic),
+            },
+            topic
+        );
+
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{TopicId}:{LeaderEpoch}");
 }

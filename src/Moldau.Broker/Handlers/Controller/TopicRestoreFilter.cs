@@ -21,10 +21,9 @@ internal sealed class TopicRestoreFilter(TopicReturn? returns)
         )
             return true;
         CreateTopicsRequest.CreatableTopic first = request.Topics[0];
-        // Before the backup is asked, whose answers tell which topics there were.
         string? ValueOf(string key) => first.Configs.FirstOrDefault(config => config.Name == key)?.Value;
-        string source = TopicAtTime.Parse(ValueOf(RestoredTopicId.Key) ?? "")?.Topic ?? first.Name;
-        ApiError error = RestoredTopicId.Authorize(context.Access with { AuditDetail = ("source", source) }, first.Name);
+        // Before the backup is asked, whose answers tell which topics there were.
+        ApiError error = RestoredTopicId.Authorize(context.Access, first.Name, ValueOf(RestoredTopicId.Key) ?? "");
         if (!error.IsFailure)
         {
             error =

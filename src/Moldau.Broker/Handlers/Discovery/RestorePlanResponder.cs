@@ -14,7 +14,7 @@ internal sealed class RestorePlanResponder(string clusterId, TopicChooser choose
     {
         DescribeClusterResponse response = context.Response;
         response.ClusterId = clusterId;
-        (TopicChoice? choice, ApiError error) = (null, RestoredTopicId.Authorize(context.Access, name));
+        (TopicChoice? choice, ApiError error) = (null, RestoredTopicId.Authorize(context.Access, name, wanted));
         if (!error.IsFailure)
             (choice, error) = await chooser.ChooseAsync(name, wanted, context.Cancellation);
         (response.ErrorCode, response.ErrorMessage) = ((short)error.Code, error.Message);

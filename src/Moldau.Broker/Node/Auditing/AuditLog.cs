@@ -19,7 +19,7 @@ internal sealed class AuditLog(IAuditTarget target, bool includesAllowed, ISched
     /// Maximum number of decisions in one write to the audit log. As one batch they have less than the 1 MB that a topic accepts by
     /// default, also with the longest names.
     /// </summary>
-    private const int AuditEntriesPerWrite = 250;
+    private const int AuditEntriesPerWrite = 200;
 
     private readonly ConcurrentQueue<AuditEntry> queue = new();
     private int queued,
