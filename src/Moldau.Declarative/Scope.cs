@@ -45,6 +45,13 @@ internal sealed class Scope
     public bool IncludesByKind(string noun, string name) =>
         Includes(noun, name) && patterns.Any(pattern => pattern.Noun == noun && pattern.Matches(name));
 
+    /// <summary>Returns the patterns that include resources of a kind, each with a name that stands for all that it matches.</summary>
+    public IEnumerable<(string Pattern, string Name)> Samples(string noun) =>
+        from pattern in Of(noun)
+        let name = pattern.Names.Replace("*", "moldau-any-name", StringComparison.Ordinal).Replace('?', 'x')
+        where !pattern.Excludes && !Excludes(noun, name)
+        select (pattern.Names, name);
+
     /// <summary>Returns whether a resource is one of the exceptions.</summary>
     public bool Excludes(string noun, string? name) => Of(noun).Any(pattern => pattern.Excludes && pattern.Matches(name));
 

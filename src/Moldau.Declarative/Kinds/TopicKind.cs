@@ -49,8 +49,10 @@ internal sealed class TopicKind : ResourceKind
         planner.Problems.ForEach(wanted.Where(topic => existing.All.ContainsKey(topic.Name)), topic =>
             PlanUpdate(topic, existing, broker, planner)
         );
-        if (planner.Pruned.Reaches(Noun))
-            await PlanDeletionsAsync(existing, planner);
+        if (!planner.Pruned.Reaches(Noun))
+            return;
+        await CheckVisibleAsync(planner);
+        await PlanDeletionsAsync(existing, planner);
     }
 
     /// <inheritdoc/>
@@ -150,16 +152,23 @@ internal sealed class TopicKind : ResourceKind
             planner.Admin.Topics.CreateAsync(requests, validateOnly: true, planner.Cancellation)
         );
         foreach ((Topic topic, _, _) in batch)
-            planner.Check(
-                async () => (await validation.Value).First(result => result.Name == topic.Name).ThrowIfFailed(),
-                topic.Configs.Explain
-            );
+            planner.Check(async () => Check((await validation.Value).First(result => result.Name == topic.Name)), topic.Configs.Explain);
         planner.Add(new PlanStep([.. batch.Select(static each => each.Change)], async () =>
             {
                 foreach (TopicCreation result in await planner.Admin.Topics.CreateAsync(requests, cancellation: planner.Cancellation))
                     result.ThrowIfFailed();
             }));
         return [];
+
+        static void Check(TopicCreation result) =>
+            (
+                result.Error == ErrorCode.TopicAlreadyExists
+                    ? result with
+                    {
+                        Message = "it is not listed, which needs describe on it, or it has just been created",
+                    }
+                    : result
+            ).ThrowIfFailed();
     }
 
     private static List<SettingChange> Compare(Topic topic, ExistingTopics existing, Planner planner)
@@ -216,6 +225,18 @@ internal sealed class TopicKind : ResourceKind
             },
             () => RunAsync(validateOnly: false)
         );
+    }
+
+    // Brokers do not list the topics that a user may not describe, so that the plan would seem to leave nothing to delete.
+    private static async Task CheckVisibleAsync(Planner planner)
+    {
+        foreach ((string pattern, string name) in planner.Pruned.Samples(Noun))
+        {
+            if (await planner.Admin.Topics.DescribeAsync([name], planner.Cancellation) is [{ Error: ErrorCode.TopicAuthorizationFailed }])
+                planner.Problems.Add(
+                    new ResourceException($"pruning '{pattern}' needs describe on topic:{pattern}, or a scope without topics")
+                );
+        }
     }
 
     private async Task PlanDeletionsAsync(ExistingTopics existing, Planner planner)
