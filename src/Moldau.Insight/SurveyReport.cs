@@ -9,6 +9,9 @@ public sealed record SurveyReport
     /// <summary>Gets or sets the number of topics that the reader may not describe.</summary>
     public int HiddenTopics { get; set; }
 
+    /// <summary>Gets or sets how many of them have a partition that is offline or under-replicated.</summary>
+    public int UnhealthyHiddenTopics { get; set; }
+
     /// <summary>Gets or sets whether the broker moves replicas automatically, and so would fill a drained broker again.</summary>
     public bool Balances { get; set; }
 

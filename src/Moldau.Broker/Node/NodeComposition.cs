@@ -66,7 +66,6 @@ internal static class NodeComposition
             Integrity = () => integrity.Reporter.Report(),
             Settings = () => ClusterWideSettings.Report(node.Options.Values, node.Store?.Address),
             Outlook = new NodeOutlook(node, storage, parts).Report,
-            Survey = new PartitionSurvey(node, storage.Partitions).Report,
         };
         TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter, integrity, backup));
         Add(new QuotasPart(node));

@@ -47,9 +47,6 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     /// <summary>Gets what returns the resources and the background work.</summary>
     public required Func<OutlookReport> Outlook { get; init; }
 
-    /// <summary>Gets what returns the facts about all partitions.</summary>
-    public required Func<SurveyReport> Survey { get; init; }
-
     /// <summary>Logs counted repeats of events, and takes a sample if one is due.</summary>
     public void Tick()
     {
@@ -74,7 +71,6 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
             Integrity = parts.HasFlag(InsightParts.Integrity) ? Integrity() : null,
             Settings = parts.HasFlag(InsightParts.Settings) ? Settings() : null,
             Outlook = parts.HasFlag(InsightParts.Outlook) ? Outlook() : null,
-            Survey = parts.HasFlag(InsightParts.Survey) ? Survey() : null,
             Delays = Delays(),
         };
 

@@ -31,6 +31,9 @@ internal sealed record ClusterView(
     /// <summary>Gets what the brokers that report it know about all partitions.</summary>
     public IReadOnlyDictionary<int, SurveyReport> Reports { get; init; } = new Dictionary<int, SurveyReport>();
 
+    /// <summary>Gets the number of topics that the user may not describe; null if no broker reports it.</summary>
+    public int? HiddenTopics => Reports.Values.Max(static each => (int?)each.HiddenTopics);
+
     /// <summary>Gets the cluster-wide settings in which brokers differ.</summary>
     public IReadOnlyList<SettingDifference> Differences { get; init; } = [];
 

@@ -64,14 +64,17 @@ internal sealed record ClusterStatus(
     /// <summary>Gets why there is no <see cref="Quorum"/>.</summary>
     public KafkaException? QuorumFailure { get; init; }
 
+    /// <summary>Gets whether there is no problem, but may be one in a topic that is hidden from the user and that no broker has judged.</summary>
+    public bool IsInconclusive => Problems.Count == 0 && View is { Hidden: not null, Reports.Count: 0 };
+
     /// <summary>Returns the sentence about a topic that is missing in <see cref="MinIsr"/>.</summary>
     public static string ExplainUnknownMinIsr(string topic) =>
         $"min.insync.replicas of {topic} is unknown: DescribeConfigs on the topic is needed";
 
     /// <summary>Returns this status if it tells whether the cluster is healthy.</summary>
-    /// <exception cref="KafkaException">There is no problem, but the user does not see all topics.</exception>
+    /// <exception cref="KafkaException">It <see cref="IsInconclusive"/>.</exception>
     public ClusterStatus UnlessInconclusive() =>
-        Problems.Count == 0 && View.Hidden is { } hidden
+        IsInconclusive && View.Hidden is { } hidden
             ? throw new KafkaException(hidden.Code, $"the health of the cluster is unknown, because {hidden.Message}", hidden)
             : this;
 

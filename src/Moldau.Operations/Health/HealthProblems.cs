@@ -64,6 +64,10 @@ internal static class HealthProblems
             );
         AddPartitions(problems, partitions, PartitionHealth.UnderMinIsr, "below min.insync.replicas: writes with acks=all are refused");
         AddPartitions(problems, partitions, PartitionHealth.UnderReplicated, "under-replicated");
+        if (view.Reports.Values.Max(static each => (int?)each.UnhealthyHiddenTopics) is int hidden and > 0)
+            problems.Add(
+                $"{Numbers.Of(hidden, "hidden topic")} with offline or under-replicated partitions: Describe on topic:* shows them"
+            );
         return problems;
     }
 

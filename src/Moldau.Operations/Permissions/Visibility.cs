@@ -21,8 +21,10 @@ internal static class Visibility
     private const int TopicsPerRequest = 500;
 
     /// <summary>Throws unless the user may describe all topics.</summary>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="warn">Makes it a warning that the user may not list the ACLs, for a command that changes nothing.</param>
     /// <exception cref="KafkaException">It may not, or that cannot be found out.</exception>
-    public static async Task RequireTopicsAsync(IClusterAccess cluster)
+    public static async Task RequireTopicsAsync(IClusterAccess cluster, Action<string>? warn = null)
     {
         DescribeClusterResponse response = await cluster.Client.Cluster.Retries.RunAsync(
             "the cluster",
@@ -34,29 +36,35 @@ internal static class Visibility
             },
             cluster.Cancellation
         );
-        if (await OfTopicsAsync(cluster, InsightTag.ReportOf(response)?.Survey?.HiddenTopics) is { } refusal)
+        if (await OfTopicsAsync(cluster, InsightTag.ReportOf(response)?.Survey?.HiddenTopics, warn) is { } refusal)
             throw refusal;
     }
 
     /// <summary>Returns why the user's list of topics may be incomplete; null if it is complete.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="hidden">The number of hidden topics; null if no broker has told it, as those of Apache Kafka do not.</param>
-    public static async Task<KafkaException?> OfTopicsAsync(IClusterAccess cluster, int? hidden)
+    /// <param name="warn">As for <see cref="RequireTopicsAsync"/>.</param>
+    public static async Task<KafkaException?> OfTopicsAsync(IClusterAccess cluster, int? hidden, Action<string>? warn = null)
     {
         try
         {
             if (hidden is null)
             {
-                string[] names = await SampleAsync(cluster, ResourceType.Topic, "topics");
-                if ((await cluster.Admin.Acls.TopicOperationsAsync(names, cluster.Cancellation)).Values.All(static each => each.Count > 0))
+                string[] names = await SampleAsync(cluster, ResourceType.Topic, "topics", warn);
+                if (
+                    (await cluster.Admin.Topics.DescribeAsync(names, cluster.Cancellation)).All(static each =>
+                        each.Error != ErrorCode.TopicAuthorizationFailed
+                    )
+                )
                     return null;
             }
 
+            string topics = hidden is { } count ? Numbers.Of(count, "topic") : "all topics";
             return hidden == 0
                 ? null
                 : new KafkaException(
                     ErrorCode.TopicAuthorizationFailed,
-                    $"this user may not describe {(hidden is { } count ? Numbers.Of(count, "topic") : "all topics")}: Describe on topic:* is needed"
+                    $"this user may not describe {topics}: Describe on topic:* is needed"
                 );
         }
         catch (KafkaException failure)
@@ -65,11 +73,11 @@ internal static class Visibility
         }
     }
 
-    /// <summary>Throws unless the user may describe all transactional ids. Otherwise an open transaction can look as if it had none.</summary>
-    /// <exception cref="KafkaException">It may not, or that cannot be found out.</exception>
-    public static async Task RequireTransactionsAsync(IClusterAccess cluster)
+    /// <summary>Throws unless the user may describe all transactional ids. Otherwise an open transaction can seem to have none.</summary>
+    /// <inheritdoc cref="RequireTopicsAsync"/>
+    public static async Task RequireTransactionsAsync(IClusterAccess cluster, Action<string>? warn = null)
     {
-        foreach (string id in await SampleAsync(cluster, ResourceType.TransactionalId, "transactional ids"))
+        foreach (string id in await SampleAsync(cluster, ResourceType.TransactionalId, "transactional ids", warn))
         {
             try
             {
@@ -133,7 +141,7 @@ internal static class Visibility
     }
 
     // One name for each set of ACLs that can apply to a resource; none without an authorizer. The brokers then decide about these names.
-    private static async Task<string[]> SampleAsync(IClusterAccess cluster, ResourceType type, string what)
+    private static async Task<string[]> SampleAsync(IClusterAccess cluster, ResourceType type, string what, Action<string>? warn)
     {
         try
         {
@@ -153,9 +161,16 @@ internal static class Visibility
         {
             return [];
         }
+        catch (UnsupportedApiException)
+        {
+            // A service with permissions of its own.
+            return [AnyName];
+        }
         catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
         {
-            throw new KafkaException(e.Code, $"it is unknown whether this user sees all {what}: Describe on the cluster is needed", e);
+            string doubt = $"it is unknown whether ACLs hide some {what} from this user: Describe on the cluster is needed";
+            (warn ?? throw new KafkaException(e.Code, doubt, e))(doubt);
+            return [AnyName];
         }
     }
 }

@@ -70,10 +70,10 @@ internal static class OverviewPage
     {
         if (status.Problems.Count == 0)
         {
-            if (status.View.Hidden is null)
-                html.Write($"<p class=\"health good\">✓ The cluster is healthy.</p>");
-            else
+            if (status.IsInconclusive)
                 html.Write($"<p class=\"health\">The health of the cluster is unknown. What you may see has no problem.</p>");
+            else
+                html.Write($"<p class=\"health good\">✓ The cluster is healthy.</p>");
             return;
         }
 

@@ -120,6 +120,8 @@ public sealed class ConsumerGroupApiTests
                 // Classic groups are served by all versions.
                 Assert.Equal(ErrorCode.None, (ErrorCode)(await group.FindCoordinatorAsync(0)).ErrorCode);
 
+                // Until its session has expired.
+                await broker.World.Scheduler.Delay(TimeSpan.FromSeconds(10));
                 Assert.Equal(ErrorCode.None, (ErrorCode)(await client.AskAsync(new UnregisterBrokerRequest { BrokerId = 2 }, 0)).ErrorCode);
                 await broker.World.Scheduler.Delay(TimeSpan.FromSeconds(1));
                 Assert.Equal(ErrorCode.None, (ErrorCode)(await client.AskAsync(Joining("m"), 1)).ErrorCode);

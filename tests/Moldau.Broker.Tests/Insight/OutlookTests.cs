@@ -4,7 +4,6 @@ using Moldau.Broker.Handlers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Tests.Handlers.Permissions;
 using Moldau.Insight;
-using Moldau.Metadata.Image;
 using Moldau.Security;
 
 namespace Moldau.Broker.Tests.Insight;
@@ -37,7 +36,7 @@ public sealed class OutlookTests
             Obstacles = [new(ObstacleCauses.LongSegment, "t") { Value = 54321 }, new(ObstacleCauses.FutureTimestamp, "t")],
             Failures = [new("Applying the configuration", "a has the invalid value '54321'", 42)],
         };
-        OutlookReport report = new ReportAccess(Access.None, MetadataImage.Empty).Filter(new NodeReport { Outlook = whole }).Outlook!;
+        OutlookReport report = new ReportAccess(Access.None).Filter(new NodeReport { Outlook = whole }).Outlook!;
         Assert.Equal(ObstacleCauses.FutureTimestamp, Assert.Single(report.Obstacles).Cause);
         Assert.DoesNotContain("54321", Assert.Single(report.Failures).Message, StringComparison.Ordinal);
     }
@@ -51,10 +50,7 @@ public sealed class OutlookTests
         GuardedNode.Run(async node =>
         {
             await node.PermitAsync((type, name, AclOperation.DescribeConfigs));
-            var reader = new ReportAccess(
-                new Access(Principal.Anonymous, "10.0.0.7", node.World.Node.Context.Authorizer),
-                MetadataImage.Empty
-            );
+            var reader = new ReportAccess(new Access(Principal.Anonymous, "10.0.0.7", node.World.Node.Context.Authorizer));
             Assert.Equal(shown, Assert.Single(reader.Filter(new NodeReport { Outlook = outlook }).Outlook!.Obstacles).Cause);
         });
     }

@@ -20,17 +20,18 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
     /// <summary>A second trial of <c>transaction abort</c>, which has to be refused.</summary>
     internal const string AbortOfLiveTransaction = "transaction abort TOPIC, which does not hang";
 
-    // They only show what their user may see, need no cluster, or need no ACL. Benchmarks create, produce, consume and delete.
-    private static readonly string[] Unlisted =
+    // They need no cluster or no ACL, or are services. Benchmarks create, produce, consume and delete.
+    private static readonly string[] WithoutAcls =
     [
-        .. "start dev console registry health doctor export profile bench security storage store backup restore log protocol completion client event".Split(
-            ' '
-        ),
-        .. "list describe members moves top show check docs quorum logs producers features apis worker".Split(' '),
+        .. "start dev console registry health profile bench security storage store backup restore log protocol completion".Split(' '),
         "token renew",
         "token delete",
-        "table retry",
+        "table worker",
     ];
+
+    // They show only what their user may see, and name what is left out.
+    private static readonly string[] Showing =
+        "doctor export list describe members moves top show docs quorum logs producers features apis".Split(' ');
 
     private static readonly Dictionary<string, (string Operation, string Resource)[]> Documented = ReadTable();
 
@@ -41,7 +42,8 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
         Assert.All(PathsOf(CommandTree.Root, ""), static path =>
             Assert.True(
                 Documented.Keys.Any(each => $"{each} ".StartsWith($"{path} ", StringComparison.Ordinal))
-                    || Unlisted.Any(each => each == path || path.Split(' ').Contains(each)),
+                    || WithoutAcls.Any(each => $"{path} ".StartsWith($"{each} ", StringComparison.Ordinal))
+                    || Showing.Contains(path.Split(' ')[^1]),
                 path
             )
         );
@@ -99,12 +101,28 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
         Assert.StartsWith($"DELETE /subjects/{trial.Topic}-value", entry.GetProperty("request").GetString(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_audit_entry_of_a_restore_names_the_source()
+    [Theory]
+    [InlineData("--at -1h --as copy", true)]
+    [InlineData("--as copy", true)]
+    [InlineData("--as copy", false)]
+    public async Task The_audit_entry_of_a_restore_names_the_source(string options, bool isAllowed)
     {
-        string user = await ward.UserWithAsync([("alter", "cluster"), ("create", "topic:copy")]);
-        await ward.RunAsync(user, "topic restore salaries --at -1h --as copy");
-        await ward.AuditedAsync(("principal", $"User:{user}"), ("operation", "Create"), ("resource", "copy"), ("source", "salaries"));
+        string user = await ward.UserWithAsync([("alter", "cluster"), ("create", isAllowed ? "topic:copy" : "topic:other")]);
+        await ward.RunAsync(user, $"topic restore salaries {options}");
+        JsonElement entry = await ward.AuditedAsync(("principal", $"User:{user}"), ("operation", "Create"), ("resource", "copy"));
+        Assert.Equal(("salaries", isAllowed), (entry.GetProperty("source").GetString(), entry.GetProperty("allowed").GetBoolean()));
+    }
+
+    [Fact]
+    public async Task Commands_that_change_nothing_keep_their_result_where_it_does_not_depend_on_what_is_hidden()
+    {
+        await using var trial = new CommandTrial(ward);
+        await trial.PrepareAsync("group export GROUP");
+        string user = await ward.UserWithAsync([("describe", "cluster"), ("describe", "group:*")]);
+        foreach (string command in (string[])["cluster status", $"group describe {trial.Group}", "group list --by-topic"])
+            Assert.Contains("may not describe", (await ward.RunAsync(user, command)).Succeeded().Errors, StringComparison.Ordinal);
+        Assert.Equal(1, (await ward.RunAsync(user, "group list --lag")).ExitCode);
+        await ward.CleanUpAsync();
     }
 
     private static async Task TryAsync(GuardedWard ward, string command, (string Operation, string Resource)[] acls)
@@ -139,7 +157,7 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
 
         Finished run = await ward.RunAsync(user, prepared.Command.Replace(Caller, user), prepared.Input);
 
-        if (missing is var (operation, resource) && run.ExitCode == 1 && Names(run.Errors, operation, resource))
+        if (missing is var (operation, resource) && run.ExitCode is 1 or 3 && Names(run.Output + run.Errors, operation, resource))
             return;
         await ward.Ward.SettleAsync();
         string achieved = await prepared.Observe(run);
@@ -156,7 +174,7 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
             type = resource.Split(':')[0] is "user" ? "owner" : resource.Split(':')[0].Replace('-', '.');
         return Regex.IsMatch(
             errors,
-            $@"\b({operation.Replace("-", "-?")}|{weaker})(,[a-z-]+)? (on|for) (the |each of its )?{type}",
+            $@"\b({operation.Replace("-", "-?")}|{weaker})(,[a-z-]+)? (on|for) (it\b|(the |a |each of its )?{type})",
             RegexOptions.IgnoreCase
         );
     }
@@ -175,8 +193,8 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
                 .Select(static line => line.Split('|'))
         )
         {
-            foreach (Match command in Code().Matches(cells[1]))
-                table[command.Groups[1].Value] =
+            foreach (Match command in CommandName().Matches(cells[1]))
+                table[command.Value.Replace("`", "").Trim()] =
                 [
                     .. from acl in Code().Matches(cells[2])
                     let words = acl.Groups[1].Value.Split(' ')
@@ -188,6 +206,9 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
         table[AbortOfLiveTransaction] = table["transaction abort TOPIC"];
         return table;
     }
+
+    [GeneratedRegex("`[^`]+`( of .*)?")]
+    private static partial Regex CommandName();
 
     [GeneratedRegex("`([^`]+)`")]
     private static partial Regex Code();

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Moldau.Broker;
 using Moldau.Broker.Node.Parts;
 using Moldau.Cli.Fixtures.Diagnosing;
@@ -54,7 +55,8 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
         await (
             command.Split(' ')[0] switch
             {
-                "produce" or "consume" or "topic" or "apply" => OfTopicsAsync(command),
+                "produce" or "consume" or "topic" => OfTopicsAsync(command),
+                "apply" => OfFilesAsync(command),
                 "group" => OfGroupsAsync(command),
                 "transaction" => OfTransactionsAsync(command),
                 "cluster" => OfClusterAsync(command),
@@ -73,16 +75,9 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
 
     private async Task<CommandRun> OfTopicsAsync(string command)
     {
-        string describe = $"topic describe {Topic}",
-            settings = $"config describe topic --name {Topic}";
+        string settings = $"config describe topic --name {Topic}";
         if (command == "topic create TOPIC")
             return Shown($"topic create {Topic}", "topic list", Topic);
-        if (command == "apply")
-        {
-            await File.WriteAllTextAsync(ward.PathOf(Topic), $"topics:\n  {Topic}:\n    partitions: 1\n", Cancellation);
-            return Shown($"apply -f {ward.PathOf(Topic)} --yes", "topic list", Topic);
-        }
-
         await CreateAsync(
             [
                 [1, 2],
@@ -100,7 +95,7 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
                     Input = "",
                 };
             case "topic alter TOPIC --partitions N":
-                return Shown($"topic alter {Topic} --partitions 2", describe, "2 partitions");
+                return new($"topic alter {Topic} --partitions 2", async _ => $"{(await PartitionsAsync()).Count}", "2");
             case "topic alter TOPIC --config KEY=VALUE":
                 return Shown($"topic alter {Topic} --config retention.ms=1234567", settings, "1234567");
             case "topic delete TOPIC":
@@ -116,18 +111,86 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
                 return new($"topic elect {Topic}", _ => PlacementAsync(), "leader 2");
             case "topic accept-gap TOPIC":
                 return Printed($"topic accept-gap {Topic} --yes", "No damaged records");
-            case "topic restore TOPIC":
+            case "topic accept-gap TOPIC --backup":
+                return Printed($"topic accept-gap {Topic} --backup --yes", "The backup has no records there");
+            case "topic restore TOPIC" or "topic restore TOPIC --as TARGET":
                 await Visit.UntilAsync(() => Task.FromResult(ward.Ward.Nodes.Running.All(IsSaved)));
                 await ward.DoAsync($"topic delete {Topic}");
                 await Visit.UntilAsync(async () =>
                     (await ward.RunAsync(GuardedWard.Administrator, $"topic restore {Topic} --dry-run")).ExitCode == 0
                 );
-                return new($"topic restore {Topic}", _ => OffsetAsync(Topic, OffsetSpec.Latest), "offset 2");
+                return new(Resolve(command), _ => OffsetAsync(command.Contains("--as") ? Other : Topic, OffsetSpec.Latest), "offset 2");
             case "topic elect --unclean --dry-run":
                 return Printed(command, $"would elect {await HoldAsync([4])}-0");
             default:
                 throw Unknown(command);
         }
+    }
+
+    private async Task<CommandRun> OfFilesAsync(string command)
+    {
+        string value = $"{50_000 + number}",
+            apply = $"apply -f {ward.PathOf(Topic)} --yes";
+        await CreateAsync([
+            [1],
+        ]);
+        await File.WriteAllTextAsync(ward.PathOf($"{Other}.txt"), "password", Cancellation);
+        if (command == "apply of tables")
+            await CreateFirstTableAsync();
+        (string options, string file, string[] readings, string expected) = command switch
+        {
+            "apply of topics" => (
+                "",
+                $"topics:\n  {Topic}: {{partitions: 2, configs: {{segment.ms: {value}}}}}\n  {Topic}-new: {{partitions: 1}}",
+                (string[])["topic list", $"config describe topic --name {Topic}"],
+                $"{Topic}\t2.*{Topic}-new.*{value}"
+            ),
+            "apply of users, ACLs and roles" => (
+                "",
+                $"users:\n  {Other}: {{password: {{file: {Other}.txt}}}}\nroles:\n  {Group}: [{Other}]\n"
+                    + $"acls:\n  - {{principal: {Other}, allow: read, resource: 'topic:{Topic}'}}",
+                ["user list", "role list", "acl list"],
+                $"{Other}.*{Group}.*{Topic}\\b"
+            ),
+            "apply of quotas and broker configs" => (
+                "",
+                $"quotas:\n  - {{user: {Other}, producer_byte_rate: 1000}}\nconfigs:\n  cluster: {{log.cleaner.backoff.ms: {value}}}",
+                ["quota list", "config describe cluster"],
+                $"{Other}.*{value}"
+            ),
+            "apply of group configs" => (
+                "",
+                $"configs:\n  groups:\n    {Group}: {{consumer.session.timeout.ms: {value}}}",
+                [$"config describe group --name {Group}"],
+                value
+            ),
+            "apply of schemas" => (
+                $" {string.Join(' ', ward.RegistryLoginOf(CommandAclTests.Caller))}",
+                $"schemas:\n  {Topic}-value:\n    compatibility: full\n    versions: [{{type: avro, schema: '\"string\"'}}]",
+                ["schema list", $"schema level {Topic}-value"],
+                $"{Topic}-value.*full"
+            ),
+            "apply of tables" => ("", $"tables:\n  {Topic}: {{to: '{ward.PathOf(Group)}'}}", ["table list"], $"{Topic}\\b"),
+            "apply --prune --scope topic:TOPIC*" => (
+                Resolve(command)["apply".Length..],
+                "topics: {}",
+                ["topic list"],
+                $"^(?!.*{Topic}\\b)"
+            ),
+            _ => throw Unknown(command),
+        };
+        await File.WriteAllTextAsync(ward.PathOf(Topic), file, Cancellation);
+        return new(
+            apply + options,
+            async _ =>
+            {
+                string read = "";
+                foreach (string reading in readings)
+                    read += await ReadAsync(reading);
+                return Regex.IsMatch(read, expected, RegexOptions.Singleline) ? "is applied" : read;
+            },
+            "is applied"
+        );
     }
 
     private async Task<CommandRun> OfGroupsAsync(string command)
@@ -144,8 +207,6 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
                 return Shown($"group reset {Group} --to end", export, $"{Topic},0,2");
             case "group export GROUP":
                 return Printed(export, $"{Topic},0,1");
-            case "group describe GROUP":
-                return Printed($"group describe {Group}", $"{Topic}\t0\t1\t2\t1");
             case "group forget GROUP --topic TOPIC":
                 return Gone($"group forget {Group} --topic {Topic}", export, Topic);
             case "group delete GROUP":
@@ -223,7 +284,7 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
                 await CreateAsync([
                     [1],
                 ]);
-                return Printed(command, "");
+                return Printed($"{command} --limit 30", "");
             case "cluster unregister --above":
                 await HoldAsync([4]);
                 return Printed($"{command} 3", "drain it first") with { ExitCode = 1 };
@@ -311,6 +372,7 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
         await ward.DoAsync(register);
         return command switch
         {
+            "schema check --subject TOPIC-value" => Printed($"schema check {file} --subject {subject}", "compatible"),
             "schema delete TOPIC-value" => Gone($"schema delete {subject}", "schema list", subject),
             "schema level TOPIC-value --set LEVEL" => Shown($"schema level {subject} --set full", $"schema level {subject}", "full"),
             _ => throw Unknown(command),
@@ -319,37 +381,39 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
 
     private async Task<CommandRun> OfTablesAsync(string command)
     {
-        string Create(string topic) => $"table create {topic} --to {ward.PathOf(topic)} --wait 0";
-
         string describe = $"table describe {Topic}";
         await CreateAsync([
             [1],
         ]);
-        // The first table creates the topics of all.
-        if ((await ward.Admin.Topics.ListAsync(Cancellation)).All(static each => each.Name != "_moldau_tables"))
-        {
-            await ward.Ward.CreateAsync(
-                Other,
-                [
-                    [1],
-                ]
-            );
-            await ward.DoAsync(Create(Other));
-        }
-
+        await CreateFirstTableAsync();
         if (command == "table create TOPIC")
-            return Shown(Create(Topic), "table list", Topic);
-        await ward.DoAsync(Create(Topic));
+            return Shown(TableOf(Topic), "table list", Topic);
+        await ward.DoAsync(TableOf(Topic));
         if (command == "table resume")
             await ward.DoAsync($"table pause {Topic}");
         return command switch
         {
-            "table alter" => Shown($"{command} {Topic} --owner {CommandAclTests.Caller}", describe, "owner"),
+            "table alter" => Shown($"{command} {Topic} --owner {CommandAclTests.Caller}", describe, "alter by"),
+            "table alter --owner USER" => Shown($"table alter {Topic} --owner {Other}", describe, Other),
+            "table retry" => Printed($"{command} {Topic} --wait 0", "requested a retry"),
             "table pause" => Shown($"{command} {Topic}", describe, "paused"),
             "table resume" => Gone($"{command} {Topic}", describe, "paused"),
             "table delete" => Gone($"{command} {Topic}", "table list", Topic),
             _ => throw Unknown(command),
         };
+    }
+
+    private string TableOf(string topic) =>
+        $"table create {topic} --to {ward.PathOf(topic)} --key-format bytes --value-format bytes --wait 0";
+
+    // It creates the topics of all.
+    private async Task CreateFirstTableAsync()
+    {
+        if ((await ward.Admin.Topics.ListAsync(Cancellation)).Any(static each => each.Name == "_moldau_tables"))
+            return;
+        await ward.DoAsync($"topic create {Other}");
+        await ward.Ward.SettleAsync();
+        await ward.DoAsync(TableOf(Other));
     }
 
     private async Task<CommandRun> OfUsersAsync(string command)

@@ -67,6 +67,9 @@ public sealed class GuardedWard : IAsyncLifetime
     /// <summary>Returns the address at which users log in at a broker.</summary>
     internal string AddressOf(int broker) => $"127.0.0.1:{ports[broker]}";
 
+    /// <summary>Returns the options with which a user logs in at the registry.</summary>
+    internal string[] RegistryLoginOf(string user) => ["--registry", Registry, "-X", $"basic.auth.user.info={user}:{Password}"];
+
     internal string PathOf(string file) => Path.Combine(folder, file);
 
     /// <summary>Returns a new user with some ACLs, each an operation and a resource as for <c>moldau acl add</c>.</summary>
@@ -95,7 +98,7 @@ public sealed class GuardedWard : IAsyncLifetime
     internal async Task<Finished> RunAsync(string user, string command, string? input = null)
     {
         string[] login = command.StartsWith("schema ", StringComparison.Ordinal)
-            ? ["--registry", Registry, "-X", $"basic.auth.user.info={user}:{Password}"]
+            ? RegistryLoginOf(user)
             :
             [
                 .. command.Contains("--bootstrap", StringComparison.Ordinal) ? Array.Empty<string>() : ["--bootstrap", AddressOf(1)],

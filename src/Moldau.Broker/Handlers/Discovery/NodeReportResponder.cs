@@ -1,5 +1,4 @@
 using Moldau.Broker.Controllers;
-using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Insight;
 using Moldau.Protocol;
@@ -15,14 +14,14 @@ namespace Moldau.Broker.Handlers;
 /// cluster, or without Alter for an order; INVALID_REQUEST if the order is malformed or unknown; BROKER_NOT_AVAILABLE if the node stops.
 /// </remarks>
 /// <param name="clusterId">The cluster id.</param>
-/// <param name="metadata">The published metadata.</param>
 /// <param name="report">Creates the report of this node.</param>
+/// <param name="survey">Creates the part of it that depends on the topics that the reader may describe.</param>
 /// <param name="orders">Carries out orders.</param>
 /// <param name="scheduler">Creates reports away from the socket threads.</param>
 internal sealed class NodeReportResponder(
     string clusterId,
-    MetadataCache metadata,
     Func<InsightParts, NodeReport> report,
+    Func<Access, SurveyReport> survey,
     IIntegrityOrders orders,
     IScheduler scheduler
 )
@@ -48,12 +47,14 @@ internal sealed class NodeReportResponder(
         }
 
         response.ClusterId = clusterId;
-        var reader = new ReportAccess(context.Access, metadata.Image);
+        Access reader = context.Access;
         IReadOnlyList<UnreachedBroker>? unreached =
             parts.HasFlag(InsightParts.Peers) && Peers is not null ? await Peers.FindUnreachedAsync() : null;
         await scheduler.RunBlockingOn(ReportThreads, () =>
-            InsightTag.Answer(response, reader.Filter(report(parts) with { Unreached = unreached }))
-        );
+        {
+            SurveyReport? surveyed = parts.HasFlag(InsightParts.Survey) ? survey(reader) : null;
+            InsightTag.Answer(response, new ReportAccess(reader).Filter(report(parts) with { Unreached = unreached, Survey = surveyed }));
+        });
     }
 
     private async Task<(ErrorCode, string?)> ObeyAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)

@@ -1,6 +1,5 @@
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Insight;
-using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Security;
 
@@ -8,9 +7,9 @@ namespace Moldau.Broker.Handlers;
 
 /// <summary>
 /// Hides the values of configs and quotas in a <see cref="NodeReport"/> that Kafka's APIs would refuse its reader. Those of a topic or a
-/// group need DescribeConfigs on it, and all others DescribeConfigs on the cluster. Also counts the topics that are hidden from the reader.
+/// group need DescribeConfigs on it, and all others DescribeConfigs on the cluster.
 /// </summary>
-internal sealed class ReportAccess(Access reader, MetadataImage image)
+internal sealed class ReportAccess(Access reader)
 {
     private const string HiddenOfCluster = "[hidden without DescribeConfigs on the cluster]",
         HiddenOfGroup = "[hidden without DescribeConfigs on the group]",
@@ -44,13 +43,10 @@ internal sealed class ReportAccess(Access reader, MetadataImage image)
                             HidesCopyQuota = true,
                         }
                         : report.Tier,
-                Survey = report.Survey is { } survey ? survey with { HiddenTopics = image.Topics.All.Count(IsHidden) } : null,
                 Outlook = report.Outlook is { } outlook ? Filter(outlook) : null,
             };
 
     private bool SeesTopic(string topic) => quiet.Allows(AclOperation.DescribeConfigs, ResourceType.Topic, topic);
-
-    private bool IsHidden(TopicImage topic) => quiet.Check(ApiKey.Metadata, ResourceType.Topic, topic.Name) != ErrorCode.None;
 
     private bool SeesGroup(string group) => quiet.Allows(AclOperation.DescribeConfigs, ResourceType.Group, group);
 
@@ -58,10 +54,8 @@ internal sealed class ReportAccess(Access reader, MetadataImage image)
     {
         if (Array.Find([EventCatalog.BrokerChanged, EventCatalog.QuotaChanged], each.Is) is { } kind && !SeesCluster)
             return Hide(each, kind, HiddenOfCluster, EventField.Change);
-        if (each.Is(EventCatalog.ClientThrottled) && !SeesCluster)
-            return Hide(each, EventCatalog.ClientThrottled, HiddenOfCluster, EventField.Limit);
-        if (each.Is(EventCatalog.BalanceStarted) && !SeesCluster)
-            return Hide(each, EventCatalog.BalanceStarted, HiddenOfCluster, EventField.Limit);
+        if (Array.Find([EventCatalog.ClientThrottled, EventCatalog.BalanceStarted], each.Is) is { } limited && !SeesCluster)
+            return Hide(each, limited, HiddenOfCluster, EventField.Limit);
         if (each.Is(EventCatalog.GroupChanged) && !SeesGroup(each.Subject))
             return Hide(each, EventCatalog.GroupChanged, HiddenOfGroup, EventField.Change);
         if (each.Is(EventCatalog.TopicChanged) && !ChangeEvents.IsOfPartitions(each) && !SeesTopic(each.Subject))

@@ -1,5 +1,6 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Handlers;
+using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Metadata.Configuration;
@@ -75,7 +76,16 @@ internal sealed class TopicsPart(
             node.Metadata,
             clusterId,
             () => quorum.Raft,
-            new NodeReportResponder(clusterId, node.Metadata, reporter.Report, integrity, node.Scheduler) { Peers = node.Peers }
+            new NodeReportResponder(
+                clusterId,
+                reporter.Report,
+                new PartitionSurvey(node, storage.Partitions).Report,
+                integrity,
+                node.Scheduler
+            )
+            {
+                Peers = node.Peers,
+            }
         )
         {
             Points = backup?.Backup.Member is { } member ? new RestorePointResponder(clusterId, member, node.Scheduler) : null,

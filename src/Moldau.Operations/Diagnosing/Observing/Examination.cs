@@ -151,7 +151,8 @@ internal static class Examination
         ClusterView view = probe.Status.View;
         if (view.Hidden is { } hidden)
         {
-            probe.Skip("some topics, and the balance of the brokers", hidden.Message);
+            string topics = view.HiddenTopics is { } count ? Numbers.Of(count, "topic") : "some topics";
+            probe.Skip($"{topics}, and the balance of the brokers", hidden.Message);
             return null;
         }
 

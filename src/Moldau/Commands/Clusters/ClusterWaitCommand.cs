@@ -7,7 +7,6 @@ using Moldau.Operations.Formats;
 using Moldau.Operations.Health;
 using Moldau.Output;
 using Moldau.Protocol;
-using Moldau.Security;
 
 namespace Moldau.Commands.Clusters;
 
@@ -95,7 +94,7 @@ internal static class ClusterWaitCommand
         {
             return await obstacles;
         }
-        catch (KafkaException failure) when (!AccessErrors.IsRefusal(failure.Code))
+        catch (KafkaException failure)
         {
             return [FailureText.Of(failure)];
         }

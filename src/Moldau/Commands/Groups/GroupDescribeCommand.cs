@@ -36,8 +36,8 @@ internal static class GroupDescribeCommand
             return GroupCommand.ReportMissing(name);
         Write(session, group, partitions);
         if (hidesTopics)
-            Terminal.Error(GroupPositions.ExplainHidden(name));
-        return hidesTopics ? ExitCode.Failure : ExitCode.Success;
+            Terminal.Warning(GroupPositions.ExplainHidden(name));
+        return ExitCode.Success;
     }
 
     private static void Write(Session session, GroupDescription group, Listing partitions)

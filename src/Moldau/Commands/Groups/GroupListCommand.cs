@@ -72,12 +72,19 @@ internal static class GroupListCommand
                 $"the lag of group '{each.Group}' lacks partitions of '{each.Topic}' whose committed offset lies beyond their end"
             );
         foreach ((string group, ErrorCode error) in refused.OrderBy(static each => each.Key, StringComparer.Ordinal))
-            Terminal.Error(
+        {
+            Action<string> tell = Fails(error) ? Terminal.Error : Terminal.Warning;
+            tell(
                 error == ErrorCode.GroupAuthorizationFailed
                     ? $"the lag of group '{group}' is missing: you need the permission to describe the group"
                     : GroupPositions.ExplainHidden(group)
             );
-        return refused.IsEmpty ? ExitCode.Success : ExitCode.Failure;
+        }
+
+        return refused.Values.Any(Fails) ? ExitCode.Failure : ExitCode.Success;
+
+        // The rows of the other topics are right, but their sum would not be.
+        bool Fails(ErrorCode error) => !isByTopic || error == ErrorCode.GroupAuthorizationFailed;
     }
 
     private static Listing ByGroups(IReadOnlyList<GroupListing> groups, List<GroupLag>? lags)

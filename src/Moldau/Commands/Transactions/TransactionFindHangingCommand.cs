@@ -56,7 +56,7 @@ internal static class TransactionFindHangingCommand
         );
         IReadOnlyList<OpenTransaction> hanging = await session.Admin.Transactions.FindHangingAsync(searched, idle, session.Cancellation);
         if (hanging.Count > 0)
-            await Visibility.RequireTransactionsAsync(session);
+            await Visibility.RequireTransactionsAsync(session, Terminal.Warning);
         foreach ((TopicPartition partition, ActiveProducer producer) in hanging)
         {
             listing.Add(
@@ -79,7 +79,7 @@ internal static class TransactionFindHangingCommand
 
     private static async Task<List<TopicPartition>> AllAsync(Session session)
     {
-        await Visibility.RequireTopicsAsync(session);
+        await Visibility.RequireTopicsAsync(session, Terminal.Warning);
         List<TopicPartition> all = [];
         foreach (TopicMetadata topic in await session.Admin.Topics.ListAsync(session.Cancellation))
             all.AddRange(topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number)));
