@@ -94,7 +94,7 @@ public sealed record NodeReport
     /// <summary>Gets or sets the brokers that the node cannot reach; null if they were not asked for, or its release reports none.</summary>
     public IReadOnlyList<UnreachedBroker>? Unreached { get; set; }
 
-    /// <summary>Gets or sets the facts about all partitions; null if they were not asked for, or the release of the node reports none.</summary>
+    /// <summary>Gets or sets the facts about all partitions; null if they were not asked for, or its release reports none.</summary>
     public SurveyReport? Survey { get; set; }
 
     /// <summary>Gets or sets the delays, which every report has; null if the node does not take part in demotion.</summary>

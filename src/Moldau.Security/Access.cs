@@ -42,7 +42,7 @@ public sealed record Access(Principal Principal, string Host, IAuthorizer Author
     /// <summary>Gets whether the decisions are left out of the audit log, because they only select what the caller sees.</summary>
     public bool IsQuiet { get; init; }
 
-    /// <summary>Gets a further field for the audit log, where the resource alone does not tell what the caller does; null for none.</summary>
+    /// <summary>Gets a further field for the audit log, where the resource does not tell what the caller does; null for none.</summary>
     public (string Field, string Value)? AuditDetail { get; init; }
 
     /// <summary>Gets whether an authorizer has to be asked. Most nodes have none, and must not pay for one.</summary>

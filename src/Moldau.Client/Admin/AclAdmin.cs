@@ -229,7 +229,7 @@ public sealed class AclAdmin
         return response;
     }
 
-    /// <summary>Has a broker of Moldau record in its audit log whether the client's own user may do what it has asked of a service.</summary>
+    /// <summary>Has a broker of Moldau record in its audit log whether the user may do what it has asked of a service.</summary>
     /// <param name="operation">The operation that the request needs.</param>
     /// <param name="topics">The topics on which it needs it; none for the cluster.</param>
     /// <param name="what">The request to the service.</param>

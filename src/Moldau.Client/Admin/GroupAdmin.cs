@@ -159,7 +159,7 @@ public sealed class GroupAdmin
         CancellationToken cancellation = default
     ) => offsets.FetchAsync(group, partitions, cancellation);
 
-    /// <summary>Returns all committed offsets of a group, and calls an action if a broker of Moldau has left out topics for lack of an ACL.</summary>
+    /// <summary>Returns all offsets of a group, and calls an action if a broker of Moldau leaves out topics for lack of an ACL.</summary>
     internal Task<IReadOnlyList<CommittedOffset>> AllOffsetsAsync(string group, Action hidesTopics, CancellationToken cancellation) =>
         offsets.FetchAsync(group, null, cancellation, hidesTopics: hidesTopics);
 

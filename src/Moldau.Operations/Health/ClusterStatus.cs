@@ -64,7 +64,7 @@ internal sealed record ClusterStatus(
     /// <summary>Gets why there is no <see cref="Quorum"/>.</summary>
     public KafkaException? QuorumFailure { get; init; }
 
-    /// <summary>Gets whether there is no problem, but may be one in a topic that is hidden from the user and that no broker has judged.</summary>
+    /// <summary>Gets whether no problem is known, but topics are hidden from the user that no broker has judged.</summary>
     public bool IsInconclusive => Problems.Count == 0 && View is { Hidden: not null, Reports.Count: 0 };
 
     /// <summary>Returns the sentence about a topic that is missing in <see cref="MinIsr"/>.</summary>

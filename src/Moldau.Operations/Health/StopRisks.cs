@@ -32,7 +32,8 @@ internal static class StopRisks
         group need by need.Lagging into same
         orderby same.Key
         select same.Key is { } lagging
-            ? $"{Shortage(same.Sum(static each => each.Partitions), same.First().Example)}, because the demoted broker {lagging} does not keep up"
+            ? Shortage(same.Sum(static each => each.Partitions), same.First().Example)
+                + $", because the demoted broker {lagging} does not keep up"
             : Shortage(same.Max(static each => each.Partitions), same.First().Example);
 
     // For brokers of Apache Kafka and of earlier releases. Nobody tells whether a demoted replica keeps up, so none counts.

@@ -52,7 +52,8 @@ public static class OwnTags
     public static class Metadata
     {
         /// <summary>
-        /// An operation, and in UTF-8 the request to a service that needs it on the topics. The broker decides for its audit log (docs/adr/0015).
+        /// An operation, and in UTF-8 the request to a service that needs it on the topics.
+        /// The broker decides for its audit log (docs/adr/0015).
         /// </summary>
         public static readonly OwnField Audit = new(0x4D60);
     }
@@ -60,7 +61,7 @@ public static class OwnTags
     /// <summary>The fields of OffsetFetch and DescribeShareGroupOffsets.</summary>
     public static class Offsets
     {
-        /// <summary>Without data: in the request the question whether topics are left out for lack of an ACL, in the response a yes.</summary>
+        /// <summary>Without data. A request asks whether topics are left out for lack of an ACL; a response says that they are.</summary>
         public static readonly OwnField HiddenTopics = new(0x4D60);
     }
 

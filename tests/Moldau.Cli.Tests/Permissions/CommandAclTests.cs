@@ -7,8 +7,8 @@ using Moldau.Processes;
 namespace Moldau.Cli.Tests.Permissions;
 
 /// <summary>
-/// Runs each command in the table of permissions.md as a super user, with exactly its ACLs, and without each of them. Not beside other tests,
-/// because the commands write to the console of this process.
+/// Runs each command in the table of permissions.md as a super user, with exactly its ACLs, and without each of them. Not beside other
+/// tests, because the commands write to the console of this process.
 /// </summary>
 [Trait("category", "full")]
 [CollectionDefinition(nameof(CommandAclTests), DisableParallelization = true), Collection(nameof(CommandAclTests))]
@@ -163,7 +163,8 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
         string achieved = await prepared.Observe(run);
         Assert.True(
             run.ExitCode == prepared.ExitCode && achieved.Contains(prepared.Expected, StringComparison.Ordinal),
-            $"'{prepared.Command}' as {user}{(missing is null ? "" : $" without {missing}")} exits with {run.ExitCode}:\n{run.Output}{run.Errors}\nExpected '{prepared.Expected}' in: {achieved}"
+            $"'{prepared.Command}' as {user}{(missing is null ? "" : $" without {missing}")} exits with {run.ExitCode}:\n"
+                + $"{run.Output}{run.Errors}\nExpected '{prepared.Expected}' in: {achieved}"
         );
     }
 

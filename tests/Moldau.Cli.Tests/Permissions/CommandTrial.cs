@@ -248,7 +248,7 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
                 $"{command} --idle 0",
                 run =>
                     Task.FromResult(
-                        $"[{string.Join(' ', run.Lines.Select(static line => line.Split('\t')).Where(line => line[0] == Topic).Select(static line => line[1]))}]"
+                        $"[{string.Join(' ', Regex.Matches(run.Output, $@"(?<=^{Topic}\t)\d+", RegexOptions.Multiline))}]"
                     ),
                 "[1]"
             ),
@@ -304,7 +304,8 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
                     async _ =>
                     {
                         string configs = await ReadAsync("config describe broker --name 4");
-                        return $"{(await PartitionsAsync())[0].Replicas.Contains(4)} {configs.Contains("cordoned.log.dirs")} {configs.Contains("throttled")}";
+                        bool stays = (await PartitionsAsync())[0].Replicas.Contains(4);
+                        return $"{stays} {configs.Contains("cordoned.log.dirs")} {configs.Contains("throttled")}";
                     },
                     $"False {isAbove} False"
                 );
@@ -489,7 +490,7 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
     private async Task<string> OffsetAsync(string topic, OffsetSpec spec) =>
         (await ward.Admin.Topics.DescribeAsync([topic], Cancellation))[0].Error != ErrorCode.None
             ? "no topic"
-            : $"offset {(await ward.Admin.Partitions.ListOffsetsAsync([new TopicPartition(topic, 0)], spec, cancellation: Cancellation))[0].Offset}";
+            : $"offset {(await ward.Admin.Partitions.ListOffsetsAsync([new(topic, 0)], spec, cancellation: Cancellation))[0].Offset}";
 
     private bool IsSaved(BrokerNode node) => node.Part<BackupPart>().Backup.State.Metadata?.Topics.Any(each => each.Name == Topic) == true;
 

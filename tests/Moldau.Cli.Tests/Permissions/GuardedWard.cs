@@ -20,7 +20,8 @@ public sealed class GuardedWard : IAsyncLifetime
 
     private const int Users = 1000,
         Spare = 4;
-    private const string Password = "secret";
+    private const string Password = "secret",
+        Module = "org.apache.kafka.common.security.plain.PlainLoginModule";
 
     private readonly int[] ports = [.. Enumerable.Range(0, Spare + 1).Select(static _ => FreePorts.NextPair())];
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-acls-").FullName;
@@ -107,7 +108,7 @@ public sealed class GuardedWard : IAsyncLifetime
                 "-X",
                 "sasl.mechanism=PLAIN",
                 "-X",
-                $"sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=\"{user}\" password=\"{Password}\";",
+                $"sasl.jaas.config={Module} required username=\"{user}\" password=\"{Password}\";",
             ];
         string[] arguments = [.. command.Split(' '), .. login];
         if (input is not null)
@@ -194,12 +195,13 @@ public sealed class GuardedWard : IAsyncLifetime
     private string[] SettingsOf(Ward ward, int id) =>
         [
             $"process.roles={(id <= 2 ? "broker,controller" : "broker")}",
-            $"listeners=USERS://{AddressOf(id)},PLAINTEXT://{ward.AddressOf(id)}{(id <= 2 ? $",CONTROLLER://{(id == 1 ? ward.Controller : SecondController)}" : "")}",
+            $"listeners=USERS://{AddressOf(id)},PLAINTEXT://{ward.AddressOf(id)}"
+                + (id <= 2 ? $",CONTROLLER://{(id == 1 ? ward.Controller : SecondController)}" : ""),
             .. id == 2 ? [$"controller.quorum.bootstrap.servers={ward.Controller}"] : Array.Empty<string>(),
             "listener.security.protocol.map=USERS:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
             "inter.broker.listener.name=PLAINTEXT",
             "listener.name.users.sasl.enabled.mechanisms=PLAIN",
-            "listener.name.users.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
+            $"listener.name.users.plain.sasl.jaas.config={Module} required "
                 + string.Join(
                     ' ',
                     Enumerable

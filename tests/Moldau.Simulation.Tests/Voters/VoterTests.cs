@@ -6,7 +6,7 @@ using Moldau.Simulation.Tests.Nodes;
 
 namespace Moldau.Simulation.Tests.Voters;
 
-/// <summary>Tests the guards of the controller against an operator. <c>MOLDAU_SEEDS</c> or <c>MOLDAU_MINUTES</c> sets the number of seeds.</summary>
+/// <summary>Tests the controller against an operator. <c>MOLDAU_SEEDS</c> or <c>MOLDAU_MINUTES</c> sets the number of seeds.</summary>
 public sealed class VoterTests
 {
     [Fact]

@@ -143,8 +143,8 @@ internal static class ClusterVotersCommand
     }
 
     /// <summary>
-    /// Throws if the quorum would lose its leader without a voter. For the controllers of Apache Kafka and of earlier releases, which do not
-    /// check that.
+    /// Throws if the quorum would lose its leader without a voter. For the controllers of Apache Kafka and of earlier releases, which
+    /// do not check that.
     /// </summary>
     /// <exception cref="KafkaException">Too many of the other voters do not follow the leader.</exception>
     internal static void ThrowIfWithoutMajority(QuorumDescription quorum, int node)
