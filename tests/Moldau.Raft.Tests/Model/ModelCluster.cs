@@ -186,8 +186,7 @@ internal sealed class ModelCluster
             case < 85 when mayAppend && replica.Core.IsLeader:
                 replica.Append(NowMs, 1 + random.Next(3));
                 break;
-            // A change of the voters takes several round trips, which a long pause ends.
-            case 86 when !isCalm && (Replicas.Length == 3 || random.Next(3) == 0):
+            case 86 when !isCalm:
                 Advance(random.Next(3000));
                 break;
             case 87 when !isCalm && random.Next(4) == 0:
@@ -231,6 +230,11 @@ internal sealed class ModelCluster
             : new RaftRemoveVoterRequest(Script.Key(id));
         leader.Core.Receive(NowMs, ++lastToken, change);
         leader.Run();
+        // Under faults the leader confirms few changes, and safety is at stake only once it has proposed one.
+        isCalm = random.Next(2) == 0;
+        for (int i = 0; isCalm && i < 300 && !leader.HasProposal; i++)
+            Step();
+        isCalm = false;
     }
 
     private void Deliver()

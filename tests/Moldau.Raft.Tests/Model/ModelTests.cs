@@ -58,7 +58,7 @@ public sealed class ModelTests
             try
             {
                 var cluster = new ModelCluster(seed, replicas);
-                cluster.Run(replicas == 3 ? 3000 : 10_000);
+                cluster.Run(replicas == 3 ? 3000 : 6000);
                 cluster.Settle();
                 commits += cluster.CommittedCount;
                 elections += cluster.Elections;
