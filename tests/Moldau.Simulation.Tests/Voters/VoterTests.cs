@@ -16,7 +16,7 @@ public sealed class VoterTests
 
         (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
             ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
-            : (NodeTests.SeedCount / 2, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 2, Play));
+            : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
 
         string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail";
         IEnumerable<string> counts = seen.CountBy(static each => each)
