@@ -94,6 +94,9 @@ internal sealed class VoterScenario
 
         (string what, IRequest request, bool isRight) = Choose(before);
         ErrorCode error = await SendAsync(request);
+        // The leader may first have to notice that the previous fault has broken a connection.
+        if (isRight && failed.Length == 0 && error != ErrorCode.None)
+            error = await SendAsync(request);
         if (HidesFaults)
             Array.ForEach(failed, Fail);
         world.Driver.Note($"{what} without {string.Join(',', failed)}: {error}");
