@@ -37,7 +37,7 @@ internal sealed class TableTopics(KafkaClient client)
             if (result.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
                 throw new KafkaException(
                     result.Error,
-                    $"cannot create the topic {result.Name}, which is missing or may not be read: {result.Message ?? result.Error.KafkaName()}"
+                    $"cannot create the topic {result.Name}, which is missing or needs Read on it: {result.Message ?? result.Error.KafkaName()}"
                 );
         }
     }
