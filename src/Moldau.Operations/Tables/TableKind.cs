@@ -4,6 +4,7 @@ using Moldau.Declarative;
 using Moldau.Declarative.Kinds;
 using Moldau.Declarative.Planning;
 using Moldau.Declarative.Yaml;
+using Moldau.Protocol;
 using Moldau.Schemas;
 using Moldau.Tables;
 using Moldau.Tables.Definitions;
@@ -175,9 +176,13 @@ internal sealed class TableKind : ResourceKind
         {
             if (
                 !planner.Creates("topic", table.Topic)
-                && (await planner.Admin.Topics.DescribeAsync([table.Topic], planner.Cancellation))[0].Partitions.Count == 0
+                && (await planner.Admin.Topics.DescribeAsync([table.Topic], planner.Cancellation))[0] is { Partitions.Count: 0 } topic
             )
-                throw place.Error($"the topic '{table.Topic}' does not exist, and is not declared");
+                throw place.Error(
+                    topic.Error == ErrorCode.TopicAuthorizationFailed
+                        ? $"a table of the topic '{table.Topic}' needs read on it"
+                        : $"the topic '{table.Topic}' does not exist, and is not declared"
+                );
             try
             {
                 await admin.CheckAsync(table, planner.Cancellation);

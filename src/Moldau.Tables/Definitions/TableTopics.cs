@@ -37,7 +37,8 @@ internal sealed class TableTopics(KafkaClient client)
             if (result.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
                 throw new KafkaException(
                     result.Error,
-                    $"cannot create the topic {result.Name}, which is missing or needs Read on it: {result.Message ?? result.Error.KafkaName()}"
+                    $"cannot create the topic {result.Name}, which is missing or needs Read on it: "
+                        + (result.Message ?? result.Error.KafkaName())
                 );
         }
     }

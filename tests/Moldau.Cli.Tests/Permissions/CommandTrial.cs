@@ -246,10 +246,7 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
             "transaction terminate ID" => Gone($"transaction terminate {Other}", $"transaction describe {Other}", "Ongoing"),
             "transaction find-hanging" => new(
                 $"{command} --idle 0",
-                run =>
-                    Task.FromResult(
-                        $"[{string.Join(' ', Regex.Matches(run.Output, $@"(?<=^{Topic}\t)\d+", RegexOptions.Multiline))}]"
-                    ),
+                run => Task.FromResult($"[{string.Join(' ', Regex.Matches(run.Output, $@"(?<=^{Topic}\t)\d+", RegexOptions.Multiline))}]"),
                 "[1]"
             ),
             "transaction abort TOPIC" => Gone(
