@@ -69,7 +69,8 @@ public sealed class NodeApiTests
                 AllocateProducerIdsResponse first = await controller.Node.AskAsync(request, 0),
                     second = await controller.Node.AskAsync(request, 0);
                 Assert.Equal((0, 0, 1000), (first.ErrorCode, second.ErrorCode, first.ProducerIdLen));
-                Assert.Equal(first.ProducerIdStart + first.ProducerIdLen, second.ProducerIdStart);
+                // The broker of the node may get a block in between.
+                Assert.InRange(second.ProducerIdStart, first.ProducerIdStart + 1000, first.ProducerIdStart + 2000);
             }
         );
 
