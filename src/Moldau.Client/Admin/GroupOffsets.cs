@@ -39,13 +39,13 @@ internal sealed class GroupOffsets(AdminRequests requests)
             {
                 OffsetFetchRequest request = FetchRequest(group, partitions, version, requireStable, topicIds);
                 if (hidesTopics is not null && version >= FirstFetchOfGroups)
-                    request.UnknownTags = [OwnTags.Offsets.HiddenTopics.With([])];
+                    request.UnknownTags = [OwnTags.OffsetFetch.HiddenTopics.With([])];
                 return request;
             },
             FetchError,
             cancellation
         );
-        if (OwnTags.Offsets.HiddenTopics.In(response.UnknownTags) is not null)
+        if (OwnTags.OffsetFetch.HiddenTopics.In(response.UnknownTags) is not null)
             hidesTopics?.Invoke();
         List<CommittedOffset> found = [];
         foreach (OffsetFetchResponse.OffsetFetchResponseTopic topic in response.Topics)

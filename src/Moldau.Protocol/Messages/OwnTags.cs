@@ -59,7 +59,7 @@ public static class OwnTags
     }
 
     /// <summary>The fields of OffsetFetch and DescribeShareGroupOffsets.</summary>
-    public static class Offsets
+    public static class OffsetFetch
     {
         /// <summary>Without data. A request asks whether topics are left out for lack of an ACL; a response says that they are.</summary>
         public static readonly OwnField HiddenTopics = new(0x4D60);

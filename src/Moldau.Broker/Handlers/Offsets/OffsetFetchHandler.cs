@@ -139,8 +139,8 @@ internal sealed class OffsetFetchHandler(
         {
             if (context.Check(ResourceType.Topic, topic.Name) != ErrorCode.None)
             {
-                if (OwnTags.Offsets.HiddenTopics.In(context.Request.UnknownTags) is not null)
-                    context.Response.UnknownTags = [OwnTags.Offsets.HiddenTopics.With([])];
+                if (OwnTags.OffsetFetch.HiddenTopics.In(context.Request.UnknownTags) is not null)
+                    context.Response.UnknownTags = [OwnTags.OffsetFetch.HiddenTopics.With([])];
                 continue;
             }
 

@@ -92,8 +92,8 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetEditor offsets
     {
         if (context.Check(ResourceType.Topic, topic) == ErrorCode.None)
             return false;
-        if (OwnTags.Offsets.HiddenTopics.In(context.Request.UnknownTags) is not null)
-            context.Response.UnknownTags = [OwnTags.Offsets.HiddenTopics.With([])];
+        if (OwnTags.OffsetFetch.HiddenTopics.In(context.Request.UnknownTags) is not null)
+            context.Response.UnknownTags = [OwnTags.OffsetFetch.HiddenTopics.With([])];
         return true;
     }
 
