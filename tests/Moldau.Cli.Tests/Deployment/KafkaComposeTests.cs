@@ -7,6 +7,9 @@ namespace Moldau.Cli.Tests.Deployment;
 /// <summary>Runs the environments of compose files for Kafka's images as processes, with free ports and a folder for each volume.</summary>
 public sealed class KafkaComposeTests(MoldauCli cli)
 {
+    private const string Plain = "org.apache.kafka.common.security.plain.PlainLoginModule required",
+        Scram = "org.apache.kafka.common.security.scram.ScramLoginModule required";
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -68,31 +71,58 @@ public sealed class KafkaComposeTests(MoldauCli cli)
     [Fact]
     public async Task Three_nodes_with_Bitnamis_variables_admit_its_users_and_nobody_else()
     {
-        string folder = cli.PathOf(MoldauCli.NewName("sasl"));
-        NodeSetup[] setups = [.. Enumerable.Range(0, 3).Select(id => new NodeSetup(Path.Join(folder, $"{id}"), FreePorts.NextPair()))];
-        string voters = string.Join(',', setups.Select(static (each, id) => $"{id}@127.0.0.1:{each.Port + 1}"));
-        NodeProcess[] nodes = [.. setups.Select((setup, id) => new NodeProcess(WithSasl(id, setup, voters), setup))];
+        NodeSetup[] setups = ThreeNodes();
+        await UseClusterAsync(setups, id => WithSasl(id, setups), ["first"]);
+    }
+
+    [Fact]
+    [Trait("category", "long")]
+    public async Task Three_nodes_with_Bitnamis_variables_and_SASL_continue_the_directories_of_Apache_Kafka()
+    {
+        KafkaPeer kafka = KafkaPeer.Require();
+        NodeSetup[] setups = ThreeNodes();
+        string[] users =
+        [
+            "--add-scram=SCRAM-SHA-256=[name=ann,password=one]",
+            "--add-scram=SCRAM-SHA-512=[name=bob,password=two]",
+            "--add-scram=SCRAM-SHA-512=[name=broker,password=three]",
+        ];
+        foreach ((int id, NodeSetup setup) in setups.Index())
+        {
+            Directory.CreateDirectory(setup.Folder);
+            await File.WriteAllLinesAsync(setup.PropertiesFile, PropertiesOf(WithSasl(id, setups)), Cancellation);
+            string[] format = ["storage", "format", "-t", NodeSetup.ClusterId, "-c", setup.PropertiesFile, .. users];
+            (await kafka.RunToolAsync(format, token: Cancellation)).Succeeded();
+        }
+
+        await UseClusterAsync(setups, _ => kafka, ["first"]);
+        await UseClusterAsync(setups, id => WithSasl(id, setups), ["first", "second"]);
+    }
+
+    // Writes the last record, and reads all.
+    private static async Task UseClusterAsync(NodeSetup[] setups, Func<int, NodeProgram> programOf, string[] records)
+    {
+        NodeProcess[] nodes = [.. setups.Select((setup, id) => new NodeProcess(programOf(id), setup))];
+        string[] Login(string mechanism, string user, string password) =>
+            [
+                .. (string[])["--bootstrap", setups[0].Bootstrap, "--timeout=30", "-X", "security.protocol=SASL_PLAINTEXT"],
+                .. (string[])["-X", $"sasl.mechanism={mechanism}", "-X"],
+                $"sasl.jaas.config={(mechanism == "PLAIN" ? Plain : Scram)} username=\"{user}\" password=\"{password}\";",
+            ];
         try
         {
             Array.ForEach(nodes, static node => node.Start());
-            string[] Login(string mechanism, string user, string password) =>
-                [
-                    .. (string[])["--bootstrap", setups[0].Bootstrap, "-X", "security.protocol=SASL_PLAINTEXT"],
-                    .. (string[])["-X", $"sasl.mechanism={mechanism}", "-X"],
-                    $"sasl.jaas.config=org.apache.kafka.common.security.{(mechanism == "PLAIN" ? "plain.Plain" : "scram.Scram")}LoginModule "
-                        + $"required username=\"{user}\" password=\"{password}\";",
-                ];
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
             deadline.CancelAfter(Processes.Limits.NodeStart);
             var pace = new PollPace(TimeSpan.FromMilliseconds(200));
-            while ((await RunAsync(null, ["topic", "create", "orders", .. Login("PLAIN", "ann", "one")])).ExitCode != 0)
+            while ((await RunAsync(null, ["cluster", "wait", "--brokers=3", "--limit=20", .. Login("PLAIN", "ann", "one")])).ExitCode != 0)
             {
                 Assert.All(nodes, static node => Assert.True(node.IsRunning, node.Log));
                 await pace.PauseAsync(deadline.Token);
             }
 
-            (await RunAsync("paid", ["produce", "orders", .. Login("SCRAM-SHA-256", "ann", "one")])).Succeeded();
-            Assert.Equal(["paid"], await ReadAsync(["orders", .. Login("SCRAM-SHA-512", "bob", "two")]));
+            (await RunAsync(records[^1], ["produce", "orders", .. Login("SCRAM-SHA-256", "ann", "one")])).Succeeded();
+            Assert.Equal(records, await ReadAsync(["orders", .. Login("SCRAM-SHA-512", "bob", "two")]));
             Assert.NotEqual(0, (await RunAsync(null, ["topic", "list", .. Login("PLAIN", "user", "bitnami")])).ExitCode);
         }
         finally
@@ -102,16 +132,34 @@ public sealed class KafkaComposeTests(MoldauCli cli)
         }
     }
 
-    private static Image WithSasl(int id, NodeSetup setup, string voters) =>
+    // What Bitnami's entry point writes for Apache Kafka.
+    private static string[] PropertiesOf(Image image) =>
+        [
+            .. from variable in image.Variables.Select(NodeConfiguration.ParseSet)
+            where variable.Key.StartsWith("KAFKA_CFG_", StringComparison.Ordinal)
+            select $"{variable.Key["KAFKA_CFG_".Length..].ToLowerInvariant().Replace('_', '.')}={variable.Value}",
+            "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+            $"listener.name.client.plain.sasl.jaas.config={Plain} user_ann=\"one\" user_bob=\"two\";",
+            $"listener.name.client.scram-sha-256.sasl.jaas.config={Scram};",
+            $"listener.name.client.scram-sha-512.sasl.jaas.config={Scram} username=\"broker\" password=\"three\";",
+            "listener.name.controller.sasl.enabled.mechanisms=PLAIN",
+            $"listener.name.controller.plain.sasl.jaas.config={Plain} "
+                + "username=\"controller_user\" password=\"four\" user_controller_user=\"four\";",
+        ];
+
+    private static string VotersOf(NodeSetup[] setups) =>
+        string.Join(',', setups.Select(static (each, id) => $"{id}@127.0.0.1:{each.Port + 1}"));
+
+    private static Image WithSasl(int id, NodeSetup[] setups) =>
         new(
             "bitnami/kafka",
             [
                 $"KAFKA_CFG_NODE_ID={id}",
                 "KAFKA_CFG_PROCESS_ROLES=controller,broker",
-                $"KAFKA_CFG_CONTROLLER_QUORUM_VOTERS={voters}",
-                "KAFKA_KRAFT_CLUSTER_ID=abcdefghijklmnopqrstuv",
-                $"KAFKA_CFG_LOG_DIRS={setup.DataFolder}",
-                $"KAFKA_CFG_LISTENERS=CLIENT://{setup.Bootstrap},CONTROLLER://127.0.0.1:{setup.Port + 1}",
+                $"KAFKA_CFG_CONTROLLER_QUORUM_VOTERS={VotersOf(setups)}",
+                $"KAFKA_KRAFT_CLUSTER_ID={NodeSetup.ClusterId}",
+                $"KAFKA_CFG_LOG_DIRS={setups[id].DataFolder}",
+                $"KAFKA_CFG_LISTENERS=CLIENT://{setups[id].Bootstrap},CONTROLLER://127.0.0.1:{setups[id].Port + 1}",
                 "KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
                 "KAFKA_CFG_CONTROLLER_LISTENER_NAMES=CONTROLLER",
                 "KAFKA_CFG_INTER_BROKER_LISTENER_NAME=CLIENT",
@@ -133,9 +181,14 @@ public sealed class KafkaComposeTests(MoldauCli cli)
     private static Task<Finished> RunAsync(string? input, params string[] arguments) =>
         ChildProcess.RunAsync(MoldauCli.Executable, arguments, input, timeout: TimeSpan.FromMinutes(1), token: Cancellation);
 
+    private NodeSetup[] ThreeNodes() =>
+        [.. Enumerable.Range(0, 3).Select(_ => new NodeSetup(cli.PathOf(MoldauCli.NewName("sasl")), FreePorts.NextPair()))];
+
     private sealed class Image(string name, string[] variables) : NodeProgram
     {
         public override string Name => name;
+
+        public string[] Variables => variables;
 
         public override Task PrepareAsync(NodeSetup setup, CancellationToken token) => Task.CompletedTask;
 
