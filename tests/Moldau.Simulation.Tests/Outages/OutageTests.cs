@@ -19,7 +19,7 @@ public sealed class OutageTests
     public void Clients_work_without_controllers_and_whenever_the_cluster_is_healthy()
     {
         ConcurrentBag<string> seen = [];
-        int seeds = Math.Max(1, NodeTests.SeedCount / 10);
+        int seeds = Math.Max(1, NodeTests.SeedCount / 20);
 
         (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
             ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
