@@ -10,12 +10,12 @@ public sealed class ClusterLieTests
     [InlineData("lost-records", 213)]
     [InlineData("lost-commits", 52)]
     [InlineData("lost-metadata", 11)]
-    [InlineData("lost-votes", 210)]
+    [InlineData("lost-votes", 39)]
     [InlineData("forgotten-sequences", 4)]
     [InlineData("lost-configs", 201)]
     [InlineData("hidden-flush-failures", 188)]
     [InlineData("damaged-logs", 1)]
-    [InlineData("granted-votes", 201)]
+    [InlineData("granted-votes", 15)]
     [InlineData("early-metadata", 7)]
     [InlineData("early-records", 7)]
     [InlineData("strayed-metadata", 202)]
@@ -24,7 +24,7 @@ public sealed class ClusterLieTests
     [InlineData("shared-producer-ids", 27)]
     [InlineData("early-acknowledgements", 8)]
     [InlineData("refused-commits", 202)]
-    [InlineData("lost-isr-changes", 230)]
+    [InlineData("lost-isr-changes", 42)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(ClusterLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => ClusterScenario.Play(seed, lie));
 }
