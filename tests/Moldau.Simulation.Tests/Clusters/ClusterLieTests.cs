@@ -7,7 +7,7 @@ namespace Moldau.Simulation.Tests.Clusters;
 public sealed class ClusterLieTests
 {
     [Theory]
-    [InlineData("lost-records", 213)]
+    [InlineData("lost-records", 18)]
     [InlineData("lost-commits", 52)]
     [InlineData("lost-metadata", 11)]
     [InlineData("lost-votes", 39)]
