@@ -136,7 +136,8 @@ internal sealed class ClusterRestore
             PointMs = source.Point?.TimeMs ?? 0,
             Shortfalls =
             [
-                .. source.Shortfalls.Concat(FindUnsaved()).DistinctBy(static each => (each.Topic, each.Partition)),
+                .. source.Shortfalls,
+                .. FindUnsaved().ExceptBy(source.Shortfalls.Select(PartitionOf), PartitionOf),
                 .. SortedDamage()
                     .Where(static each => each.From < each.To)
                     .Select(static each => each.ToShortfall() with { IsAccepted = true }),
@@ -144,6 +145,8 @@ internal sealed class ClusterRestore
             Notes = [.. source.Notes, .. PlannedWarnings(), .. RestoreWarnings.OfReplicas(topics, directories.Brokers.Count()), .. Skipped],
         };
         return this;
+
+        static (Uuid, int) PartitionOf(Shortfall loss) => (loss.TopicId, loss.Partition);
     }
 
     // A new partition belongs to the tail of the lost cluster until the backup has had its time for it.

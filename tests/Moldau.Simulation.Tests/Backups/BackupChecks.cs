@@ -1,8 +1,10 @@
 using System.Globalization;
 using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Recovery;
 using Moldau.Client;
 using Moldau.Client.Consuming;
+using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Restore;
 using Moldau.Simulation.Tests.Clients;
@@ -68,6 +70,24 @@ internal static class BackupChecks
         }
 
         return Assert.Single(cluster.Damage);
+    }
+
+    /// <summary>Lets the store refuse to write the objects with a prefix.</summary>
+    public static void RefusePuts(SimulatedObjectStore store, string prefix) =>
+        store.BeforeRequest = request =>
+            request.Kind == StoreRequestKind.Put && request.Key.StartsWith(prefix, StringComparison.Ordinal)
+                ? throw new ObjectStoreException(ObjectStoreFailure.Unavailable, "refused")
+                : Task.CompletedTask;
+
+    /// <summary>Returns the plan of <c>moldau restore</c>.</summary>
+    public static async Task<RestorePlan> PlanAsync(SimulatedWorld world, SimulatedObjectStore store, long? timeMs = null)
+    {
+        var options = new RestoreOptions(store, "origin", [new NewNode(world.AddHost("planner").Disk, "/new")])
+        {
+            OpenOrigin = static url => throw new BrokenPromiseException(url),
+            AtMs = timeMs,
+        };
+        return (await ClusterRestore.PlanAsync(options, world.Driver.Scheduler, default)).Plan;
     }
 
     /// <summary>Verifies a backup, as <c>moldau backup verify</c> does.</summary>

@@ -1,6 +1,7 @@
 using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Client.Admin;
+using Moldau.Client.Producing;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Simulation.Tests.Nodes;
@@ -78,10 +79,7 @@ public sealed class RestorePlanTests
                 SavedCluster cluster = await SavedLinesAsync(world, store, 5);
                 await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
                 (await cluster.RestoreTopicAsync("lines", "")).ThrowIfFailed();
-                store.BeforeRequest = static request =>
-                    request.Kind == ObjectStores.StoreRequestKind.Put
-                        ? throw new ObjectStores.ObjectStoreException(ObjectStores.ObjectStoreFailure.Unavailable, "refused")
-                        : Task.CompletedTask;
+                RefusePuts(store, "");
                 await cluster.ProduceAsync("lines", 5, 5);
                 await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
                 await cluster.Nodes[0].RestartAsync();
@@ -127,6 +125,81 @@ public sealed class RestorePlanTests
                 Assert.Equal(5, (await NumbersAsync(await RestoreAsync("idle", idleMs))).Count());
                 await cluster.PauseAsync(TimeSpan.FromSeconds(60) + TwoSweeps);
                 Assert.Empty(await new BackupReader(store.Inner).ListOutagesAsync(default));
+            }
+        );
+
+    [Fact]
+    public void The_plan_of_a_cluster_names_the_losses_of_each_topic_that_had_a_name() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                RefusePuts(store, BackupKeys.Points);
+                await cluster.ProduceAsync("lines", 5, 5);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                long timeMs = cluster.NowMs;
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                await cluster.RestartClientAsync();
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 100, 3);
+                await cluster.SavedAsync();
+                await cluster.LoseAsync();
+
+                Shortfall[] named = [.. (await PlanAsync(world, store, timeMs)).Shortfalls.OrderBy(static each => each.To)];
+
+                Assert.Equal([(-1, 0, null), (0, 0, 3), (0, 5, 10)], named.Select(static each => (each.Partition, each.From, each.To)));
+                Assert.Contains("later topic", named[1].Text, StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
+    public void An_old_point_that_stands_in_for_a_lost_round_names_the_newer_offsets() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                await cluster.CreateAsync("idle", 1);
+                await cluster.ProduceAsync("idle", 0, 1);
+                await cluster.PointAsync();
+                RefusePuts(store, BackupKeys.Points);
+                await cluster.ProduceAsync("lines", 5, 5);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                string round = cluster.Backup.State.Logs.Values.Single(static each => each.Log.Partition.Topic == "idle").Round.Key;
+                await cluster.LoseAsync();
+                await store.Inner.DeleteAsync([round], default);
+
+                Shortfall loss = Assert.Single((await PlanAsync(world, store)).Shortfalls);
+
+                Assert.Equal(("lines", 5, 10), (loss.Topic, loss.From, loss.To));
+            }
+        );
+
+    [Fact]
+    public void A_new_leader_that_has_not_committed_its_log_does_not_know_where_a_deleted_topic_has_ended() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3);
+                await cluster.AddBrokerAsync();
+                await cluster.CreateOnAsync("lines", [1, 2, 4]);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.SavedAsync();
+                // Broker 2 cannot tell these from records that its predecessor has acknowledged to acks=all.
+                cluster.Nodes[3].Host.DiskDelay = TimeSpan.FromSeconds(8);
+                await using (var producer = new Producer(cluster.Client, new ProducerOptions { Acks = Acks.Leader, Idempotence = false }))
+                    await producer.ProduceAsync(SavedCluster.RecordOf("lines", 0, "k", "5"));
+                await cluster.PauseAsync(TimeSpan.FromMilliseconds(300));
+                cluster.Nodes[0].IsSupervised = false;
+                await CrashAsync(cluster.Nodes[0]);
+                await cluster.UntilAsync(() => cluster.Images.First().Topics.Find("lines")!.Partition(0)!.Leader == 2);
+                await cluster.RestartClientAsync();
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                cluster.Nodes[3].Host.DiskDelay = TimeSpan.Zero;
+                await cluster.PauseAsync(5 * SavedCluster.Age);
+
+                Shortfall loss = Assert.Single((await cluster.PlanTopicAsync("lines", "")).Plan!.Shortfalls);
+
+                Assert.Equal((ShortfallKind.Unsaved, 5, null), (loss.Kind, loss.From, loss.To));
             }
         );
 

@@ -166,7 +166,9 @@ internal sealed class PointChoice(
                 ? $"the backup had not caught up with {partition}"
                 : $"the backup had {partition} only up to {Time(doubt.SinceMs)}";
         string offsets = isEndKnown ? $"the offsets {from} to {doubt.To - 1}" : $"any offsets from {from} on";
-        string text = $"{partition} lacks {offsets}, as far as they were written by that time: {cause}.";
+        bool isLater = point.Metadata.Topics.All(each => each.Id != partition.TopicId);
+        string which = isLater ? $" (of the later topic with the id {partition.TopicId})" : "",
+            text = $"{partition}{which} lacks {offsets}, as far as they were written by that time: {cause}.";
         return Shortfall.Of(kind, partition, from, isEndKnown ? doubt.To : null, text);
     }
 

@@ -86,6 +86,9 @@ internal enum ShortfallKind : sbyte
 /// <param name="Text">Describes it in sentences.</param>
 internal sealed record Shortfall(ShortfallKind Kind, string Topic, string Text)
 {
+    /// <summary>Gets the id of the topic, which tells those of one name apart; zero if no records are concerned.</summary>
+    public Uuid TopicId { get; private init; }
+
     /// <summary>Gets the partition; -1 if no records are concerned.</summary>
     public int Partition { get; init; } = -1;
 
@@ -102,6 +105,7 @@ internal sealed record Shortfall(ShortfallKind Kind, string Topic, string Text)
     public static Shortfall Of(ShortfallKind kind, RemotePartition partition, long from, long? to, string text) =>
         new(kind, partition.Topic, text)
         {
+            TopicId = partition.TopicId,
             Partition = partition.Partition,
             From = from,
             To = to,
