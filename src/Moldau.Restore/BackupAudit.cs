@@ -138,7 +138,7 @@ internal sealed class BackupAudit(IObjectStore store, Func<string, IObjectStore>
     {
         try
         {
-            return await reader.ReadPointAsync(name, cancellation);
+            return await reader.ReadWholePointAsync(name, cancellation);
         }
         catch (BackupException failure)
         {

@@ -153,12 +153,11 @@ internal sealed class ClusterRestore
     private IEnumerable<Shortfall> FindUnsaved()
     {
         long dueMs = state.Cover()!.NewestAtMs - source.Newest.TargetAgeMs;
-        // After a store was taken back, all topics count as grown, however old they are.
-        bool isTakenBack = source.Points.Exists(each =>
-            each.TakenOverMs >= dueMs && PointRules.Interrupts(each, state.Metadata!.ClusterId, source.Points)
-        );
+        // The topics with which a cluster has resumed after a take-back count as grown then, however old they are.
+        if (source.Points.FindLastIndex(each => PointRules.Interrupts(each, saved.ClusterId, source.Points)) is >= 0 and var back)
+            dueMs = back + 1 < source.Points.Count ? Math.Max(dueMs, source.Points[back + 1].TimeMs + 1) : long.MaxValue;
         return from topic in topics
-            where SavedTopic.HasSavedRecords(topic.Topic.Name) && (topic.Topic.GrownAtMs < dueMs || isTakenBack)
+            where SavedTopic.HasSavedRecords(topic.Topic.Name) && topic.Topic.GrownAtMs < dueMs
             from log in topic.Logs.Select(static each => each.Log)
             where log.SavedAtMs == 0
             let text = $"{log.Partition} lacks any offsets from {log.EndOffset} on: the backup has never caught up with it."

@@ -18,17 +18,28 @@ internal sealed record ReturnPlan(string ClusterId, string? Owner, string? Saved
     /// <summary>Gets whether the backup of another cluster ends.</summary>
     public bool EndsHistory => Saved is not null && Saved != ClusterId;
 
-    /// <summary>Gets the names of the deleted topics in the newest state, with commas. They are lost if that history ends.</summary>
-    public string DeletedTopics { get; init; } = "";
+    /// <summary>Gets the names and ids of the deleted topics that end with that backup, with commas.</summary>
+    public string LostTopics { get; init; } = "";
+
+    /// <summary>Gets the id with which the operator accepts that loss.</summary>
+    public string Id => RestorePlan.IdOf($"{ClusterId}\n{Saved}\n{LostTopics}");
 
     /// <summary>Gets whether there is nothing to do.</summary>
     public bool IsEmpty => Owner == ClusterId && !EndsHistory;
+
+    /// <summary>Returns why the plan must not be carried out; null if it loses nothing, or the operator has given its id.</summary>
+    public string? FindObjection(string? acceptedId) =>
+        LostTopics.Length == 0 || acceptedId == Id
+            ? null
+            : $"nothing was changed, because deleted topics would be lost. The cluster {Saved} can still restore them. "
+                + $"To go on without them, repeat the command with --accept-loss {Id}";
 }
 
 /// <summary>Gives a store back to a cluster, after a mistaken take-over or the loss of the marker.</summary>
 internal sealed class StoreReturn(IObjectStore store, IScheduler scheduler)
 {
     private readonly BackupReader reader = new(store);
+    private readonly ForeignHistory history = new(store, new SegmentObjects(store, new SegmentObjectOptions(), scheduler), scheduler.Time);
 
     /// <summary>Returns the plan. Changes nothing.</summary>
     /// <exception cref="BackupException">The store is empty.</exception>
@@ -43,16 +54,19 @@ internal sealed class StoreReturn(IObjectStore store, IScheduler scheduler)
             owner == clusterId
             || saved == clusterId
             || (await reader.ListPointsAsync(cancellation)).Exists(each => each.History == PointName.HistoryOf(clusterId));
+        SavedTopic[] lost = metadata is null || saved == clusterId ? [] : await history.FindLostAsync(metadata, clusterId, cancellation);
         return new ReturnPlan(clusterId, owner, saved, isKnown)
         {
-            DeletedTopics = string.Join(", ", metadata?.Topics.Except(metadata.LiveTopics).Select(static topic => topic.Name) ?? []),
+            LostTopics = string.Join(", ", lost.Select(static topic => $"{topic.Name} ({topic.Id})")),
         };
     }
 
     /// <summary>Carries out a plan. The marker comes last, so that the cluster never finds the state of another one.</summary>
-    /// <exception cref="BackupException">The other cluster still writes, or the plan no longer holds.</exception>
-    public async Task RunAsync(ReturnPlan plan, Action<RestoreProgress>? progress, CancellationToken cancellation)
+    /// <exception cref="BackupException">Its loss is not accepted, the other cluster still writes, or it no longer holds.</exception>
+    public async Task RunAsync(ReturnPlan plan, string? acceptedId, Action<RestoreProgress>? progress, CancellationToken cancellation)
     {
+        if (plan.FindObjection(acceptedId) is { } objection)
+            throw new BackupException(objection);
         if (plan.EndsHistory)
         {
             List<string> damaged = [];
@@ -64,9 +78,8 @@ internal sealed class StoreReturn(IObjectStore store, IScheduler scheduler)
         }
 
         if (await PlanAsync(plan.ClusterId, cancellation) != plan)
-            throw new BackupException($"the owner of {store.Address} has changed since the plan was made. Run the command again");
-        var objects = new SegmentObjects(store, new SegmentObjectOptions(), scheduler);
-        await new ForeignHistory(store, objects, scheduler.Time).EndAsync(plan.ClusterId, cancellation);
+            throw new BackupException($"the owner or the backup of {store.Address} has changed since the plan was made. Run the command again");
+        await history.EndAsync(plan.ClusterId, cancellation);
         await StoreClaim.WriteOwnerAsync(store, plan.ClusterId, cancellation);
     }
 }

@@ -89,8 +89,19 @@ internal sealed class BackupReader(IObjectStore store)
     public async Task<List<long>> ListOutagesAsync(CancellationToken cancellation) =>
         [.. (await ListAsync(BackupKeys.Outages, cancellation)).Select(BackupKeys.TimeOfOutage).OfType<long>()];
 
-    /// <summary>Returns a restore point, or the revision that has replaced it since it was listed.</summary>
+    /// <summary>Returns a restore point with the topics that existed at its time.</summary>
     public async Task<RestorePoint> ReadPointAsync(PointName name, CancellationToken cancellation) =>
+        (await ReadWholePointAsync(name, cancellation)).Only(static topic => topic.DeletedAtMs is null);
+
+    /// <summary>Returns the point at which a cluster has last lost the store, with its deleted topics; null if there is none.</summary>
+    public async Task<RestorePoint?> ReadEndAsync(string clusterId, CancellationToken cancellation) =>
+        (await ListPointsAsync(cancellation)).FindLast(each => each.TakenOverMs > 0 && each.History == PointName.HistoryOf(clusterId))
+            is { } name
+            ? await ReadWholePointAsync(name, cancellation)
+            : null;
+
+    /// <summary>Returns a restore point with its deleted topics, or the revision that has replaced it since it was listed.</summary>
+    public async Task<RestorePoint> ReadWholePointAsync(PointName name, CancellationToken cancellation) =>
         await TryReadPointAsync(name.Key, cancellation)
         ?? (
             (await ListPointsAsync(cancellation)).Find(each => each with { Revision = name.Revision } == name) is { } revised

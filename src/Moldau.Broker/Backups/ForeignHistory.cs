@@ -13,6 +13,23 @@ internal sealed class ForeignHistory(IObjectStore store, SegmentObjects objects,
 {
     private readonly BackupReader reader = new(store);
 
+    /// <summary>Returns the deleted topics that end with a history: those that the owner did not have when it lost the store.</summary>
+    public async Task<SavedTopic[]> FindLostAsync(SavedMetadata foreign, string owner, CancellationToken cancellation)
+    {
+        SavedTopic[] deleted = [.. foreign.Topics.Where(static topic => topic.DeletedAtMs is not null)];
+        try
+        {
+            return deleted.Length > 0 && await reader.ReadEndAsync(owner, cancellation) is { } end
+                ? [.. deleted.ExceptBy(end.Metadata.Topics.Select(static topic => topic.Id), static topic => topic.Id)]
+                : deleted;
+        }
+        catch (BackupException)
+        {
+            // The owner cannot read that point either.
+            return deleted;
+        }
+    }
+
     /// <summary>Ends the newest state unless it is that of the owner. The other cluster must no longer write.</summary>
     public async Task EndAsync(string owner, CancellationToken cancellation)
     {
@@ -30,8 +47,7 @@ internal sealed class ForeignHistory(IObjectStore store, SegmentObjects objects,
         )
         {
             var end = RestorePoint.Of(state);
-            if (points.FindLast(each => each.TakenOverMs > 0 && each.History == PointName.HistoryOf(owner)) is { } own)
-                await MoveMarksAsync(end, own, cancellation);
+            await MoveMarksAsync(end, owner, cancellation);
             var name = new PointName(Math.Max(newestMs, (points.LastOrDefault()?.TimeMs ?? 0) + 1), !foreign.HasTransactions, history)
             {
                 TakenOverMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
@@ -47,13 +63,15 @@ internal sealed class ForeignHistory(IObjectStore store, SegmentObjects objects,
 
     // The tier of the owner has the segments that it had at the take-over, also those that the other cluster has released. It knows none
     // of the later ones, which the backup deletes with their last point.
-    private async Task MoveMarksAsync(RestorePoint foreign, PointName takenOver, CancellationToken cancellation)
+    private async Task MoveMarksAsync(RestorePoint foreign, string owner, CancellationToken cancellation)
     {
         HashSet<string> own,
             others;
         try
         {
-            own = await MarksOfAsync(await reader.ReadPointAsync(takenOver, cancellation), cancellation);
+            if (await reader.ReadEndAsync(owner, cancellation) is not { } takenOver)
+                return;
+            own = await MarksOfAsync(takenOver, cancellation);
             others = await MarksOfAsync(foreign, cancellation);
         }
         catch (BackupException)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Tiering;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
@@ -75,6 +76,8 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
         if (services.IsForeign(state))
             state = await TakeBackAsync(state, image, cancellation);
         ownedSinceMs = null;
+        if (state.Metadata is null)
+            state = await ResumeDeletedAsync(state, image, cancellation);
         History.Check(state, image);
         if (CarriesSecrets(state) && !isCarryingLogged)
         {
@@ -102,7 +105,8 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
         (long sinceMs, ownedSinceMs, string other) = (ownedSinceMs ?? services.MonotonicMs, null, foreign.Metadata!.ClusterId);
         await services.Claim.ConfirmAsync(cancellation);
         History.Check(foreign, image);
-        if (foreign.Metadata.Topics.Any(static topic => topic.DeletedAtMs is not null))
+        var history = new ForeignHistory(services.Store, services.Objects, services.Scheduler.Time);
+        if ((await history.FindLostAsync(foreign.Metadata, clusterId, cancellation)).Any(topic => image.Topics.Find(topic.Id) is null))
             throw new BackupException(
                 $"the newest state is that of the cluster {other}, and has deleted topics, which are lost when this one goes on. "
                     + $"To agree, {StoreClaim.TakeBack(clusterId)}"
@@ -112,9 +116,35 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
             throw new BackupException(
                 $"the newest state is that of the cluster {other}. This one owns the object store, and goes on in a minute"
             );
-        await new ForeignHistory(services.Store, services.Objects, services.Scheduler.Time).EndAsync(clusterId, cancellation);
+        await history.EndAsync(clusterId, cancellation);
         services.Logger.BackupTakenBack(other);
         return await services.RefreshAsync(BackupState.Empty, cancellation);
+    }
+
+    // After a take-back the partitions are saved again from the disks, which do not have the deleted topics.
+    private async Task<BackupState> ResumeDeletedAsync(BackupState state, MetadataImage image, CancellationToken cancellation)
+    {
+        RestorePoint? end = null;
+        try
+        {
+            end = await services.Reader.ReadEndAsync(clusterId, cancellation);
+        }
+        catch (BackupException failure)
+        {
+            services.Failed("Reading the topics that were deleted before the take-over", failure);
+        }
+
+        if (end?.Only(topic => topic.DeletedAtMs is not null && image.Topics.Find(topic.Id) is null) is not { Logs: [_, ..] } kept)
+            return state;
+        var round = new BackupRound(new RoundHeader(RoundHeader.NoNode, RandomIds.Next(services.Scheduler), kept.BeganMs), kept.Logs);
+        await services.PutAsync(round.Header.Key, BackupCodec.Encode(round), cancellation);
+        lock (deleted)
+        {
+            foreach (SavedTopic topic in kept.Metadata.Topics)
+                deleted[topic.Id] = topic;
+        }
+
+        return state.With(round);
     }
 
     // The operator may be changing the secret, so this broker encrypts with its own. Brokers that differ do so in each round.

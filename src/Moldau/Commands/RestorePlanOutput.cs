@@ -20,7 +20,7 @@ internal sealed class RestorePlanOutput(RestorePlan plan, string cluster, string
     public static Option<string?> AcceptLoss { get; } =
         new("--accept-loss")
         {
-            Description = "Restore although the plan has a shortfall. The refusal prints the id, which fits only that plan and cluster.",
+            Description = "Go on although the plan has a shortfall. The refusal prints the id, which fits only that plan and cluster.",
             HelpName = "PLAN",
         };
 

@@ -1,6 +1,8 @@
 using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Tiering;
 using Moldau.Insight;
+using Moldau.Metadata;
 using Moldau.ObjectStores;
 using Moldau.Restore;
 using Moldau.Tiering.Backups;
@@ -158,12 +160,12 @@ public sealed class TruthfulBackupTests
                 var giving = new StoreReturn(store, world.Driver.Scheduler);
                 ReturnPlan plan = await giving.PlanAsync(id, default);
                 Assert.Equal(new ReturnPlan(id, mistake.Report.ClusterId, mistake.Report.ClusterId, IsKnown: true), plan);
-                await Assert.ThrowsAsync<BackupException>(() => giving.RunAsync(plan, null, default));
+                await Assert.ThrowsAsync<BackupException>(() => giving.RunAsync(plan, null, null, default));
                 await mistake.Nodes[0].StopForGoodAsync();
                 await cluster.ProduceAsync("lines", 60, 5);
                 Assert.Contains($"take-back --cluster-id {id}", cluster.Backup.Report().LostStore, StringComparison.Ordinal);
 
-                await (hasOnlyMarker ? StoreClaim.WriteOwnerAsync(store, id, default) : giving.RunAsync(plan, null, default));
+                await (hasOnlyMarker ? StoreClaim.WriteOwnerAsync(store, id, default) : giving.RunAsync(plan, null, null, default));
 
                 await cluster.SavedAsync();
                 await AssertWritableAsync(cluster, Enumerable.Range(0, 65));
@@ -181,6 +183,91 @@ public sealed class TruthfulBackupTests
                     }
                 );
                 Assert.Equal([.. Enumerable.Range(0, 30), .. Enumerable.Range(500, 25)], await NumbersAsync(other));
+                RestorePlan copy = (await cluster.PlanTopicAsync("copy", new TopicAtTime("lines", end.TimeMs, false).ToString())).Plan!;
+                Assert.Contains($"is that of the cluster {mistake.Report.ClusterId}", copy.FindObjection(null), StringComparison.Ordinal);
+            }
+        );
+
+    /// <summary>The take-over is of the newest state, or of a point that has the topic without its last records.</summary>
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public void A_topic_that_was_deleted_before_a_take_over_is_restored_after_the_take_back(bool isTiered, bool isOfPoint) =>
+        Play(
+            async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow);
+                await cluster.CreateAsync("lines", 1, isTiered ? SavedCluster.Tiered : []);
+                await cluster.ProduceAsync("lines", 0, 30);
+                long earlyMs = await cluster.PointAsync();
+                await cluster.ProduceAsync("lines", 30, 30);
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                await cluster.SavedAsync();
+                (string id, SavedCluster mistake) = await TakeOverAsync(world, store, cluster, isOfPoint ? earlyMs : null);
+                await mistake.PauseAsync(TwoSweeps);
+                await mistake.Nodes[0].StopForGoodAsync();
+                var giving = new StoreReturn(store, world.Driver.Scheduler);
+
+                await giving.RunAsync(await giving.PlanAsync(id, default), null, null, default);
+
+                await cluster.StartAgainAsync(cluster.Nodes[0]);
+                await cluster.PauseAsync(TwoSweeps);
+                await cluster.RestartClientAsync();
+                (await cluster.RestoreTopicAsync("lines", "")).ThrowIfFailed();
+                await AssertWritableAsync(cluster, Enumerable.Range(0, 60));
+                Assert.Empty((await AuditAsync(world, store)).Problems);
+            }
+        );
+
+    [Fact]
+    public void The_deleted_topics_of_the_other_cluster_are_given_up_only_with_the_id_of_the_plan() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                (string id, SavedCluster mistake) = await TakeOverAsync(world, store, cluster);
+                await mistake.CreateAsync("theirs", 1);
+                await mistake.Client.Admin.Topics.DeleteAsync(["lines", "theirs"]);
+                await mistake.Nodes[0].StopForGoodAsync();
+                await StoreClaim.WriteOwnerAsync(store, id, default);
+                await cluster.StartAgainAsync(cluster.Nodes[0]);
+                await cluster.PauseAsync(3 * StoreClaim.Trust);
+                Assert.Contains("has deleted topics", cluster.Backup.Report().Failure, StringComparison.Ordinal);
+                var giving = new StoreReturn(store, world.Driver.Scheduler);
+
+                ReturnPlan plan = await giving.PlanAsync(id, default);
+
+                Assert.Matches(@"^theirs \(\S+\)$", plan.LostTopics);
+                foreach (string? wrong in (string?[])[null, (plan with { ClusterId = "staging" }).Id])
+                    await Assert.ThrowsAsync<BackupException>(() => giving.RunAsync(plan, wrong, null, default));
+                await giving.RunAsync(plan, plan.Id, null, default);
+                await cluster.SavedAsync();
+                Assert.Equal(5, (await NumbersAsync(await SavedCluster.RestoreAsync(world, store, "new", 1))).Count());
+            }
+        );
+
+    [Fact]
+    public void A_partition_that_is_not_saved_again_after_a_take_back_is_a_shortfall() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.PointAsync();
+                (string id, SavedCluster mistake) = await TakeOverAsync(world, store, cluster);
+                await mistake.Nodes[0].StopForGoodAsync();
+                var giving = new StoreReturn(store, world.Driver.Scheduler);
+                await giving.RunAsync(await giving.PlanAsync(id, default), null, null, default);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                RefusePuts(store, BackupKeys.Bundles);
+                await cluster.StartAgainAsync(cluster.Nodes[0]);
+                await cluster.UntilAsync(() => cluster.Backup.Points.Report()?.ConsistentAgeMs is not null);
+                await cluster.LoseAsync();
+
+                Shortfall loss = Assert.Single((await PlanAsync(world, store)).Shortfalls);
+
+                Assert.Equal(("lines", 0, null), (loss.Topic, loss.From, loss.To));
             }
         );
 
@@ -199,6 +286,20 @@ public sealed class TruthfulBackupTests
                 Assert.Null(store.Memory.Find(StoreClaim.Key));
             }
         );
+
+    // Stops a node, and returns the id of its cluster and the one that has taken its store over.
+    private static async Task<(string Id, SavedCluster Mistake)> TakeOverAsync(
+        SimulatedWorld world,
+        SimulatedObjectStore store,
+        SavedCluster cluster,
+        long? timeMs = null
+    )
+    {
+        await cluster.Nodes[0].StopForGoodAsync();
+        RestoreOptions Change(RestoreOptions options) => options with { TakesOver = true, AtMs = timeMs };
+        SavedCluster mistake = await SavedCluster.RestoreAsync(world, store, "mistake", 1, Change, more: LongWindow);
+        return (mistake.Report.OriginClusterId, mistake);
+    }
 
     // Lists and refuses some objects as S3 does those in Glacier.
     private sealed class ArchivingStore(IObjectStore inner) : IObjectStore

@@ -46,9 +46,12 @@ internal sealed record RestorePlan(string ClusterId, string Chosen, string Resul
                 CultureInfo.InvariantCulture,
                 $"{ClusterId}\n{TopicId}\n{PointMs}\n{Result}\n{string.Join('\n', losses.Order(StringComparer.Ordinal))}"
             );
-            return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 6);
+            return IdOf(text);
         }
     }
+
+    /// <summary>Returns the id of a plan from a text with all that the operator consents to.</summary>
+    public static string IdOf(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 6);
 
     /// <summary>Returns why the plan must not be carried out; null if it has no shortfall, or the operator has accepted them.</summary>
     /// <param name="acceptedId">The <see cref="Id"/> that the operator has given.</param>

@@ -26,6 +26,7 @@ internal static class StoreTakeBackCommand
             ClusterId,
             StoreArguments.Config,
             StoreArguments.Set,
+            RestorePlanOutput.AcceptLoss,
             DryRun.Option,
             Confirmation.Yes,
         };
@@ -51,13 +52,20 @@ internal static class StoreTakeBackCommand
             Terminal.Warning(
                 $"no restore point there is of the cluster {clusterId}. Compare the id with 'moldau storage info' on its nodes"
             );
+        string? accepted = parsed.GetValue(RestorePlanOutput.AcceptLoss);
+        if (plan.FindObjection(accepted) is { } objection)
+        {
+            Terminal.Error(objection);
+            return ExitCode.Failure;
+        }
+
         if (plan.IsEmpty || parsed.GetValue(DryRun.Option))
             return ExitCode.Success;
         if (!await Confirmation.AskAsync(parsed, "Give it the object store?", signals.Token))
             return ExitCode.Failure;
         try
         {
-            await giving.RunAsync(plan, progress.Show, signals.Token);
+            await giving.RunAsync(plan, accepted, progress.Show, signals.Token);
         }
         finally
         {
@@ -76,8 +84,8 @@ internal static class StoreTakeBackCommand
         if (!plan.EndsHistory)
             yield break;
         yield return $"The newest state of the cluster {plan.Saved} becomes a restore point, which stays for the window. Its records are not copied.";
-        if (plan.DeletedTopics.Length > 0)
-            yield return $"These deleted topics are lost, except for what restore points have of them: {plan.DeletedTopics}.";
+        if (plan.LostTopics.Length > 0)
+            yield return $"These deleted topics are lost, except for what restore points have of them: {plan.LostTopics}.";
         yield return $"The cluster {plan.ClusterId} saves all partitions again. Until then, the backup has only its restore points.";
     }
 }
