@@ -20,6 +20,34 @@ public sealed class StoreSettingsTests
         Assert.Equal((prefix, address), (StoreSettings.Parse(url, Pairs(keys))!.Prefix, store.Address));
     }
 
+    [Theory]
+    [InlineData("s3://bucket/prod", "s3://bucket/prod")]
+    [InlineData("s3://bucket/a%20b?region=auto&endpoint=http://minio:9000", "s3://bucket/a%20b?endpoint=http://minio:9000&region=auto")]
+    [InlineData(
+        "s3://bucket",
+        "s3://bucket/prod?endpoint=http://minio:9000&path-style=true",
+        "key.prefix=prod/",
+        "storage.s3.endpoint.url=http://minio:9000",
+        "storage.s3.path.style.access.enabled=true",
+        "storage.aws.secret.access.key=hunter2"
+    )]
+    [InlineData("s3://bucket/prod", "s3://bucket?key-prefix=prod/eu-", "key.prefix=eu-")]
+    [InlineData("abfss://box@me.dfs.core.windows.net/a", "azure://box/a?endpoint=https://me.blob.core.windows.net&account=me", Key)]
+    [InlineData("hdfs://a/kafka?endpoint=https://a:1,https://b:1&user=k", "webhdfs://a:1/kafka?endpoint=https://a:1%2Chttps://b:1&user=k")]
+    public void The_URL_of_settings_names_the_same_place_without_credentials(string url, string expected, params string[] keys)
+    {
+        StoreSettings settings = StoreSettings.Parse(url, Pairs(keys))!;
+        Assert.Equal(expected, settings.Url);
+        Assert.True(StoreSettings.Parse(settings.Url).IsSamePlace(settings));
+    }
+
+    [Fact]
+    public void The_URL_of_a_folder_keeps_the_characters_of_its_name()
+    {
+        var settings = StoreSettings.Parse("a #1 $x 50%25?");
+        Assert.True(StoreSettings.Parse(settings.Url).IsSamePlace(settings), settings.Url);
+    }
+
     [Fact]
     public void A_folder_is_a_path_or_a_file_URL()
     {

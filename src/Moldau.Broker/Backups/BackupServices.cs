@@ -37,6 +37,12 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
 
     public required int NodeId { get; init; }
 
+    /// <summary>Gets the URL with which a command reaches the store.</summary>
+    public required string Url { get; init; }
+
+    /// <summary>Gets the command that restores the cluster, in quotes. The escapes of a URL leave nothing that a shell expands.</summary>
+    public string RestoreCommand => $"'moldau restore --from \"{Url}\" --data DIR --take-over'";
+
     public required EventLog Events { get; init; }
 
     public required SegmentObjects Objects { get; init; }

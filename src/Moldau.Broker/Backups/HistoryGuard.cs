@@ -107,7 +107,7 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
                 : "and this cluster has that id but none of them, as after its disks were formatted again"
         )
         + ". The backup has not been changed. Restore "
-        + $"it with 'moldau restore --from {services.Store.Address} --data DIR --take-over'. To begin without its data, use another object store or prefix";
+        + $"it with {services.RestoreCommand}. To begin without its data, use another object store or prefix";
 
     // The file matters only in a rare case, so a full disk must not stop the backup.
     private async Task<bool> OnDiskAsync(Action work)

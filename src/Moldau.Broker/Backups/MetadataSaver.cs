@@ -175,7 +175,7 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
             return image.Provenance.LastContainedLogTimeMs - BackupKeys.TimeOfMetadata(state.MetadataKey!) > services.Options.AgeMs
                 ? throw new BackupException(
                     $"the metadata log has gone back from offset {saved!.Offset} to {offset}, as after copies of directories were put "
-                        + $"back. The backup is newer: 'moldau restore --from {services.Store.Address} --data DIR --take-over' brings it "
+                        + $"back. The backup is newer: {services.RestoreCommand} brings it "
                         + $"back. Only to give it up and begin a new one, delete the objects below {BackupKeys.Root}"
                 )
                 : state;

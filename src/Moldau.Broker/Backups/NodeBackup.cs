@@ -139,7 +139,7 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
             select log.Partition.ToString();
         return new BackupReport
         {
-            Store = services.Store.Address,
+            Store = services.Url,
             AgeMs = age.Coverage is null ? null : AgeMs,
             IsBehind = IsTooOld,
             Oldest = age.Coverage?.Oldest?.ToString(),

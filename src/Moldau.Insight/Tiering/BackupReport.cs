@@ -3,7 +3,7 @@ namespace Moldau.Insight;
 /// <summary>Represents the backup of the cluster as one broker knows it.</summary>
 public sealed record BackupReport
 {
-    /// <summary>Gets or sets the address of the object store.</summary>
+    /// <summary>Gets or sets the URL of the object store, as <c>--from</c> takes it.</summary>
     public string? Store { get; set; }
 
     /// <summary>Gets or sets the age of the newest complete state; null if the broker has found no state in the store.</summary>

@@ -41,6 +41,9 @@ public sealed class StoreSettings
     /// <summary>Gets the text that precedes every key: the path of the URL with a slash, and then <c>key.prefix</c> as it is.</summary>
     public string Prefix { get; }
 
+    /// <summary>Gets a URL for these objects, with the endpoint, region or account that was given. It has no credentials.</summary>
+    public string Url => StoreUrl.Format(this);
+
     /// <summary>Gets the given keys under <c>storage.</c> that no store has.</summary>
     public IEnumerable<string> UnknownKeys => values.Keys.Except(KnownKeys).Order(StringComparer.Ordinal);
 

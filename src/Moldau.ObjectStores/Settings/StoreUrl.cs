@@ -42,6 +42,33 @@ internal sealed record StoreUrl(StoreKind Kind, string KeyPrefix, Dictionary<str
         return parsed;
     }
 
+    /// <summary>Returns the URL that names the objects of some settings, and how to reach them.</summary>
+    public static string Format(StoreSettings settings)
+    {
+        bool isPath = settings.Prefix is [] or [.., '/'];
+        string place = settings.Kind switch
+        {
+            StoreKind.Directory => "file://" + PathOf(Path.GetFullPath(settings.Text(Root)!).Replace(Path.DirectorySeparatorChar, '/')),
+            StoreKind.S3 => $"s3://{settings.Text(Bucket)}",
+            StoreKind.Azure => $"azure://{settings.Text(Container)}",
+            _ => $"webhdfs://{new Uri(settings.Text(HdfsEndpoints)!.Split(',')[0]).Authority}{PathOf(settings.Text(HdfsRoot)!)}",
+        };
+        string[] query =
+        [
+            .. from each in Parameters
+            let value = each.Key != Prefix ? settings.Text(each.Key)
+            : isPath ? null
+            : settings.Prefix
+            where each.Kind == settings.Kind && value is not null
+            select $"{each.Name}={Escape(value)}",
+        ];
+        return place + (isPath ? PathOf(settings.Prefix) : "") + (query.Length > 0 ? "?" + string.Join('&', query) : "");
+
+        static string PathOf(string path) => ("/" + Escape(path.Trim('/'))).TrimEnd('/');
+        static string Escape(string text) =>
+            Uri.EscapeDataString(text).Replace("%2F", "/", StringComparison.Ordinal).Replace("%3A", ":", StringComparison.Ordinal);
+    }
+
     private static StoreUrl WithoutQuery(Uri url)
     {
         string path = Uri.UnescapeDataString(url.AbsolutePath).Trim('/');

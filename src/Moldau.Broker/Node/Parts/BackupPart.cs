@@ -37,6 +37,7 @@ internal sealed class BackupPart(NodeContext node, BackupOptions options, Storag
         Services = new BackupServices(options, node.Store!, node.Scheduler, node.Logger)
         {
             NodeId = node.Options.NodeId,
+            Url = StoreOptions.Find(node.Options.Values)?.Url ?? node.Store!.Address,
             Events = node.Events,
             Objects = tiering.Services.Objects,
             Memory = node.Memory.Backup,

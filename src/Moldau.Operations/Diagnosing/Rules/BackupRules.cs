@@ -194,7 +194,7 @@ internal static class BackupRules
                 $"The last sweep of the backup has found an object of {Numbers.Of(found.DamagedPoints, "restore point")} missing, damaged or archived.",
                 [
                     new Remedy(
-                        "This names the times and offsets. Put the objects back if the bucket keeps versions.",
+                        "This names the times and offsets; add --config if the file of a broker has the credentials. Put the objects back if the bucket keeps versions.",
                         ShellCommand.Of("backup verify").With("--from", store).With("--quick")
                     ),
                 ]
