@@ -56,6 +56,8 @@ public interface IObjectUpload : IAsyncDisposable
 /// <param name="Modified">When it was written, by the clock of the store.</param>
 public readonly record struct ObjectInfo(string Key, long SizeBytes, DateTimeOffset Modified)
 {
-    /// <summary>Gets whether the object is in an archive storage class. It cannot be read then, unless it has been restored for a time.</summary>
+    /// <summary>
+    /// Gets whether the object is in an archive storage class. It cannot be read then, unless it has been restored for a time.
+    /// </summary>
     public bool IsArchived { get; init; }
 }

@@ -91,7 +91,8 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
     /// <summary>Returns the error for a store without a backup.</summary>
     public static BackupException NoBackup(IObjectStore store) =>
         new(
-            $"{store.Address} has no backup. Name the object store of a cluster that has run with {BackupConfigKeys.Enable.Name}=true, with its prefix. Tiered segments alone cannot be restored"
+            $"{store.Address} has no backup. Name the object store of a cluster that has run with "
+                + $"{BackupConfigKeys.Enable.Name}=true, with its prefix. Tiered segments alone cannot be restored"
         );
 
     /// <summary>

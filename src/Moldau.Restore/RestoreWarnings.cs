@@ -83,9 +83,11 @@ internal static class RestoreWarnings
         if (List(unsaved) is { } partitions)
             yield return $"The backup had not caught up with these partitions, which lack some or all of their records: {partitions}.";
         if (List(Shortened(state, topics)) is { } shortened)
-            yield return $"The object store no longer has the oldest records of these partitions. Unless their retention has just removed them, they are lost: {shortened}.";
+            yield return "The object store no longer has the oldest records of these partitions. "
+                + $"Unless their retention has just removed them, they are lost: {shortened}.";
         if (List(topics.Where(static topic => topic.IsTiered && !topic.WasTiered).Select(static topic => topic.Topic.Name)) is { } tiered)
-            yield return $"These topics are tiered now, because their old records stay in the object store; '--download all' avoids that: {tiered}.";
+            yield return "These topics are tiered now, because their old records stay in the object store; "
+                + $"'--download all' avoids that: {tiered}.";
         IEnumerable<string> defaults = image
             .Configs.Of(ConfigResource.ClusterDefault)
             .Where(static config => DeletionKeys.Contains(config.Key))
@@ -111,7 +113,8 @@ internal static class RestoreWarnings
         if (damage.Any(static each => each.From < each.To))
             yield return "A transaction that was open at the start of a gap may have lost records, or its outcome.";
         if (tookOver && damage.Count + skipped.Count > 0)
-            yield return $"The new cluster deletes none of the present objects of the backup until you delete those below {BackupKeys.Salvage}.";
+            yield return "The new cluster deletes none of the present objects of the backup until you delete those below "
+                + $"{BackupKeys.Salvage}.";
     }
 
     private static IEnumerable<string> Shortened(BackupState state, IReadOnlyList<TopicSource> topics) =>

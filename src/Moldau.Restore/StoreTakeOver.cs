@@ -25,8 +25,9 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
         new(store, source.Newest, source.Skipped.Keys, scheduler)
         {
             Refusal =
-                $"the cluster {(source.Newest.Metadata ?? source.State.Metadata)!.ClusterId} still writes to {store.Address}, so the object store was not taken over. Stop that cluster, or "
-                + "leave out --take-over for a drill. With --force it loses its backup and its tiered storage, and its newer records are not restored",
+                $"the cluster {(source.Newest.Metadata ?? source.State.Metadata)!.ClusterId} still writes to {store.Address}, so the "
+                    + "object store was not taken over. Stop that cluster, or leave out --take-over for a drill. "
+                    + "With --force it loses its backup and its tiered storage, and its newer records are not restored",
         };
 
     private long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -4,8 +4,8 @@ using Moldau.Tiering.Backups;
 namespace Moldau.Broker.Backups;
 
 /// <summary>
-/// Measures the age of the backup. A clock that is or was ahead leaves times in the future, with which the backup would stay fresh during an
-/// outage. So each time counts at the latest from when this node has first seen it, by the monotonic clock. One loop measures; the
+/// Measures the age of the backup. A clock that is or was ahead leaves times in the future, with which the backup would stay fresh during
+/// an outage. So each time counts at the latest from when this node has first seen it, by the monotonic clock. One loop measures; the
 /// properties are thread-safe.
 /// </summary>
 internal sealed class BackupAge(TimeProvider time)

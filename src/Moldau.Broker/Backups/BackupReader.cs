@@ -85,7 +85,9 @@ internal sealed class BackupReader(IObjectStore store)
     public async Task<List<PointName>> ListPointsAsync(CancellationToken cancellation) =>
         PointRules.Current(await ListRevisionsAsync(cancellation));
 
-    /// <summary>Returns the times at which the backup has begun to miss restore points, oldest first. Each lasted until the next point.</summary>
+    /// <summary>
+    /// Returns the times at which the backup has begun to miss restore points, oldest first. Each lasted until the next point.
+    /// </summary>
     public async Task<List<long>> ListOutagesAsync(CancellationToken cancellation) =>
         [.. (await ListAsync(BackupKeys.Outages, cancellation)).Select(BackupKeys.TimeOfOutage).OfType<long>()];
 
@@ -114,7 +116,9 @@ internal sealed class BackupReader(IObjectStore store)
     public async Task<RestorePoint?> TryReadPointAsync(string key, CancellationToken cancellation) =>
         await GetAsync(key, cancellation) is { } content ? BackupCodec.DecodePoint(key, content) : null;
 
-    /// <summary>Returns the sizes of the objects with a prefix, by key. Archived ones are left out, so that a check tries to read them.</summary>
+    /// <summary>
+    /// Returns the sizes of the objects with a prefix, by key. Archived ones are left out, so that a check tries to read them.
+    /// </summary>
     public async Task<Dictionary<string, long>> ListSizesAsync(string prefix, CancellationToken cancellation) =>
         (await ListObjectsAsync(prefix, cancellation))
             .Where(static each => !each.IsArchived)

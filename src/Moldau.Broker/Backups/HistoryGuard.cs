@@ -19,7 +19,9 @@ namespace Moldau.Broker.Backups;
 /// <param name="directoryId">Its id, which changes when it is formatted.</param>
 internal sealed class HistoryGuard(BackupServices services, IFileSystem files, string directory, Uuid directoryId)
 {
-    /// <summary>The file that names the metadata which this node has accepted last. It may have deleted all their topics before a crash.</summary>
+    /// <summary>
+    /// The file that names the metadata which this node has accepted last. It may have deleted all their topics before a crash.
+    /// </summary>
     public const string FileName = "moldau-backup";
 
     private const int FileBytesMax = 1024,
@@ -100,7 +102,8 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
     }
 
     private string Objection(BackupState state) =>
-        $"{services.Store.Address} has a backup of the cluster {state.Metadata!.ClusterId} with {state.Metadata.LiveTopics.Count()} topics, "
+        $"{services.Store.Address} has a backup of the cluster {state.Metadata!.ClusterId} "
+        + $"with {state.Metadata.LiveTopics.Count()} topics, "
         + (
             services.IsForeign(state)
                 ? "and this cluster has none of them"

@@ -112,7 +112,8 @@ public sealed class StoreSettings
             StoreKind.Hdfs => new HdfsObjectStore(this, scheduler),
             _ => throw new StoreSettingException(
                 values.ContainsKey(StoreKeys.Backend) ? StoreKeys.Backend : null,
-                $"this program lacks the SDK for {Kind}: add the package Moldau.ObjectStores.{Kind}, and a {Kind}StoreProvider to StoreProviders"
+                $"this program lacks the SDK for {Kind}: add the package Moldau.ObjectStores.{Kind}, and a {Kind}StoreProvider to "
+                    + "StoreProviders"
             ),
         };
 

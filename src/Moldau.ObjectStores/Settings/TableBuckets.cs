@@ -1,6 +1,8 @@
 namespace Moldau.ObjectStores;
 
-/// <summary>Recognizes the buckets that Amazon S3 Tables creates, one for each table. AWS reserves their suffix, so no other bucket has it.</summary>
+/// <summary>
+/// Recognizes the buckets that Amazon S3 Tables creates, one for each table. AWS reserves their suffix, so no other bucket has it.
+/// </summary>
 public static class TableBuckets
 {
     /// <summary>The URL that stands for all of them. It can have the query of any URL of S3.</summary>

@@ -10,7 +10,9 @@ using Moldau.Tables.Working;
 
 namespace Moldau.Operations.Tables;
 
-/// <summary>Finds out for the plan of a take-over which tables continue, and makes the records with which workers decide the same.</summary>
+/// <summary>
+/// Finds out for the plan of a take-over which tables continue, and makes the records with which workers decide the same.
+/// </summary>
 /// <param name="clusterId">The cluster that is replaced.</param>
 /// <param name="findTopic">Returns the id of a restored topic with the ends of its partitions; null if it is not restored.</param>
 internal sealed class RestoredTables(string clusterId, Func<string, (Uuid Id, long[] Ends)?> findTopic)
@@ -70,8 +72,9 @@ internal sealed class RestoredTables(string clusterId, Func<string, (Uuid Id, lo
                 )
             {
                 notes.Add(
-                    $"The table '{table.Name}' continues unless it has records that are not restored; then it fails until {remedy}. "
-                        + $"It cannot be checked from here: {(e is OperationCanceledException ? "its object store does not answer" : e.Message)}."
+                    $"The table '{table.Name}' continues unless it has records that are not restored; then it fails until {remedy}. It "
+                        + "cannot be checked from here: "
+                        + $"{(e is OperationCanceledException ? "its object store does not answer" : e.Message)}."
                 );
             }
         }

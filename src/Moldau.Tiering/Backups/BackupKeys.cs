@@ -45,7 +45,9 @@ public static class BackupKeys
     /// <summary>The key of the object that a take-over writes and deletes, to learn the time of the store.</summary>
     public const string Clock = Root + "clock";
 
-    /// <summary>The prefix of the record of the window in force. Its key has that window and the one before, and its time is the change.</summary>
+    /// <summary>
+    /// The prefix of the record of the window in force. Its key has that window and the one before, and its time is the change.
+    /// </summary>
     public const string Window = Root + "window/";
 
     /// <summary>The prefix of the bundles.</summary>

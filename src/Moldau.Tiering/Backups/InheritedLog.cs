@@ -2,7 +2,9 @@ using Moldau.Protocol;
 
 namespace Moldau.Tiering.Backups;
 
-/// <summary>Represents a partition as a take-over has restored it. Descriptions of earlier epochs are those of the replaced cluster.</summary>
+/// <summary>
+/// Represents a partition as a take-over has restored it. Descriptions of earlier epochs are those of the replaced cluster.
+/// </summary>
 /// <param name="TopicId">The topic.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="LeaderEpoch">The first leader epoch in the new cluster.</param>

@@ -48,7 +48,8 @@ public static class PointRules
     /// <summary>Returns the refusal of a time in the future; null for other times.</summary>
     public static string? ExplainFuture(long timeMs, long nowMs) =>
         timeMs - nowMs > FutureMsMax
-            ? $"that time is {(timeMs - nowMs) / 60_000} min in the future: it is now {PointName.Format(nowMs)}. A time without a zone is UTC"
+            ? $"that time is {(timeMs - nowMs) / 60_000} min in the future: it is now {PointName.Format(nowMs)}. "
+                + "A time without a zone is UTC"
             : null;
 
     /// <summary>Returns why <see cref="Find"/> has found no point.</summary>

@@ -73,8 +73,9 @@ internal sealed class RestoredStart(RestoredSettings restored, NodeOptions given
         if (named.Count > 0)
         {
             warnings.Add(
-                $"a drill writes nothing outside its cluster, and ignores {string.Join(", ", named)}. To keep the cluster for good, give it "
-                    + $"an object store of its own and remove the line '{RestoredSettings.DrillKey}' from {Path.Join(given.MetadataLogDir, RestoredSettings.FileName)}"
+                $"a drill writes nothing outside its cluster, and ignores {string.Join(", ", named)}. To keep the cluster for good, give "
+                    + $"it an object store of its own and remove the line '{RestoredSettings.DrillKey}' from "
+                    + $"{Path.Join(given.MetadataLogDir, RestoredSettings.FileName)}"
             );
         }
 
@@ -105,8 +106,8 @@ internal sealed class RestoredStart(RestoredSettings restored, NodeOptions given
         else
         {
             warnings.Add(
-                $"this directory was restored for a quorum with {QuorumKeys.ControllerQuorumVoters.Name}, which is not set. If the node finds no "
-                    + "controller, set that key, or restore again with --node-config and the file of each node"
+                $"this directory was restored for a quorum with {QuorumKeys.ControllerQuorumVoters.Name}, which is not set. If the node "
+                    + "finds no controller, set that key, or restore again with --node-config and the file of each node"
             );
         }
     }

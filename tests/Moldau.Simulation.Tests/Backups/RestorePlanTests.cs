@@ -11,7 +11,9 @@ using static Moldau.Simulation.Tests.Backups.BackupTests;
 
 namespace Moldau.Simulation.Tests.Backups;
 
-/// <summary>Restores name what they lack, and refuse it without consent. <c>MOLDAU_MINUTES</c> runs more seeds of <see cref="PlanScenario"/>.</summary>
+/// <summary>
+/// Restores name what they lack, and refuse it without consent. <c>MOLDAU_MINUTES</c> runs more seeds of <see cref="PlanScenario"/>.
+/// </summary>
 [Trait("category", "full")]
 public sealed class RestorePlanTests
 {

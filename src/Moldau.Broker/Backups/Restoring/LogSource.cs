@@ -33,7 +33,9 @@ internal sealed record LogSource(SavedLog Log, ImmutableArray<SavedSegment> Remo
         : Log.Tail is [var piece, ..] ? piece.OpenTransactions
         : Log.OpenTransactions;
 
-    /// <summary>Gets the offset before which the restore aborts no transaction, so that the log is the same as that of the old cluster.</summary>
+    /// <summary>
+    /// Gets the offset before which the restore aborts no transaction, so that the log is the same as that of the old cluster.
+    /// </summary>
     public long StableEnd => BatchRun.FirstOpenOffset(Log.OpenTransactions) ?? Log.EndOffset;
 
     /// <summary>Gets the segments and pieces that go to the disk, in order.</summary>

@@ -32,7 +32,9 @@ internal sealed class PointChoice(
     /// <summary>Gets the name of the only topic that is restored; null for the whole cluster.</summary>
     public string? Topic { get; init; }
 
-    /// <summary>Gets whether the cluster is known to run. The end of its backup is then an outage, and not the tail of a lost one.</summary>
+    /// <summary>
+    /// Gets whether the cluster is known to run. The end of its backup is then an outage, and not the tail of a lost one.
+    /// </summary>
     public bool IsRunning { get; init; }
 
     private bool IsOfNewest => newest.Cover() is not null && newest.Metadata!.ClusterId == point.Metadata.ClusterId;

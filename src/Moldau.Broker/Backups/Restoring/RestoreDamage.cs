@@ -23,7 +23,8 @@ internal sealed record RestoreDamage(RemotePartition Partition, string Reason, l
         IsSalvaged ? $"{Partition} has all records of a damaged segment: {Reason}."
         : From >= To ? $"{Partition} has the segments that a listing of the object store has shown, because {Reason}."
         : StaysInTier
-            ? $"{Partition} may lack the offsets {From} to {To - 1}, because {Reason}. Consumers stop at damage there. "
-                + $"Put the object back and run 'moldau cluster scrub', or run 'moldau topic accept-gap {Partition.Topic}:{Partition.Partition}' once a consumer has met the damage."
+            ? $"{Partition} may lack the offsets {From} to {To - 1}, because {Reason}. Consumers stop at damage there. Put the object "
+                + $"back and run 'moldau cluster scrub', or run 'moldau topic accept-gap {Partition.Topic}:{Partition.Partition}' once a "
+                + "consumer has met the damage."
         : $"{Partition} lacks the offsets {From} to {To - 1}, because {Reason}.";
 }

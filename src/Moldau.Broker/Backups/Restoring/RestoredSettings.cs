@@ -72,9 +72,9 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
         Protections lacking = NodeRoles.OrBoth(options.Values).IsBroker ? Required & ~NodeProtections.Of(options) : Protections.None;
         return lacking == Protections.None
             ? null
-            : $"{options.MetadataLogDir} is restored from a cluster with {NodeProtections.Describe(Required)}, and this node would serve its data "
-                + $"without {NodeProtections.Describe(lacking)}. Start it with --config and the file of a secured node. Only to run it unprotected, "
-                + $"remove the line '{RequiredKey}' from {Path.Join(options.MetadataLogDir, FileName)}";
+            : $"{options.MetadataLogDir} is restored from a cluster with {NodeProtections.Describe(Required)}, and this node would serve "
+                + $"its data without {NodeProtections.Describe(lacking)}. Start it with --config and the file of a secured node. Only to "
+                + $"run it unprotected, remove the line '{RequiredKey}' from {Path.Join(options.MetadataLogDir, FileName)}";
     }
 
     /// <summary>Returns the settings that a configuration leaves open. It may name its store in the words of Aiven's plugin.</summary>

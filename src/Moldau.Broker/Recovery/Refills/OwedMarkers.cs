@@ -69,7 +69,7 @@ internal sealed class OwedMarkers(int nodeId, MetadataCache metadata, BrokerChan
             throw KafkaException.Of(code, "the request");
     }
 
-    // Returns a transactional id of each shard that has a leader. One that has none although all its replicas are online has lost its state.
+    // Returns a transactional id of each shard that has a leader. One without, although all its replicas are online, has lost its state.
     private IEnumerable<IGrouping<int, string>> ProbesByCoordinator(MetadataImage image)
     {
         if (image.Topics.Find(TopicNames.TransactionState)?.Partitions is not { } shards)

@@ -83,7 +83,9 @@ internal static class RefillTag
         response.UnknownTags = [Field.With(writer.ToArray())];
     }
 
-    /// <summary>Returns the report in a response; null if the broker has refused it, keeps no backup, or is of an earlier release.</summary>
+    /// <summary>
+    /// Returns the report in a response; null if the broker has refused it, keeps no backup, or is of an earlier release.
+    /// </summary>
     public static RefillReport? ReportOf(DescribeClusterResponse response)
     {
         try

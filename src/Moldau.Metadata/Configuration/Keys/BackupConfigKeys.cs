@@ -25,7 +25,8 @@ public static class BackupConfigKeys
         "moldau.backup.secret",
         Medium(
             ReadOnly,
-            "At least 32 random characters, the same on all brokers, with which SCRAM users, delegation tokens and sensitive settings are encrypted in the backup. Without it they are left out."
+            "At least 32 random characters, the same on all brokers, with which SCRAM users, delegation tokens and sensitive "
+                + "settings are encrypted in the backup. Without it they are left out."
         )
     );
 
@@ -63,7 +64,8 @@ public static class BackupConfigKeys
         ConfigRule.AtLeast(0),
         Low(
             ReadOnly,
-            "For how long objects stay in the object store when the backup no longer needs them, so that a restore or a drill can go on reading them. It is at least four times `moldau.backup.age.ms`."
+            "For how long objects stay in the object store when the backup no longer needs them, so that a restore or a drill can "
+                + "go on reading them. It is at least four times `moldau.backup.age.ms`."
         )
     );
 
@@ -80,7 +82,8 @@ public static class BackupConfigKeys
         null,
         Low(
             ReadOnly,
-            "The object stores of other clusters from which this one reads old segments, and to which it never writes. `moldau restore` sets it."
+            "The object stores of other clusters from which this one reads old segments, and to which it never writes. "
+                + "`moldau restore` sets it."
         )
     );
 }

@@ -61,7 +61,8 @@ internal static class BackupRules
                 + TierRules.Sentence(worst.Failure ?? "The cause is in the log"),
             [
                 new Remedy(
-                    "Remove that cause. 'moldau store check' with the configuration of a broker tries its object store. The backup goes on by itself."
+                    "Remove that cause. 'moldau store check' with the configuration of a broker tries its object store. "
+                        + "The backup goes on by itself."
                 ),
             ]
         );
@@ -77,8 +78,8 @@ internal static class BackupRules
                 RuleNames.BackupSplit,
                 Severity.Critical,
                 Subject.Cluster,
-                $"Broker {one.Node} saves to {one.Backup.Store} and broker {other.Node} to {other.Backup.Store}, and neither finds what the other "
-                    + "writes. These are two object stores, and each has only a part of the backup.",
+                $"Broker {one.Node} saves to {one.Backup.Store} and broker {other.Node} to {other.Backup.Store}, and neither finds what "
+                    + "the other writes. These are two object stores, and each has only a part of the backup.",
                 [
                     new Remedy(
                         "Mount the same volume on all brokers, or give them the same URL and endpoint, and restart those that you change."
@@ -95,8 +96,8 @@ internal static class BackupRules
                 RuleNames.BackupWindow,
                 Severity.Warning,
                 Subject.Cluster,
-                $"moldau.backup.window.ms has gone from {shorter.BeforeMs} to {shorter.WindowMs}. In {Phrases.Time(shorter.LeftMs)}, the restore "
-                    + "points outside the new window are deleted.",
+                $"moldau.backup.window.ms has gone from {shorter.BeforeMs} to {shorter.WindowMs}. In {Phrases.Time(shorter.LeftMs)}, the "
+                    + "restore points outside the new window are deleted.",
                 [new Remedy($"If that is a mistake, restart the brokers with moldau.backup.window.ms={shorter.BeforeMs} before then.")]
             )
             : null;
@@ -105,15 +106,17 @@ internal static class BackupRules
         from held in backups.SelectMany(static each => each.Held).OrderBy(static each => each.Partition)
         group held by held.Topic into topic
         orderby topic.Key
+        let partitions = topic.Select(static each => $"{each.Topic}-{each.Partition} (saved offsets {each.From} to {each.To - 1})")
         select new Finding(
             RuleNames.BackupHeld,
             Severity.Critical,
             Subject.Topic(topic.Key),
-            $"An empty replica has become the leader of {Phrases.List(topic.Select(static each => $"{each.Topic}-{each.Partition} (saved offsets {each.From} to {each.To - 1})"))}. "
+            $"An empty replica has become the leader of {Phrases.List(partitions)}. "
                 + "The backup keeps the lost records, and does not save the new ones there.",
             [
                 new Remedy(
-                    "Read them from a drill ('moldau restore' without --take-over), and then give them up, so that the new records are saved.",
+                    "Read them from a drill ('moldau restore' without --take-over), and then give them up, so that the new records "
+                        + "are saved.",
                     ShellCommand.Of("topic accept-gap", topic.Key).With("--backup")
                 ),
                 .. InPlace(topic.Key),
@@ -128,8 +131,9 @@ internal static class BackupRules
             [
                 new Remedy("Or restore them beside the topic first: 'moldau topic restore' with --at, a time before the loss, and --as."),
                 new Remedy(
-                    "Or, unless moldau.backup.deleted.topic.ms is 0: stop the clients, delete the topic and run 'moldau topic restore', then again with the --accept-loss that it prints. That "
-                        + "gives up what the empty replicas have received since, and the committed offsets in the topic."
+                    "Or, unless moldau.backup.deleted.topic.ms is 0: stop the clients, delete the topic and run 'moldau topic restore', "
+                        + "then again with the --accept-loss that it prints. That gives up what the empty replicas have received since, "
+                        + "and the committed offsets in the topic."
                 ),
             ];
 
@@ -139,8 +143,8 @@ internal static class BackupRules
                 RuleNames.BackupDependent,
                 Severity.Warning,
                 Subject.Cluster,
-                $"The backup is not complete: the segments of {Numbers.Of(count, "partition")} are still being copied from the object store of the "
-                    + "cluster from which this one was restored.",
+                $"The backup is not complete: the segments of {Numbers.Of(count, "partition")} are still being copied from the object "
+                    + "store of the cluster from which this one was restored.",
                 [
                     new Remedy(
                         "Keep that object store until this finding is gone. If it stays, look for failed copies.",
@@ -161,7 +165,8 @@ internal static class BackupRules
                     + (late.Failure is null ? "" : $" {TierRules.Sentence(late.Failure)}"),
                 [
                     new Remedy(
-                        "Without a failure, that partition has no leader, its leader keeps no backup, or it gets records faster than they are uploaded.",
+                        "Without a failure, that partition has no leader, its leader keeps no backup, or it gets records faster "
+                            + "than they are uploaded.",
                         ShellCommand.Of("cluster status")
                     ),
                 ]
@@ -177,8 +182,9 @@ internal static class BackupRules
                 $"An object of {Phrases.List(partitions)} in the backup is missing, damaged or archived, so that a restore would fail.",
                 [
                     new Remedy(
-                        "Their leaders save again what they still have. The finding stays until their next verification; 'moldau backup verify' "
-                            + "names what is missing now. Check that no rule of the bucket deletes or archives objects.",
+                        "Their leaders save again what they still have. The finding stays until their next verification; "
+                            + "'moldau backup verify' names what is missing now. Check that no rule of the bucket deletes or archives "
+                            + "objects.",
                         ShellCommand.Of("event list").With("--kind", EventCatalog.BackupDamaged.Name)
                     ),
                 ]
@@ -191,10 +197,12 @@ internal static class BackupRules
                 RuleNames.BackupDamaged,
                 Severity.Warning,
                 Subject.Cluster,
-                $"The last sweep of the backup has found an object of {Numbers.Of(found.DamagedPoints, "restore point")} missing, damaged or archived.",
+                $"The last sweep of the backup has found an object of {Numbers.Of(found.DamagedPoints, "restore point")} missing, "
+                    + "damaged or archived.",
                 [
                     new Remedy(
-                        "This names the times and offsets; add --config if the file of a broker has the credentials. Put the objects back if the bucket keeps versions.",
+                        "This names the times and offsets; add --config if the file of a broker has the credentials. "
+                            + "Put the objects back if the bucket keeps versions.",
                         ShellCommand.Of("backup verify").With("--from", store).With("--quick")
                     ),
                 ]
@@ -207,10 +215,12 @@ internal static class BackupRules
                 RuleNames.BackupNoPoints,
                 Severity.Warning,
                 Subject.Cluster,
-                $"The backup takes no restore points, because of {Brokers(waiting.PointsWaitFor)}. It mirrors the newest state, including mistakes.",
+                $"The backup takes no restore points, because of {Brokers(waiting.PointsWaitFor)}. "
+                    + "It mirrors the newest state, including mistakes.",
                 [
                     new Remedy(
-                        "Points begin when all brokers run this version, with the backup on and moldau.backup.window.ms above 0. Unregister brokers that are gone for good."
+                        "Points begin when all brokers run this version, with the backup on and moldau.backup.window.ms above 0. "
+                            + "Unregister brokers that are gone for good."
                     ),
                 ]
             )
@@ -219,7 +229,9 @@ internal static class BackupRules
                 RuleNames.BackupInconsistent,
                 Severity.Warning,
                 Subject.Cluster,
-                $"The backup has had no consistent restore point {(points.ConsistentAgeMs is { } ms ? $"for {Phrases.Time(ms)}" : "lately")}: {TierRules.Sentence(points.Obstacle!)}",
+                "The backup has had no consistent restore point "
+                    + $"{(points.ConsistentAgeMs is { } ms ? $"for {Phrases.Time(ms)}" : "lately")}: "
+                    + $"{TierRules.Sentence(points.Obstacle!)}",
                 [
                     new Remedy(
                         "Remove that cause. Until then a restore leaves out the newer records, or may cut transactions.",

@@ -84,7 +84,8 @@ internal static class BackupVerifyCommand
         }
 
         Console.Out.WriteLine(
-            $"Verified the newest state and {Numbers.Of(report.Points.Count, "restore point")}, and read {ByteSize.Text(report.ReadBytes)} of records. "
+            $"Verified the newest state and {Numbers.Of(report.Points.Count, "restore point")}, and read "
+                + $"{ByteSize.Text(report.ReadBytes)} of records. "
                 + (report.Problems.Count == 0 ? "Nothing is missing." : $"Found {Numbers.Of(report.Problems.Count, "problem")}.")
         );
         // A backup that has ended long ago is intact too.

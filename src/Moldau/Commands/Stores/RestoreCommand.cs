@@ -19,7 +19,8 @@ internal static class RestoreCommand
     private static readonly Option<string> Data = new("--data")
     {
         Description =
-            "A new or empty directory, or that of an interrupted restore. With --cluster or --node-config it gets a directory for each node: node1, node2 and so on.",
+            "A new or empty directory, or that of an interrupted restore. "
+                + "With --cluster or --node-config it gets a directory for each node: node1, node2 and so on.",
         HelpName = "DIR",
         Required = true,
     };
@@ -70,7 +71,8 @@ internal static class RestoreCommand
     private static readonly Option<string?> Config = new("--config", "-c")
     {
         Description =
-            $"A node's properties file, for the credentials of the object store and {BackupConfigKeys.Secret.Name}. That may also be in {SecretVariable}. Default: the first --node-config.",
+            $"A node's properties file, for the credentials of the object store and {BackupConfigKeys.Secret.Name}. "
+                + $"That may also be in {SecretVariable}. Default: the first --node-config.",
         HelpName = "FILE",
     };
 

@@ -101,9 +101,12 @@ internal static class RestoreOutput
         yield return "";
         if (report.ResumedBytes > 0)
             yield return $"Resumed an interrupted restore, which had downloaded {ByteSize.Text(report.ResumedBytes)}.";
-        yield return $"Restored the cluster {report.OriginClusterId} as {report.ClusterId}{(report.Point is null ? "" : $", from its restore point {report.Point}")}.";
-        yield return $"It has everything up to {Time(report.Coverage.CompleteAtMs)}{others}. Topics, users, permissions and settings are those of {Time(report.Coverage.NewestAtMs)}.";
-        yield return $"Open transactions aborted: {report.Topics.Sum(static topic => topic.AbortedTransactions)}. Committed offsets moved back to the end of their partition: {report.ClampedOffsets}. Secrets restored: {report.Secrets}.";
+        yield return $"Restored the cluster {report.OriginClusterId} as "
+            + $"{report.ClusterId}{(report.Point is null ? "" : $", from its restore point {report.Point}")}.";
+        yield return $"It has everything up to {Time(report.Coverage.CompleteAtMs)}{others}. "
+            + $"Topics, users, permissions and settings are those of {Time(report.Coverage.NewestAtMs)}.";
+        yield return $"Open transactions aborted: {report.Topics.Sum(static topic => topic.AbortedTransactions)}. Committed offsets "
+            + $"moved back to the end of their partition: {report.ClampedOffsets}. Secrets restored: {report.Secrets}.";
         yield return report.IsConsistent
             ? "Each transaction is whole or absent, together with its offsets."
             : "A transaction over several partitions that ended at about that time may be cut: committed in some, and missing in others.";
@@ -118,14 +121,16 @@ internal static class RestoreOutput
     {
         bool isSecured = report.Required != Protections.None;
         if (isSecured)
-            yield return $"The old cluster had {NodeProtections.Describe(report.Required)}. The new brokers start only with a file that has them too.";
+            yield return $"The old cluster had {NodeProtections.Describe(report.Required)}. "
+                + "The new brokers start only with a file that has them too.";
         yield return options.Nodes.Count == 1
             ? "Start it with:"
             : "Copy each directory to the machine of its node, and start the nodes with:";
         foreach (ShellCommand command in nodes.StartCommands(needsFiles: isSecured))
             yield return $"  {command}";
         if (options.TakesOver && options.Secret is not null && !nodes.HaveSecret)
-            yield return $"The nodes need {BackupConfigKeys.Secret.Name} too: without it their backup saves no changes of users and other secrets.";
+            yield return $"The nodes need {BackupConfigKeys.Secret.Name} too: "
+                + "without it their backup saves no changes of users and other secrets.";
     }
 
     private static string Time(long ms) => PointName.Format(ms);

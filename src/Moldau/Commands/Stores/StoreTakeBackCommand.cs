@@ -80,10 +80,12 @@ internal static class StoreTakeBackCommand
     {
         yield return plan.Owner == plan.ClusterId ? $"{address} belongs to the cluster {plan.ClusterId} already."
         : plan.Owner is null ? $"{address} has no owner, and goes to the cluster {plan.ClusterId}."
-        : $"{address} goes to the cluster {plan.ClusterId}. The cluster {plan.Owner} loses its tiered storage and its backup, and does not start again with that object store.";
+        : $"{address} goes to the cluster {plan.ClusterId}. The cluster {plan.Owner} loses its tiered storage and its backup, and "
+            + "does not start again with that object store.";
         if (!plan.EndsHistory)
             yield break;
-        yield return $"The newest state of the cluster {plan.Saved} becomes a restore point, which stays for the window. Its records are not copied.";
+        yield return $"The newest state of the cluster {plan.Saved} becomes a restore point, which stays for the window. "
+            + "Its records are not copied.";
         if (plan.LostTopics.Length > 0)
             yield return $"These deleted topics are lost, except for what restore points have of them: {plan.LostTopics}.";
         yield return $"The cluster {plan.ClusterId} saves all partitions again. Until then, the backup has only its restore points.";

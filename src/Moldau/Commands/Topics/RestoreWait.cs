@@ -59,5 +59,6 @@ internal static class RestoreWait
     private static string? GapOf(string topic, RefillProgress refill) =>
         refill.State == RefillState.Done
             ? refill.Problem
-            : $"{topic}-{refill.Partition} is served, but the broker that has filled it has stopped since. Its log tells whether records are missing (event 4709).";
+            : $"{topic}-{refill.Partition} is served, but the broker that has filled it has stopped since. "
+                + "Its log tells whether records are missing (event 4709).";
 }
