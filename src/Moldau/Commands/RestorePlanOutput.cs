@@ -61,6 +61,7 @@ internal sealed class RestorePlanOutput(RestorePlan plan, string cluster, string
         {
             ["kind"] = loss.Kind.ToString(),
             ["topic"] = loss.Topic.Length > 0 ? loss.Topic : null,
+            ["topicId"] = loss.TopicId == default ? null : loss.TopicId.ToString(),
             ["partition"] = loss.Partition >= 0 ? loss.Partition : null,
             ["firstOffset"] = loss.Partition >= 0 ? loss.From : null,
             ["lastOffset"] = loss.To - 1,

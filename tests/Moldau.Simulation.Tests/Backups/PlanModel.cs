@@ -54,10 +54,10 @@ internal sealed class PlanModel(long resolutionMs)
         foreach (Shortfall named in plan.Shortfalls.Where(static each => each.Partition >= 0 && each.Topic[0] != '_'))
         {
             bool Fits(ModelTopic topic) =>
-                topic.Name == named.Topic
+                topic.Id == named.TopicId
                 && named.From == (restored.Find(topic.Id, named.Partition)?.Log.EndOffset ?? 0)
                 && (named.To is not { } to || (named.From < to && to <= topic.Logs[named.Partition].Count));
-            if (!Topics.Exists(Fits) && Topics.Exists(each => each.Name == named.Topic))
+            if (!Topics.Exists(Fits) && Topics.Exists(each => each.Id == named.TopicId))
                 throw new BrokenPromiseException($"the plan names offsets that are not missing: {named.Text}");
         }
     }
@@ -77,7 +77,7 @@ internal sealed class PlanModel(long resolutionMs)
         foreach (ModelRecord missing in topic.Logs[partition].Skip((int)end))
         {
             bool isNamed = plan.Shortfalls.Any(each =>
-                (each.Topic, each.Partition, each.From) == (topic.Name, partition, end) && missing.Offset < (each.To ?? long.MaxValue)
+                (each.TopicId, each.Partition, each.From) == (topic.Id, partition, end) && missing.Offset < (each.To ?? long.MaxValue)
             );
             if (!isNamed && (isOwed(missing) || missing.AckedMs < plan.CompleteAtMs))
                 throw new BrokenPromiseException($"{topic.Name}-{partition} lacks {missing}, which the plan does not name: {plan}");

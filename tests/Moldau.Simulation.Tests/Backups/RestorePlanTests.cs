@@ -155,6 +155,30 @@ public sealed class RestorePlanTests
         );
 
     [Fact]
+    public void The_last_state_of_a_replaced_cluster_does_not_stand_for_an_outage_of_its_successor() =>
+        Play(
+            static async (world, store) =>
+            {
+                await (await SavedLinesAsync(world, store, 5)).LoseAsync();
+                SavedCluster next = await SavedCluster.RestoreAsync(world, store, "new", 1, static options =>
+                    options with
+                    {
+                        TakesOver = true,
+                    }, more: LongWindow);
+                RefusePuts(store, BackupKeys.Points);
+                await next.ProduceAsync("lines", 5, 5);
+                await next.PauseAsync(2 * SavedCluster.Age);
+                long timeMs = next.NowMs;
+                store.BeforeRequest = null;
+                await next.PointAsync();
+
+                Shortfall loss = Assert.Single((await PlanAsync(world, store, timeMs)).Shortfalls);
+
+                Assert.Contains("the cluster that got the object store", loss.Text, StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
     public void An_old_point_that_stands_in_for_a_lost_round_names_the_newer_offsets() =>
         Play(
             static async (world, store) =>

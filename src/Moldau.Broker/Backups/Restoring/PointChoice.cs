@@ -74,6 +74,7 @@ internal sealed class PointChoice(
                 .Select(each => ShortfallOf(each, cause))
                 .OfType<Shortfall>(),
             .. after is null ? [] : ChangesUpTo(after, cause!),
+            .. SuccessorsChanges(),
         ];
         return (found, found.Count == 0 && DescribeDistance(cause) is { } note ? [note] : []);
     }
@@ -199,6 +200,22 @@ internal sealed class PointChoice(
                 ShortfallKind.NoPoint,
                 "",
                 $"Later changes of ACLs, users, quotas or configs may be from before that time: {cause}."
+            );
+    }
+
+    // The last state of a replaced cluster says nothing about the one that has run since, and the logs of the two cannot be compared.
+    private IEnumerable<Shortfall> SuccessorsChanges()
+    {
+        if (
+            name.TakenOverMs > 0
+            && timeMs - name.TakenOverMs > newest.TargetAgeMs
+            && newest.LastRounds.Values.Any(round => round.NodeId != RoundHeader.NoNode && round.TimeMs > name.TakenOverMs)
+        )
+            yield return new(
+                ShortfallKind.NoPoint,
+                "",
+                $"The restore point lacks whatever the cluster that got the object store at {Time(name.TakenOverMs)} had accepted by "
+                    + "that time: the backup has no suitable point of that cluster until then."
             );
     }
 

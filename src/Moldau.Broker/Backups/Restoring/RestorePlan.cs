@@ -90,7 +90,7 @@ internal enum ShortfallKind : sbyte
 internal sealed record Shortfall(ShortfallKind Kind, string Topic, string Text)
 {
     /// <summary>Gets the id of the topic, which tells those of one name apart; zero if no records are concerned.</summary>
-    public Uuid TopicId { get; private init; }
+    public Uuid TopicId { get; init; }
 
     /// <summary>Gets the partition; -1 if no records are concerned.</summary>
     public int Partition { get; init; } = -1;

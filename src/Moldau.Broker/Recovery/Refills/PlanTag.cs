@@ -49,6 +49,7 @@ internal static class PlanTag
             writer.WriteInt8((sbyte)each.Kind);
             writer.WriteString(each.Topic, compact: true);
             writer.WriteString(each.Text, compact: true);
+            writer.WriteUuid(each.TopicId);
             writer.WriteVarint(each.Partition);
             writer.WriteVarlong(each.From);
             writer.WriteVarlong(each.To ?? -1);
@@ -80,6 +81,7 @@ internal static class PlanTag
             shortfalls.Add(
                 new Shortfall((ShortfallKind)r.ReadInt8(), r.ReadString(compact: true), r.ReadString(compact: true))
                 {
+                    TopicId = r.ReadUuid(),
                     Partition = r.ReadVarint(),
                     From = r.ReadVarlong(),
                     To = r.ReadVarlong() is >= 0 and var to ? to : null,
