@@ -115,7 +115,9 @@ internal sealed class PlanScenario
 
     private async Task WriteAsync()
     {
-        if (model.Live(absent is null && random.Chance(300) ? Single : Lines) is { } topic)
+        // A power failure can take an empty log. Its only replica then waits out the outage (docs/adr/0039), which only this loop ends.
+        bool isSingleServed = absent is null && !(store.IsDown && model.Live(Single)!.Logs[0].Count == 0);
+        if (model.Live(isSingleServed && random.Chance(300) ? Single : Lines) is { } topic)
         {
             await using Producer producer = cluster.NewProducer();
             for (int count = 1 + random.Below(4); count > 0; count--)
