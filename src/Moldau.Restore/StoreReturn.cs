@@ -78,8 +78,9 @@ internal sealed class StoreReturn(IObjectStore store, IScheduler scheduler)
         }
 
         if (await PlanAsync(plan.ClusterId, cancellation) != plan)
-            throw new BackupException($"the owner or the backup of {store.Address} has changed since the plan was made. "
-                + "Run the command again");
+            throw new BackupException(
+                $"the owner or the backup of {store.Address} has changed since the plan was made. " + "Run the command again"
+            );
         await history.EndAsync(plan.ClusterId, cancellation);
         await StoreClaim.WriteOwnerAsync(store, plan.ClusterId, cancellation);
     }

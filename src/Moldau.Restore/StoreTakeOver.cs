@@ -26,8 +26,8 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
         {
             Refusal =
                 $"the cluster {(source.Newest.Metadata ?? source.State.Metadata)!.ClusterId} still writes to {store.Address}, so the "
-                    + "object store was not taken over. Stop that cluster, or leave out --take-over for a drill. "
-                    + "With --force it loses its backup and its tiered storage, and its newer records are not restored",
+                + "object store was not taken over. Stop that cluster, or leave out --take-over for a drill. "
+                + "With --force it loses its backup and its tiered storage, and its newer records are not restored",
         };
 
     private long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -52,7 +52,7 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
     /// <summary>Describes a store that has lost the marker of this cluster.</summary>
     public static string MissingMarker(IObjectStore store, string own) =>
         $"the object store {store.Address} has no object {Key}, although this cluster has written one. Mount its volume, or correct its "
-            + $"address. If only that object was deleted, {TakeBack(own)}";
+        + $"address. If only that object was deleted, {TakeBack(own)}";
 
     /// <summary>Returns when the node may write and delete.</summary>
     /// <exception cref="TierException">Another cluster owns the store, or the store has failed.</exception>
@@ -83,9 +83,9 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
         {
             return objection =
                 $"the object store {store.Address} belongs to the cluster {owner}, and this is the cluster {own}. Give each cluster a "
-                    + $"prefix of its own. To undo a take-over, stop the other cluster and {TakeBack(own)}. If the other cluster is "
-                    + "gone, 'moldau restore --take-over' brings it back from its backup. Only if its data is not needed, delete the "
-                    + "objects below moldau/";
+                + $"prefix of its own. To undo a take-over, stop the other cluster and {TakeBack(own)}. If the other cluster is "
+                + "gone, 'moldau restore --take-over' brings it back from its backup. Only if its data is not needed, delete the "
+                + "objects below moldau/";
         }
 
         objection = null;
@@ -107,7 +107,7 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
                 throw new TierException(
                     objection =
                         $"{MissingMarker(store, own)}. If all objects are lost, delete .moldau_store beside the metadata log of "
-                            + "each node, and restart them"
+                        + "each node, and restart them"
                 );
             // Without a marker, an object store that has the backup of another cluster still belongs to that cluster.
             if (await FindSaved(cancellation) is { } saved && saved != own)

@@ -160,11 +160,14 @@ public sealed class RestorePlanTests
             static async (world, store) =>
             {
                 await (await SavedLinesAsync(world, store, 5)).LoseAsync();
-                SavedCluster next = await SavedCluster.RestoreAsync(world, store, "new", 1, static options =>
-                    options with
-                    {
-                        TakesOver = true,
-                    }, more: LongWindow);
+                SavedCluster next = await SavedCluster.RestoreAsync(
+                    world,
+                    store,
+                    "new",
+                    1,
+                    static options => options with { TakesOver = true },
+                    more: LongWindow
+                );
                 RefusePuts(store, BackupKeys.Points);
                 await next.ProduceAsync("lines", 5, 5);
                 await next.PauseAsync(2 * SavedCluster.Age);

@@ -253,14 +253,15 @@ public sealed class TruthfulBackupTests
             {
                 SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow);
                 await cluster.CreateAsync("lines", 1);
-                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.ProduceAsync("lines", 0, 45);
                 await cluster.PointAsync();
                 (string id, SavedCluster mistake) = await TakeOverAsync(world, store, cluster);
                 await mistake.Nodes[0].StopForGoodAsync();
                 var giving = new StoreReturn(store, world.Driver.Scheduler);
                 await giving.RunAsync(await giving.PlanAsync(id, default), null, null, default);
                 await cluster.PauseAsync(2 * SavedCluster.Age);
-                RefusePuts(store, BackupKeys.Bundles);
+                // Its first segment.
+                RefusePuts(store, "lines-");
                 await cluster.StartAgainAsync(cluster.Nodes[0]);
                 await cluster.UntilAsync(() => cluster.Backup.Points.Report()?.ConsistentAgeMs is not null);
                 await cluster.LoseAsync();

@@ -63,7 +63,7 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
 
     private static string Describe(BackupState state, SavedTopic topic) =>
         $"{topic.Id} ({OffsetsOf(state, topic)} offsets, "
-            + $"{(topic.DeletedAtMs is { } ms ? $"deleted by {PointName.Format(ms)}" : "just deleted")})";
+        + $"{(topic.DeletedAtMs is { } ms ? $"deleted by {PointName.Format(ms)}" : "just deleted")})";
 
     private static string Describe(BackupState state, IEnumerable<SavedTopic> topics) =>
         string.Join(", ", topics.Take(ListedMax).Select(each => Describe(state, each)));

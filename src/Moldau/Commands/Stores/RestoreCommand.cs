@@ -20,7 +20,7 @@ internal static class RestoreCommand
     {
         Description =
             "A new or empty directory, or that of an interrupted restore. "
-                + "With --cluster or --node-config it gets a directory for each node: node1, node2 and so on.",
+            + "With --cluster or --node-config it gets a directory for each node: node1, node2 and so on.",
         HelpName = "DIR",
         Required = true,
     };
@@ -72,7 +72,7 @@ internal static class RestoreCommand
     {
         Description =
             $"A node's properties file, for the credentials of the object store and {BackupConfigKeys.Secret.Name}. "
-                + $"That may also be in {SecretVariable}. Default: the first --node-config.",
+            + $"That may also be in {SecretVariable}. Default: the first --node-config.",
         HelpName = "FILE",
     };
 
