@@ -49,9 +49,14 @@ public sealed class RestorePlanTests
         Play(
             static async (world, store) =>
             {
-                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.PointAsync();
                 store.IsDown = true;
                 await cluster.ProduceAsync("lines", 5, 45);
+                await cluster.PauseAsync(SavedCluster.Age);
+                string before = new TopicAtTime("lines", cluster.NowMs, false).ToString();
                 await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
                 await cluster.Nodes[0].RestartAsync();
                 store.IsDown = false;
@@ -70,6 +75,10 @@ public sealed class RestorePlanTests
                 Assert.Contains("another plan or cluster", other.Message, StringComparison.Ordinal);
                 (await cluster.RestoreTopicAsync("lines", "", plan.Id)).ThrowIfFailed();
                 await AssertWritableAsync(cluster, Enumerable.Range(0, 5));
+                await cluster.SavedAsync();
+                // The topic that has returned does not tell where the deleted one had ended.
+                Shortfall still = Assert.Single((await cluster.PlanTopicAsync("copy", before)).Plan!.Shortfalls);
+                Assert.Equal((5, null), (still.From, still.To));
             }
         );
 

@@ -112,6 +112,9 @@ internal sealed class PointChoice(
                     doubts.TryAdd(
                         (topic.Id, number),
                         new Doubt(new(topic.Id, topic.Name, number), log?.EndOffset ?? 0, log?.SavedAtMs ?? 0)
+                        {
+                            RestoredEpoch = (log?.Version.LeaderEpoch ?? 0) + LogSource.EpochJump,
+                        }
                     );
             }
         }
@@ -151,6 +154,13 @@ internal sealed class PointChoice(
             BackupState state = doubt.IsDeleted && IsOfNewest ? newest : later;
             if (state.Find(doubt.Partition.TopicId, doubt.Partition.Partition) is not { } found)
                 continue;
+            // A topic that was deleted and has returned under its id may have lost its end, which its new log does not show.
+            if (found.Log.Version.LeaderEpoch >= doubt.RestoredEpoch)
+            {
+                doubt.IsDeleted = true;
+                continue;
+            }
+
             doubt.To = Math.Max(doubt.To, found.Log.EndOffset);
             doubt.IsBounded = state.SavedAtMs(found) >= timeMs || (doubt.IsDeleted && found.Log.Status == SavedLogStatus.Final);
         }
@@ -232,6 +242,9 @@ internal sealed class PointChoice(
     // A partition of which the point may lack records.
     private sealed record Doubt(RemotePartition Partition, long From, long SinceMs)
     {
+        // The lowest leader epoch that a later restore of the topic gives it.
+        public required int RestoredEpoch { get; init; }
+
         public long To { get; set; } = From;
 
         // Whether no record from To on can be from before the time.
