@@ -44,7 +44,7 @@ public sealed class StoreRemedyTests : IAsyncDisposable
         (
             await ChildProcess.RunAsync(
                 first,
-                ["restore", "--from", Store, "--data", DataOf("mistake"), "--take-over", "--force"],
+                ["restore", "--from", Store, "--data", DataOf("mistake"), "--take-over"],
                 token: Cancellation
             )
         ).Succeeded();
