@@ -71,8 +71,8 @@ internal sealed class RestoreProgressDisplay(TextWriter target, bool isTerminal,
         (step, bar) = (progress.Step, isTerminal ? new ProgressLine(title, target, time) : null);
         if (step == RestoreStep.Watching)
             target.WriteLine(
-                "The old cluster has written to the object store a moment ago. "
-                    + $"Waiting up to {progress.Total} s to see whether it still does; --force skips that."
+                "A cluster has written to the object store a moment ago. "
+                    + $"Waiting up to {progress.Total} s to see whether it still does; a restore skips that with --force."
             );
     }
 }
