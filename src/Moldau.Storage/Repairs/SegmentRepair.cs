@@ -46,6 +46,7 @@ public sealed class SegmentRepair : IDisposable
         // Batches that are appended from now on must not belong to what is replaced.
         if (isWhole && segment == log.Active)
             LogRoll.Roll(log, log.End.Offset, log.Directory.NowMs);
+        Invariant.That(!isWhole || segment != log.Active);
         DamagedRange[] ranges = isWhole
             ? [new(segment.BaseOffset, log.NextOffsetOf(segment), DamageKind.Missing, segment.BaseOffset, 0, segment.Size)]
             : segment.Damage;
@@ -76,7 +77,7 @@ public sealed class SegmentRepair : IDisposable
 
     private ReplacementPart? Current => index < replacement.Parts.Length ? replacement.Parts[index] : null;
 
-    /// <summary>Begins to repair the segment with a base offset. Returns null if there is none.</summary>
+    /// <summary>Begins to repair the segment with a base offset. Returns null if there is none, or a whole one has no offsets.</summary>
     /// <param name="log">The log.</param>
     /// <param name="segmentBase">The base offset.</param>
     /// <param name="isWhole">Whether to replace all of its batches, see <see cref="WholeSegmentsEnd"/>.</param>
@@ -84,6 +85,7 @@ public sealed class SegmentRepair : IDisposable
     {
         SegmentRepair? repair = log.Locked(_ =>
             Array.Find(log.State.Segments, segment => segment.BaseOffset == segmentBase) is { } found
+            && (!isWhole || segmentBase < log.State.End.Offset)
                 ? new SegmentRepair(log, log.State, found, isWhole)
                 : null
         );

@@ -347,6 +347,17 @@ public sealed class SegmentRepairTests
     }
 
     [Fact]
+    public async Task A_log_that_was_emptied_has_no_segment_to_replace_whole()
+    {
+        await using TestStore store = await TestStore.Open(await WrittenAsync(isClean: true), "/data", Config);
+        PartitionLog log = store["t", 0];
+        Assert.Equal(ErrorCode.None, log.TruncateFullyAndStartAt((Offset)0));
+
+        // Its replacement would be empty, and would take the batches that are appended meanwhile with it.
+        Assert.Null(SegmentRepair.Begin(log, 0, isWhole: true));
+    }
+
+    [Fact]
     public async Task Damage_that_the_rebuild_of_the_producers_meets_has_them_rebuilt_again()
     {
         const string First = "/data/t-0/00000000000000000000.log";

@@ -152,21 +152,24 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     {
         foreach (long segment in Log.SegmentsBelow(end).Where(each => each != damaged))
         {
-            if (await CopyAsync(segment, source, cancellation) == RepairOutcome.Unreachable)
+            if (await CopyAsync(segment, damaged, source, cancellation) == RepairOutcome.Unreachable)
                 return false;
         }
 
         await services.Scheduler.RunBlockingOn(Log.Directory.Path, Log.ForgetCleaning);
-        return await CopyAsync(damaged, source, cancellation) == RepairOutcome.Absent;
+        return await CopyAsync(damaged, damaged, source, cancellation) == RepairOutcome.Absent;
     }
 
     // Returns Unreachable if the copy is worth another attempt.
-    private async Task<RepairOutcome> CopyAsync(long segment, RangeSource source, CancellationToken cancellation)
+    private async Task<RepairOutcome> CopyAsync(long segment, long damaged, RangeSource source, CancellationToken cancellation)
     {
         if (await OnDiskAsync(() => SegmentRepair.Begin(Log, segment, isWhole: true)) is not { } repair)
             return RepairOutcome.Read;
         try
         {
+            // A follower may have emptied its log since the copy was decided. From here on, the commit notices that.
+            if (!Log.Damage.Any(range => range.SegmentBase == damaged))
+                return RepairOutcome.Unreachable;
             var copy = new RangeCopy(new ReplicaTarget(partition, repair, Answered, services.Scheduler), [source]);
             if (await copy.RunAsync(cancellation) is [var refusal])
                 return refusal.Read.Outcome;
