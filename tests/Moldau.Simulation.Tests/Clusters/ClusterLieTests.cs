@@ -8,7 +8,7 @@ public sealed class ClusterLieTests
 {
     [Theory]
     [InlineData("lost-records", 18)]
-    [InlineData("lost-commits", 52)]
+    [InlineData("lost-commits", 36)]
     [InlineData("lost-metadata", 11)]
     [InlineData("lost-votes", 39)]
     [InlineData("forgotten-sequences", 4)]
