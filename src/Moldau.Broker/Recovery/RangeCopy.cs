@@ -16,6 +16,9 @@ internal sealed class RangeCopy(ICopyTarget target, IReadOnlyList<RangeSource> s
     /// <summary>Gets the sources that have given batches, the last one first.</summary>
     public List<RangeSource> Used { get; } = [];
 
+    /// <summary>Gets the offset that the sources were last asked for, and the end of its range. A trim may have moved the target since.</summary>
+    public (long Offset, long End) Asked { get; private set; }
+
     /// <summary>Returns whether each source has said that it has no copy.</summary>
     public static bool HaveAllAnswered(List<Refusal> refusals) =>
         refusals.TrueForAll(static each => each.Read.Outcome == RepairOutcome.Absent);
@@ -23,10 +26,11 @@ internal sealed class RangeCopy(ICopyTarget target, IReadOnlyList<RangeSource> s
     /// <summary>Copies up to the first batch that no source gives, and returns their answers; null if nothing more is wanted.</summary>
     public async Task<List<Refusal>?> RunAsync(CancellationToken cancellation)
     {
-        while (target.Wanted is var (offset, _))
+        while (target.Wanted is { } wanted)
         {
+            Asked = wanted;
             List<Refusal> refusals = [];
-            if (await TakeAsync(offset, refusals, cancellation) is not { } source)
+            if (await TakeAsync(wanted.Offset, refusals, cancellation) is not { } source)
                 return refusals;
             Used.Remove(source);
             Used.Insert(0, source);

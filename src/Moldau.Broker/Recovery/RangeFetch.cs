@@ -34,7 +34,7 @@ internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource>
     {
         while (await copy.RunAsync(cancellation) is { } refusals)
         {
-            (long offset, long end) = target.Wanted!.Value;
+            (long offset, long end) = copy.Asked;
             if (!RangeCopy.HaveAllAnswered(refusals) && !isForced && await target.HasDoubtfulBatchesAsync())
             {
                 Missing.Add(Describe(offset, end, refusals));

@@ -214,7 +214,10 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         else if (
             isDue
             && await OnDiskAsync(() =>
-                Log.DeleteRecords((Offset)otherLogStart) == ErrorCode.None && Log.PersistLogStart() == ErrorCode.None
+                // A follower may have replaced the range while the sources were asked.
+                Log.Damage.Any(range => range.From < first.To && range.To > first.From)
+                && Log.DeleteRecords((Offset)otherLogStart) == ErrorCode.None
+                && Log.PersistLogStart() == ErrorCode.None
             )
         )
             DueMs = NowMs;

@@ -110,6 +110,7 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
     /// <summary>Closes the connections.</summary>
     public async Task CloseAsync()
     {
+        isAbandoned = true;
         foreach ((ReplicaReader reader, _) in probes)
             await reader.CloseAsync();
     }
@@ -128,9 +129,11 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
         {
             cancellation.ThrowIfCancellationRequested();
             // A broker that is only slow has until the end.
-            isAbandoned = hasFailed ? limits.IsWaitOver : limits.IsTimeOver;
-            if (isAbandoned)
+            if (hasFailed ? limits.IsWaitOver : limits.IsTimeOver)
+            {
+                isAbandoned = true;
                 return null;
+            }
         }
 
         return await answer;
@@ -141,13 +144,20 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
         try
         {
             var response = new TailResponse(await reader.ReadAsync(ranges));
-            (hasFailed, Problem) = (false, null);
+            Note(null);
             return response;
         }
         catch (KafkaException failure)
         {
-            (hasFailed, Problem) = (true, new BrokerProblem(broker, failure.Message));
+            Note(new BrokerProblem(broker, failure.Message));
             return null;
+        }
+
+        // A probe that ends after another one was answered says nothing about the connection that is used.
+        void Note(BrokerProblem? problem)
+        {
+            if ((reached ?? reader) == reader)
+                (hasFailed, Problem) = (problem is not null, problem);
         }
     }
 }

@@ -3,6 +3,7 @@ using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Repairs;
 
@@ -22,6 +23,9 @@ internal sealed class TailTarget(
     Action<BrokerProblem> leftOut
 ) : ICopyTarget
 {
+    private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(100);
+
+    private readonly Dictionary<int, (ReplicaRange Range, Task<(ReplicaRecords, bool)?> Answer)> asked = [];
     private int offeredBy;
 
     /// <inheritdoc/>
@@ -58,7 +62,16 @@ internal sealed class TailTarget(
     {
         while (tail.IsDue(source.Broker))
         {
-            if (await source.AskAsync(tail.Next, limits, cancellation) is not var (answer, hadRoom))
+            if (!asked.Remove(source.Broker, out var question) || question.Range != tail.Next)
+                question = (tail.Next, source.AskAsync(tail.Next, limits, cancellation));
+            // A broker that hangs must not keep the others of its rank from being asked.
+            if (!await question.Answer.EndsWithinAsync(Turn, node.Scheduler))
+            {
+                asked[source.Broker] = question;
+                return RepairRead.Unreachable("it has not answered yet");
+            }
+
+            if (await question.Answer is not var (answer, hadRoom))
                 return Failed(source.Problem ?? new BrokerProblem(source.Broker, "no answer in time"));
             ReplicaRecords read = Complete(answer, source.Broker, hadRoom);
             if (read.Error == ErrorCode.CorruptMessage)
