@@ -177,6 +177,16 @@ internal sealed class LogState
         set => Volatile.Write(ref truncations, Owned(value));
     }
 
+    /// <summary>Gets a number that changes when a copy of the earlier segments no longer fits the later ones.</summary>
+    public int Revision => Truncations + WholeRepairs;
+
+    /// <summary>Gets or sets how many segments a repair has taken whole from another replica. Set with <see cref="SwapGate"/> held.</summary>
+    public int WholeRepairs
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Gets or sets the offset up to which the log has been compacted; -1 if it was never cleaned.</summary>
     public long CleanedTo
     {

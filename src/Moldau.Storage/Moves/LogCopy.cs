@@ -22,7 +22,7 @@ internal sealed class LogCopy
     private readonly PartitionLog log;
     private readonly LogDirectory target;
     private readonly string folder;
-    private int truncations = -1;
+    private int revision = -1;
     private long bytesUnflushed;
 
     public LogCopy(PartitionLog log, LogDirectory target, string folder)
@@ -61,12 +61,12 @@ internal sealed class LogCopy
         {
             LogState source = log.State;
             lock (source.Gate)
-                return truncations >= 0 && truncations != source.Truncations;
+                return revision >= 0 && revision != source.Revision;
         }
     }
 
     /// <summary>Gets whether the copy has everything that the log has.</summary>
-    public bool IsCaughtUp => truncations == log.State.Truncations && State.End.Offset == log.State.End.Offset;
+    public bool IsCaughtUp => revision == log.State.Revision && State.End.Offset == log.State.End.Offset;
 
     /// <summary>Copies the next batches. Returns their bytes. Blocking.</summary>
     /// <exception cref="SourceFailedException">The log cannot be read.</exception>
@@ -76,7 +76,7 @@ internal sealed class LogCopy
         LogState source = log.State;
         if (State.Segments.Length == 0)
             Begin(source);
-        if (truncations != source.Truncations || source.Segments[0].BaseOffset > State.End.Offset)
+        if (revision != source.Revision || source.Segments[0].BaseOffset > State.End.Offset)
             StartOver(source);
         byte[] buffer = ArrayPool<byte>.Shared.Rent(bytesMax);
         try
@@ -168,7 +168,7 @@ internal sealed class LogCopy
         PartitionMetadataFile.Write(target.Files, folder, source.TopicId);
         State.Flush.HasNewNames = State.Flush.HasNewTopicId = State.Touched = true;
         target.NamesChanged();
-        truncations = source.Truncations;
+        revision = source.Revision;
         LogSegment first = LogRoll.Begin(State, source.Segments[0].BaseOffset, target.NowMs);
         State.Segments = [first];
         StartAt(source, first.BaseOffset);
@@ -176,7 +176,7 @@ internal sealed class LogCopy
 
     private void StartOver(LogState source)
     {
-        truncations = source.Truncations;
+        revision = source.Revision;
         State.Manifest.Clear();
         lock (State.Gate)
             LogTruncation.TruncateFully(State, source.Segments[0].BaseOffset, target.NowMs);

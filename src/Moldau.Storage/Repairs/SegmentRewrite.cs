@@ -52,6 +52,8 @@ internal sealed class SegmentRewrite
 
             swap = new SegmentSwap(log, [old], target.Segments, log.Truncations);
             swap.Run();
+            if (replacement.IsWhole)
+                log.WholeRepairs++;
             lock (log.Gate)
                 log.Damage.Save();
             return true;
