@@ -134,14 +134,15 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
             services.Failed("Reading the topics that were deleted before the take-over", failure);
         }
 
-        if (end?.Only(topic => topic.DeletedAtMs is not null && image.Topics.Find(topic.Id) is null) is not { Logs: [_, ..] } kept)
+        if (end?.Only(topic => image.Topics.Find(topic.Id) is null) is not { Logs: [_, ..] } kept)
             return state;
         var round = new BackupRound(new RoundHeader(RoundHeader.NoNode, RandomIds.Next(services.Scheduler), kept.BeganMs), kept.Logs);
         await services.PutAsync(round.Header.Key, BackupCodec.Encode(round), cancellation);
         lock (deleted)
         {
+            // One that was deleted after the take-over is still live in that point.
             foreach (SavedTopic topic in kept.Metadata.Topics)
-                deleted[topic.Id] = topic;
+                deleted[topic.Id] = topic with { DeletedAtMs = topic.DeletedAtMs ?? services.NowMs };
         }
 
         return state.With(round);

@@ -220,6 +220,30 @@ public sealed class TruthfulBackupTests
         );
 
     [Fact]
+    public void A_topic_that_the_owner_deletes_after_a_take_over_stays_in_the_backup_after_the_take_back() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                (string id, SavedCluster mistake) = await TakeOverAsync(world, store, cluster);
+                await mistake.Nodes[0].StopForGoodAsync();
+                await StoreClaim.WriteOwnerAsync(store, id, default);
+                await cluster.StartAgainAsync(cluster.Nodes[0]);
+                await cluster.RestartClientAsync();
+
+                // The owner saves again only after a minute.
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+
+                await cluster.PauseAsync(3 * StoreClaim.Trust);
+                BackupState state = await new BackupReader(store).RefreshAsync(BackupState.Empty, static (_, _) => { }, default);
+                SavedTopic lines = Assert.Single(state.Metadata!.Topics, static each => each.Name == "lines");
+                Assert.Equal(id, state.Metadata.ClusterId);
+                Assert.NotNull(lines.DeletedAtMs);
+                Assert.Equal(5, state.Find(lines.Id, 0)?.Log.EndOffset);
+            }
+        );
+
+    [Fact]
     public void The_deleted_topics_of_the_other_cluster_are_given_up_only_with_the_id_of_the_plan() =>
         Play(
             static async (world, store) =>
