@@ -9,6 +9,9 @@ internal sealed class Scope
 {
     private static readonly string[] Nouns = ["topic", "config", "user", "acl", "role", "quota", "schema", "table"];
 
+    /// <summary>Stands for all names where a broker is asked whether it hides some.</summary>
+    public const string AnyName = "moldau-any-name";
+
     private readonly Pattern[] patterns;
 
     /// <exception cref="FormatException">A pattern is invalid, or all patterns exclude.</exception>
@@ -48,7 +51,7 @@ internal sealed class Scope
     /// <summary>Returns the patterns that include resources of a kind, each with a name that stands for all that it matches.</summary>
     public IEnumerable<(string Pattern, string Name)> Samples(string noun) =>
         from pattern in Of(noun)
-        let name = pattern.Names.Replace("*", "moldau-any-name", StringComparison.Ordinal).Replace('?', 'x')
+        let name = pattern.Names.Replace("*", AnyName, StringComparison.Ordinal).Replace('?', 'x')
         where !pattern.Excludes && !Excludes(noun, name)
         select (pattern.Names, name);
 

@@ -4,6 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Declarative.Planning;
 using Moldau.Declarative.Yaml;
 using Moldau.Metadata.Configuration;
+using Moldau.Protocol;
 
 namespace Moldau.Declarative.Kinds;
 
@@ -116,7 +117,7 @@ internal sealed class ConfigKind : ResourceKind
         List<SettingChange> changes = [];
         planner.Problems.ForEach([settings], _ => changes = settings.Compare(entries, family.Source, planner));
         List<string> risks = [];
-        string id = "";
+        string? id = "";
         if (family.Type == ConfigResourceType.Broker)
         {
             bool isPruned = planner.Pruned.Includes(Noun, null);
@@ -155,9 +156,14 @@ internal sealed class ConfigKind : ResourceKind
         );
     }
 
-    // A default deletes the records of all topics, so consent to it must not cover later ones.
-    private static async Task<string> IdOfTopicsAsync(Planner planner)
+    // A default deletes the records of all topics, so consent to it must not cover later ones. Returns null if some may be hidden.
+    private static async Task<string?> IdOfTopicsAsync(Planner planner)
     {
+        if (
+            await planner.Admin.Topics.DescribeAsync([Scope.AnyName], planner.Cancellation)
+            is [{ Error: ErrorCode.TopicAuthorizationFailed }]
+        )
+            return null;
         ExistingTopics topics = await ExistingTopics.ReadAsync(planner.Target, static _ => false);
         string[] names = await topics.OfUsersAsync(Scope.Everything);
         return string.Join(',', names.Select(name => $"{topics.All[name].Id}").Order(StringComparer.Ordinal));

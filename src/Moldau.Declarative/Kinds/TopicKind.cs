@@ -232,9 +232,13 @@ internal sealed class TopicKind : ResourceKind
     {
         foreach ((string pattern, string name) in planner.Pruned.Samples(Noun))
         {
+            if (!name.All(static each => char.IsAsciiLetterOrDigit(each) || each is '.' or '_' or '-'))
+                continue;
+            // ACLs have only names and prefixes.
+            string covering = pattern.IndexOfAny(['*', '?']) is >= 0 and var wildcard ? $"{pattern[..wildcard]}*" : pattern;
             if (await planner.Admin.Topics.DescribeAsync([name], planner.Cancellation) is [{ Error: ErrorCode.TopicAuthorizationFailed }])
                 planner.Problems.Add(
-                    new ResourceException($"pruning '{pattern}' needs describe on topic:{pattern}, or a scope without topics")
+                    new ResourceException($"pruning '{pattern}' needs describe on topic:{covering}, or a scope without topics")
                 );
         }
     }
