@@ -97,12 +97,15 @@ internal sealed class KeptObjects(BackupServices services, BackupState state, Da
             ? PointRules.Rebase(log, isTiered, newer, newer.Catalog is { } key ? catalogs[key]!.TierEnd : 0)
             : null;
 
-    // A copy is needed until its new topic has a backup of its own, or has evidently not been created. One that is no longer needed is
-    // not read: damage in it must not keep everything older.
+    // A copy is needed until its new topic has a backup of its own, or has evidently not been created. A final description may be the
+    // one from which the topic was restored, which only the order tells. One that is no longer needed is not read: damage in it must not
+    // keep everything older.
     private async Task KeepCopyAsync(ObjectInfo listed, CancellationToken cancellation)
     {
         bool isNeeded = state.Metadata!.Topics.FirstOrDefault(topic => BackupKeys.Copy(topic.Id) == listed.Key) is { } created
-            ? state.LogsOf(created).Count() < created.Partitions
+            ? Enumerable
+                .Range(0, created.Partitions)
+                .Any(number => state.Find(created.Id, number) is null or { Log.Status: SavedLogStatus.Final })
             : ((writtenAt ?? listed.Modified) - listed.Modified).TotalMilliseconds < services.Options.DeleteDelayMs;
         if (!isNeeded)
             await services.DeleteAsync([listed.Key], cancellation);
