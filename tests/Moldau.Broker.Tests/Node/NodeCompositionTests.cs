@@ -30,6 +30,7 @@ public sealed class NodePartsTests
                 typeof(CoordinatorsPart),
                 typeof(TelemetryPart),
                 typeof(SharingPart),
+                typeof(PeersPart),
             ])
         );
     }

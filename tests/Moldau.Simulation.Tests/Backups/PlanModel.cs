@@ -46,7 +46,7 @@ internal sealed class PlanModel(long resolutionMs)
                 // The backup never learns of a topic that comes and goes during an outage, unless its brokers keep running.
                 bool isUnknown = topic.DeletedMs < long.MaxValue && restored.Metadata!.Topics.All(each => each.Id != topic.Id);
                 CheckNamed(plan, topic, partition, end, each =>
-                    !isUnknown && each.AckedMs < timeMs - resolutionMs && each.Offset < savedEnd
+                    !isUnknown && topic.HasSinceMs(each) < timeMs - resolutionMs && each.Offset < savedEnd
                 );
             }
         }
@@ -79,7 +79,7 @@ internal sealed class PlanModel(long resolutionMs)
             bool isNamed = plan.Shortfalls.Any(each =>
                 (each.TopicId, each.Partition, each.From) == (topic.Id, partition, end) && missing.Offset < (each.To ?? long.MaxValue)
             );
-            if (!isNamed && (isOwed(missing) || missing.AckedMs < plan.CompleteAtMs))
+            if (!isNamed && (isOwed(missing) || topic.HasSinceMs(missing) < plan.CompleteAtMs))
                 throw new BrokenPromiseException($"{topic.Name}-{partition} lacks {missing}, which the plan does not name: {plan}");
         }
     }
@@ -111,6 +111,9 @@ internal sealed class ModelTopic(string name, Uuid id, int partitions, long crea
     public long DeletedMs { get; set; } = long.MaxValue;
 
     public List<ModelRecord>[] Logs { get; } = [.. Enumerable.Range(0, partitions).Select(static _ => new List<ModelRecord>())];
+
+    /// <summary>Returns since when it has a record. Between its deletion and its restore it had none.</summary>
+    public long HasSinceMs(ModelRecord record) => Math.Max(record.AckedMs, CreatedMs);
 }
 
 internal sealed record ModelRecord(long Offset, string Value, long SentMs, long AckedMs);

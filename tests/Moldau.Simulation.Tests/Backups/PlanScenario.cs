@@ -45,6 +45,9 @@ internal sealed class PlanScenario
         // The shorter window thins the points out after 40 s.
         windowMs = random.Pick([480_000, 3_600_000]);
         model = new PlanModel((long)SavedCluster.Age.TotalMilliseconds + 500 + (windowMs < 3_600_000 ? windowMs / 96 : 0));
+        // A spike of latency can make a broker late for a point, at any time.
+        if (world.Weather.SpikePermille > 0)
+            model.Disturb(0);
     }
 
     private long NowMs => cluster.NowMs;
