@@ -134,8 +134,8 @@ internal static class TopicPage
         bar.Form("Add partitions", "add-partitions", subject, () => html.Write(
                 $"""
                 <p class="hint">New records of a key can go to another partition than its earlier ones.</p>
-                <label>Partitions in all <input name="partitions" required inputmode="numeric" size="6"
-                value="{topic.Partitions.Count}"></label>
+                <label>Partitions in all
+                <input name="partitions" required inputmode="numeric" size="6" value="{topic.Partitions.Count}"></label>
                 <button>Add</button>
                 """
             ));
