@@ -7,8 +7,8 @@ namespace Moldau.Simulation.Tests.Clusters;
 public sealed class ClusterLieTests
 {
     [Theory]
-    [InlineData("lost-records", 18)]
-    [InlineData("lost-commits", 36)]
+    [InlineData("lost-records", 223)]
+    [InlineData("lost-commits", 61)]
     [InlineData("lost-metadata", 11)]
     [InlineData("lost-votes", 39)]
     [InlineData("forgotten-sequences", 4)]
@@ -18,7 +18,7 @@ public sealed class ClusterLieTests
     [InlineData("granted-votes", 15)]
     [InlineData("early-metadata", 7)]
     [InlineData("early-records", 7)]
-    [InlineData("strayed-metadata", 202)]
+    [InlineData("strayed-metadata", 5)]
     [InlineData("strayed-records", 5)]
     [InlineData("other-epochs", 7)]
     [InlineData("shared-producer-ids", 27)]

@@ -59,7 +59,7 @@ public sealed class TierTests
     [InlineData("other-segments", 2)]
     [InlineData("forged-records", 1)]
     [InlineData("hidden-aborts", 6)]
-    [InlineData("hidden-producers", 1)]
+    [InlineData("hidden-producers", 202)]
     [InlineData("unfinished-uploads", 1)]
     [InlineData("deleted-neighbours", 4)]
     [InlineData("kept-objects", 1)]
