@@ -164,7 +164,10 @@ public sealed class PhysicalFileSystem : IFileSystem
     private static Microsoft.Win32.SafeHandles.SafeFileHandle CreateNew(string path)
     {
         File.Delete(path);
-        return File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete, Options);
+        var handle = File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete, Options);
+        if (OperatingSystem.IsLinux())
+            UnixFiles.KeepAccessTime(handle);
+        return handle;
     }
 
     private static void Delete(string path, Action delete)

@@ -16,6 +16,7 @@ internal static partial class UnixFiles
     private const int SetFlags = 4; // F_SETFL
     private const int Direct = 0x4000; // O_DIRECT
     private const int DirectArm = 0x10000;
+    private const int NoAccessTime = 0x40000; // O_NOATIME
     private const int NoCacheMac = 48; // F_NOCACHE
     private const int NoReuse = 5; // POSIX_FADV_NOREUSE
     private const int HugePage = 14; // MADV_HUGEPAGE
@@ -26,12 +27,18 @@ internal static partial class UnixFiles
 
     /// <summary>
     /// Opens an existing file for reading and writing, without the three calls with which .NET imitates the share modes of Windows. Returns
-    /// null if that fails, whatever the reason. Linux only.
+    /// null if that fails, whatever the reason; also for another user's file (<see cref="KeepAccessTime"/>). Linux only.
     /// </summary>
     public static SafeFileHandle? TryOpen(string path) =>
-        Environment.Is64BitProcess && open(path, ReadWrite | CloseOnExecLinux) is >= 0 and var descriptor
+        Environment.Is64BitProcess && open(path, ReadWrite | CloseOnExecLinux | NoAccessTime) is >= 0 and var descriptor
             ? new SafeFileHandle(descriptor, ownsHandle: true)
             : null;
+
+    /// <summary>
+    /// Keeps reads from changing the access time, which only the owner of a file may. With the usual <c>relatime</c>, each read that follows
+    /// a write would change the inode, and so would the next write. Linux only.
+    /// </summary>
+    public static void KeepAccessTime(SafeFileHandle handle) => _ = fcntl(handle, SetFlags, NoAccessTime, 0, 0, 0, 0, 0, 0);
 
     /// <summary>See <see cref="IFileSystem.TryReadSmall"/>. Linux only.</summary>
     public static int TryReadSmall(string path, Span<byte> target)

@@ -33,6 +33,23 @@ public sealed class PhysicalFileSystemTests : IDisposable
         Assert.Equal("abc"u8, buffer.AsSpan(0, files.TryReadSmall(At("small"), buffer)));
     }
 
+    [Theory]
+    [InlineData(FileOpen.CreateEmpty)]
+    [InlineData(FileOpen.ReadWrite)]
+    public void Reading_what_was_written_leaves_the_access_time(FileOpen mode)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux has O_NOATIME");
+        DateTime accessed = DateTime.UnixEpoch.AddDays(1);
+        File.WriteAllText(At("log"), "");
+        using IFile file = files.Open(At("log"), mode);
+        File.SetLastAccessTimeUtc(At("log"), accessed);
+
+        file.Write(0, "abc"u8);
+
+        Assert.Equal(3, file.Read(0, new byte[3]));
+        Assert.Equal(accessed, File.GetLastAccessTimeUtc(At("log")));
+    }
+
     [Fact]
     public void Creating_in_an_absent_folder_is_a_disk_failure()
     {
