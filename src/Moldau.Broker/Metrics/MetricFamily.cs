@@ -28,11 +28,26 @@ internal sealed record MetricFamily(string Name, MetricKind Kind, string Unit, s
     /// <summary>Gets the name in Prometheus.</summary>
     public string PrometheusName { get; } = PrometheusNames.Of(Name, Kind);
 
-    /// <summary>Returns a metric with a single series without labels. A value of null leaves the series out.</summary>
-    public static MetricFamily Single(string name, MetricKind kind, string unit, string help, Func<double?> value) =>
-        new(name, kind, unit, help, sink =>
+    /// <summary>Returns a gauge with a single series without labels. A value of null leaves the series out.</summary>
+    public static MetricFamily Gauge(string name, string unit, string help, Func<double?> value) => Gauge(name, unit, help, Only(value));
+
+    /// <summary>Returns a counter with a single series without labels. A value of null leaves the series out.</summary>
+    public static MetricFamily Counter(string name, string unit, string help, Func<double?> value) =>
+        Counter(name, unit, help, Only(value));
+
+    public static MetricFamily Gauge(string name, string unit, string help, Action<MetricSink> collect) =>
+        new(name, MetricKind.Gauge, unit, help, collect);
+
+    public static MetricFamily Counter(string name, string unit, string help, Action<MetricSink> collect) =>
+        new(name, MetricKind.Counter, unit, help, collect);
+
+    public static MetricFamily Summary(string name, string unit, string help, Action<MetricSink> collect) =>
+        new(name, MetricKind.Summary, unit, help, collect);
+
+    private static Action<MetricSink> Only(Func<double?> value) =>
+        sink =>
         {
             if (value() is { } now)
                 sink.Add(now);
-        });
+        };
 }

@@ -45,6 +45,16 @@ internal abstract class MetricSink
     /// <summary>Adds the value of a series with one label.</summary>
     public void Add(double value, string label, string labelValue) => Add(value, [new MetricLabel(label, labelValue)]);
 
+    /// <summary>Adds a series with one label for each item. A value of null leaves the series out.</summary>
+    public void AddEach<T>(IEnumerable<T> items, Func<T, double?> value, string label, Func<T, string> labelValue)
+    {
+        foreach (T item in items)
+        {
+            if (value(item) is { } now)
+                Add(now, label, labelValue(item));
+        }
+    }
+
     /// <summary>Adds a summary. Without recent values it has no quantiles.</summary>
     /// <param name="values">The values.</param>
     /// <param name="divisor">What converts them to the unit of the metric.</param>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Moldau.Protocol;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Metrics;
 
@@ -13,22 +14,16 @@ internal sealed class RequestFamilies(RequestStatistics statistics)
     /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
-            new($"{Prefix}RequestsPerSec", MetricKind.Counter, "{request}", "Requests by API and version.", AddRequests),
-            new(
-                $"{Prefix}ErrorsPerSec",
-                MetricKind.Counter,
-                "{error}",
-                "Error codes in responses by API and error; NONE included.",
-                AddErrors
-            ),
+            Counter($"{Prefix}RequestsPerSec", "{request}", "Requests by API and version.", AddRequests),
+            Counter($"{Prefix}ErrorsPerSec", "{error}", "Error codes in responses by API and error; NONE included.", AddErrors),
             .. RequestTimeDescriptions.All.Select(each =>
-                Summary(each.Measure, "ms", each.Description, RequestStatistics.MicrosecondsPerMs)
+                Measure(each.Measure, "ms", each.Description, RequestStatistics.MicrosecondsPerMs)
             ),
-            Summary(RequestMeasure.RequestBytes, "By", "Size of requests with their header.", 1),
+            Measure(RequestMeasure.RequestBytes, "By", "Size of requests with their header.", 1),
         ];
 
-    private MetricFamily Summary(RequestMeasure measure, string unit, string help, double divisor) =>
-        new(Prefix + measure, MetricKind.Summary, unit, help, sink =>
+    private MetricFamily Measure(RequestMeasure measure, string unit, string help, double divisor) =>
+        Summary(Prefix + measure, unit, help, sink =>
         {
             foreach ((string name, ApiStatistics api) in apis.For(sink))
                 sink.Add(api.Measures[(int)measure], divisor, new MetricLabel("request", name));
@@ -41,10 +36,7 @@ internal sealed class RequestFamilies(RequestStatistics statistics)
             for (int version = 0; version < api.Versions.Count; version++)
             {
                 if (api.Versions[version] > 0)
-                    sink.Add(
-                        api.Versions[version],
-                        [new MetricLabel("request", name), new MetricLabel("version", version.ToString(CultureInfo.InvariantCulture))]
-                    );
+                    sink.Add(api.Versions[version], [new("request", name), new("version", version.ToString(CultureInfo.InvariantCulture))]);
             }
         }
     }
@@ -54,7 +46,7 @@ internal sealed class RequestFamilies(RequestStatistics statistics)
         foreach ((string name, ApiStatistics api) in apis.For(sink))
         {
             foreach ((short error, long times) in api.Errors)
-                sink.Add(times, [new MetricLabel("request", name), new MetricLabel("error", ((ErrorCode)error).KafkaName())]);
+                sink.Add(times, [new("request", name), new("error", ((ErrorCode)error).KafkaName())]);
         }
     }
 }

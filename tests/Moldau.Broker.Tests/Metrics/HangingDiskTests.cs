@@ -19,7 +19,7 @@ public sealed class HangingDiskTests
             async (world, hanging) =>
             {
                 var metrics = new NodeMetrics();
-                metrics.Add([MetricFamily.Single("a", MetricKind.Gauge, "1", "A.", static () => 1)]);
+                metrics.Add([MetricFamily.Gauge("a", "1", "A.", static () => 1)]);
                 using var node = new NodeContext(
                     NodeOptions.Parse([new("node.id", "1"), new("log.dirs", "/data")]),
                     world.Driver.Transport,

@@ -30,7 +30,7 @@ public sealed class MetricTests
                 sink.Add(-2, new LabelSet(new MetricLabel("name", "\\"), new MetricLabel("other", "z")));
             }));
         writer.Write(new MetricFamily("a.C", MetricKind.Gauge, "", "Help.", static _ => { }));
-        writer.Write(MetricFamily.Single("a.D", MetricKind.Counter, "{file}", "Help.", static () => 1e15));
+        writer.Write(MetricFamily.Counter("a.D", "{file}", "Help.", static () => 1e15));
         Assert.Equal(
             "# HELP a_b Help. Unit: bytes.\n# TYPE a_b gauge\na_b{name=\"x\\\"\\\\\\ny\"} 1.5\na_b{name=\"\\\\\",other=\"z\"} -2\n# HELP a_d_total Help. Unit: files.\n# TYPE a_d_total counter\na_d_total 1000000000000000\n",
             Encoding.UTF8.GetString(text.Written.Span)

@@ -1,5 +1,6 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Requests.Connections;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -9,16 +10,17 @@ internal sealed class CertificateMetrics(IReadOnlyList<ListenerTls> listeners, T
     /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
-            new(
+            Gauge(
                 "moldau.listener.certificate_remaining_seconds",
-                MetricKind.Gauge,
                 "s",
                 "Time until the certificate of a listener, one of its issuers, or a CA of its clients expires; negative afterwards.",
                 sink =>
-                {
-                    foreach (ListenerTls listener in listeners)
-                        sink.Add((listener.ValidUntil - time.GetUtcNow()).TotalSeconds, "listener", listener.Options.Listener);
-                }
+                    sink.AddEach(
+                        listeners,
+                        each => (each.ValidUntil - time.GetUtcNow()).TotalSeconds,
+                        "listener",
+                        static each => each.Options.Listener
+                    )
             ),
         ];
 }

@@ -2,6 +2,7 @@ using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Broker.Scheduling;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -18,68 +19,50 @@ internal sealed class ConnectionMetrics(ListenersPart listeners, NodeContext nod
     /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
-            new($"{Prefix}connection_count", MetricKind.Gauge, "{connection}", "Open connections by listener.", AddConnections),
-            MetricFamily.Single($"{Prefix}connection_creation", MetricKind.Counter, "{connection}", "Connections that were accepted.", () =>
-                listeners.Network.Accepted
+            Gauge($"{Prefix}connection_count", "{connection}", "Open connections by listener.", AddConnections),
+            Counter($"{Prefix}connection_creation", "{connection}", "Connections that were accepted.", () => listeners.Network.Accepted),
+            Counter($"{Prefix}failed_authentication_total", "{login}", "Failed authentications by listener, TLS included.", sink =>
+                AddByListener(sink, listener => listeners.Network.RefusedLogins(listener))
             ),
-            new(
-                $"{Prefix}failed_authentication_total",
-                MetricKind.Counter,
-                "{login}",
-                "Failed authentications by listener, TLS included.",
-                AddRefused
-            ),
-            new(
+            Gauge(
                 $"{Prefix}connections_software",
-                MetricKind.Gauge,
                 "{connection}",
                 "Open connections by client software, as the clients name it.",
                 AddSoftware
             ),
             Idle("kafka.network.SocketServer.NetworkProcessorAvgIdlePercent"),
             Idle("kafka.server.KafkaRequestHandlerPool.RequestHandlerAvgIdlePercent"),
-            MetricFamily.Single(
+            Gauge(
                 "kafka.server.DelayedOperationPurgatory.NumDelayedOperations",
-                MetricKind.Gauge,
                 "{request}",
                 "Requests that wait: for records, followers or flushes.",
                 () => node.Purgatory.Count
             ),
-            new(
+            Gauge(
                 "kafka.server.DelayedOperationPurgatory.PurgatorySize",
-                MetricKind.Gauge,
                 "{request}",
                 "Requests that wait: Produce until records are committed, Fetch for records, DeleteRecords for other replicas.",
                 AddPurgatories
             ),
-            MetricFamily.Single(
+            Gauge(
                 "kafka.network.RequestChannel.RequestQueueSize",
-                MetricKind.Gauge,
                 "{connection}",
                 "Connections whose requests wait for a socket thread.",
                 () => node.Transport.WaitingConnections
             ),
-            MetricFamily.Single(
-                "kafka.network.RequestChannel.ResponseQueueSize",
-                MetricKind.Gauge,
-                "{response}",
-                "Responses that the clients have not taken yet.",
-                () => listeners.Network.Connections.Sum(static connection => connection.WaitingResponses)
+            Gauge("kafka.network.RequestChannel.ResponseQueueSize", "{response}", "Responses that the clients have not taken yet.", () =>
+                listeners.Network.Connections.Sum(static connection => connection.WaitingResponses)
             ),
         ];
 
     private void AddConnections(MetricSink sink)
     {
         ILookup<string, ClientConnection> open = listeners.Network.Connections.ToLookup(static connection => connection.Listener.Name);
-        foreach (ListenerOptions listener in listeners.Bound)
-            sink.Add(open[listener.Name].Count(), "listener", listener.Name);
+        AddByListener(sink, listener => open[listener].Count());
     }
 
-    private void AddRefused(MetricSink sink)
-    {
-        foreach (ListenerOptions listener in listeners.Bound)
-            sink.Add(listeners.Network.RefusedLogins(listener.Name), "listener", listener.Name);
-    }
+    private void AddByListener(MetricSink sink, Func<string, double?> value) =>
+        sink.AddEach(listeners.Bound, each => value(each.Name), "listener", static each => each.Name);
 
     private void AddPurgatories(MetricSink sink)
     {
@@ -99,18 +82,14 @@ internal sealed class ConnectionMetrics(ListenersPart listeners, NodeContext nod
                 .Take(ClientSoftwareSeries)
         )
         {
-            sink.Add(
-                software.Count(),
-                [new MetricLabel("clientSoftwareName", software.Key.Name), new MetricLabel("clientSoftwareVersion", software.Key.Version)]
-            );
+            sink.Add(software.Count(), [new("clientSoftwareName", software.Key.Name), new("clientSoftwareVersion", software.Key.Version)]);
         }
     }
 
     // One kind of thread does what Kafka has two pools for.
     private MetricFamily Idle(string name) =>
-        MetricFamily.Single(
+        Gauge(
             name,
-            MetricKind.Gauge,
             "1",
             "Share of time, from 0 to 1, in which the threads that receive and handle requests had nothing to do, since the last scrape.",
             () => threads.IdleShare()

@@ -2,6 +2,7 @@ using System.Globalization;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -22,28 +23,24 @@ internal sealed class ControllerMetrics(MetadataCache metadata, int nodeId) : IM
     public IEnumerable<MetricFamily> Create() =>
         [
             Gauge(
-                "ActiveControllerCount",
+                $"{Prefix}ActiveControllerCount",
                 "{controller}",
                 "1 if this node is the active controller. The sum over all nodes must be 1.",
                 () => metadata.ControllerId == nodeId ? 1 : 0
             ),
-            Gauge("ActiveBrokerCount", "{broker}", "Brokers that are registered and not fenced.", () =>
+            Gauge($"{Prefix}ActiveBrokerCount", "{broker}", "Brokers that are registered and not fenced.", () =>
                 metadata.Image.Cluster.Brokers.Values.Count(static broker => !broker.Fenced)
             ),
-            Gauge("FencedBrokerCount", "{broker}", "Brokers that are registered and do not send heartbeats.", () =>
+            Gauge($"{Prefix}FencedBrokerCount", "{broker}", "Brokers that are registered and do not send heartbeats.", () =>
                 metadata.Image.Cluster.Brokers.Values.Count(static broker => broker.Fenced)
             ),
-            Gauge("ControlledShutdownBrokerCount", "{broker}", "Brokers that are shutting down.", () =>
+            Gauge($"{Prefix}ControlledShutdownBrokerCount", "{broker}", "Brokers that are shutting down.", () =>
                 metadata.Image.Cluster.Brokers.Values.Count(static broker => broker.InControlledShutdown)
             ),
-            new(
-                $"{Prefix}BrokerRegistrationState",
-                MetricKind.Gauge,
-                "1",
-                "State of each broker: 10 fenced, 20 shutting down, 30 active.",
-                AddBrokers
+            Gauge($"{Prefix}BrokerRegistrationState", "1", "State of each broker: 10 fenced, 20 shutting down, 30 active.", sink =>
+                sink.AddEach(metadata.Image.Cluster.Brokers.Values, StateOf, "broker", static broker => $"{broker.Id}")
             ),
-            Gauge("GlobalTopicCount", "{topic}", "Topics in the cluster.", () => metadata.Image.Topics.Count),
+            Gauge($"{Prefix}GlobalTopicCount", "{topic}", "Topics in the cluster.", () => metadata.Image.Topics.Count),
             Partitions("GlobalPartitionCount", "Partitions in the cluster.", static counts => counts.All),
             Partitions(
                 "OfflinePartitionsCount",
@@ -53,11 +50,15 @@ internal sealed class ControllerMetrics(MetadataCache metadata, int nodeId) : IM
             Partitions("PreferredReplicaImbalanceCount", "Partitions whose leader is not the preferred one.", static counts =>
                 counts.NotPreferred
             ),
-            Counter("UncleanLeaderElectionsPerSec", "Leaders that were elected although they may lack committed records.", () =>
-                Volatile.Read(ref uncleanElections)
+            Counter(
+                $"{Elections}UncleanLeaderElectionsPerSec",
+                "{election}",
+                "Leaders that were elected although they may lack committed records.",
+                () => Volatile.Read(ref uncleanElections)
             ),
             Counter(
-                "ElectionFromEligibleLeaderReplicasPerSec",
+                $"{Elections}ElectionFromEligibleLeaderReplicasPerSec",
+                "{election}",
                 "Leaders that were elected outside of the ISR, without loss (KIP-966).",
                 () => Volatile.Read(ref electionsFromElr)
             ),
@@ -80,26 +81,13 @@ internal sealed class ControllerMetrics(MetadataCache metadata, int nodeId) : IM
         }
     }
 
-    private void AddBrokers(MetricSink sink)
-    {
-        foreach (BrokerRegistration broker in metadata.Image.Cluster.Brokers.Values)
-            sink.Add(
-                broker.Fenced ? 10
-                    : broker.InControlledShutdown ? 20
-                    : 30,
-                "broker",
-                broker.Id.ToString(CultureInfo.InvariantCulture)
-            );
-    }
-
-    private static MetricFamily Gauge(string name, string unit, string help, Func<double?> value) =>
-        MetricFamily.Single(Prefix + name, MetricKind.Gauge, unit, help, value);
-
-    private static MetricFamily Counter(string name, string help, Func<double?> value) =>
-        MetricFamily.Single(Elections + name, MetricKind.Counter, "{election}", help, value);
+    private static double? StateOf(BrokerRegistration broker) =>
+        broker.Fenced ? 10
+        : broker.InControlledShutdown ? 20
+        : 30;
 
     private MetricFamily Partitions(string name, string help, Func<PartitionCounts, int> value) =>
-        new(Prefix + name, MetricKind.Gauge, "{partition}", help, sink => sink.Add(value(partitions.For(sink))));
+        Gauge(Prefix + name, "{partition}", help, sink => sink.Add(value(partitions.For(sink))));
 
     private sealed record PartitionCounts(int All, int Offline, int NotPreferred)
     {

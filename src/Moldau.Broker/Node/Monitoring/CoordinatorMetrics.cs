@@ -3,6 +3,7 @@ using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Metrics;
 using Moldau.Coordinators.Transactions;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -37,27 +38,23 @@ internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
             OfGroups("streams-group-rebalance", "{rebalance}", "Epochs that streams groups have begun.", static counters =>
                 counters.StreamsEpochs
             ),
-            new("kafka.consumergroup.group_rebalances", MetricKind.Counter, "{rebalance}", "Rebalances that a group has begun.", sink =>
-            {
-                foreach ((string group, long count) in coordinators.Groups.Counters.Rebalances())
-                    sink.Add(count, "group", group);
-            }),
+            Counter("kafka.consumergroup.group_rebalances", "{rebalance}", "Rebalances that a group has begun.", sink =>
+                sink.AddEach(coordinators.Groups.Counters.Rebalances(), static each => each.Count, "group", static each => each.Group)
+            ),
             OfMarkers("UnknownDestination", "Decided transactions with a marker for a partition that has no leader.", static shard =>
                 shard.MarkersWithoutLeader
             ),
             OfMarkers("LogAppendRetry", "Transactions with all markers whose completion could not be written yet.", static shard =>
                 shard.UnwrittenCompletions
             ),
-            MetricFamily.Single(
+            Counter(
                 $"{Verification}FailureRate",
-                MetricKind.Counter,
                 "{partition}",
                 "Partitions that the transaction coordinator has not confirmed for a transaction that writes to them.",
                 () => coordinators.Verifier.Failures
             ),
-            new(
+            Summary(
                 $"{Verification}TimeMs",
-                MetricKind.Summary,
                 "ms",
                 "Time for which the first write of a transaction to a partition waits for the transaction coordinator.",
                 sink => sink.Add(coordinators.Verifier.Durations.Read(), RecentDurations.PerMillisecond)
@@ -65,23 +62,16 @@ internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
         ];
 
     private MetricFamily OfGroups(string name, string unit, string help, Func<GroupCounters, long> value) =>
-        MetricFamily.Single($"kafka.server.group-coordinator-metrics.{name}-count", MetricKind.Counter, unit, help, () =>
-            value(coordinators.Groups.Counters)
-        );
+        Counter($"kafka.server.group-coordinator-metrics.{name}-count", unit, help, () => value(coordinators.Groups.Counters));
 
     private MetricFamily OfMarkers(string queue, string help, Func<TransactionShard, int> size) =>
-        MetricFamily.Single(
-            $"kafka.coordinator.transaction.TransactionMarkerChannelManager.{queue}QueueSize",
-            MetricKind.Gauge,
-            "{transaction}",
-            help,
-            () => coordinators.Transactions.Shards.Sum(size)
+        Gauge($"kafka.coordinator.transaction.TransactionMarkerChannelManager.{queue}QueueSize", "{transaction}", help, () =>
+            coordinators.Transactions.Shards.Sum(size)
         );
 
     private static MetricFamily OfShards(string coordinator, ICoordinatorRuntime runtime) =>
-        new(
+        Gauge(
             $"kafka.server.{coordinator}-coordinator-metrics.num-partitions",
-            MetricKind.Gauge,
             "{partition}",
             $"Partitions of {runtime.Options.Topic.Name} that this node leads, by the state of their coordinator.",
             sink =>

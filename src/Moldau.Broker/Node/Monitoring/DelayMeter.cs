@@ -9,6 +9,7 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -78,15 +79,8 @@ internal sealed class DelayMeter(NodeContext node, StoragePart storage) : NodePa
             ),
         ];
 
-    private MetricFamily Family(string name, string unit, string help, Func<DelayReport, int?> value) =>
-        new(name, MetricKind.Gauge, unit, help, sink =>
-        {
-            foreach (DelayReport report in Report())
-            {
-                if (value(report) is { } now)
-                    sink.Add(now, "resource", report.Directory ?? "process");
-            }
-        });
+    private MetricFamily Family(string name, string unit, string help, Func<DelayReport, double?> value) =>
+        Gauge(name, unit, help, sink => sink.AddEach(Report(), value, "resource", static each => each.Directory ?? "process"));
 
     private async Task RunAsync(CancellationToken stopped)
     {

@@ -1,5 +1,6 @@
 using Moldau.Broker.Metrics;
 using Moldau.Storage;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -43,9 +44,8 @@ internal sealed class DirectoryMetrics(LogStore store, VolumeSizeMonitor volumes
                 directory =>
                     store.LogsWhere(log => log.HasReplicaOutOfSync && log.Directory == directory).Sum(static log => log.KeptForReplicas)
             ),
-            MetricFamily.Single(
+            Counter(
                 "moldau.producers.forgotten",
-                MetricKind.Counter,
                 "{producer}",
                 "Producers that partitions have forgotten at their limit of producers. A batch that one of them repeats can be stored twice.",
                 () => store.ForgottenProducers.Count
@@ -57,15 +57,8 @@ internal sealed class DirectoryMetrics(LogStore store, VolumeSizeMonitor volumes
     private IEnumerable<PartitionLog> UncleanableIn(LogDirectory directory) => store.Uncleanable.Where(log => log.Directory == directory);
 
     private MetricFamily Count(string name, string help, Func<LogDirectory, bool> counts) =>
-        MetricFamily.Single(Prefix + name, MetricKind.Gauge, "{directory}", help, () => store.AllDirectories.Count(counts));
+        Gauge(Prefix + name, "{directory}", help, () => store.AllDirectories.Count(counts));
 
     private MetricFamily Each(string name, string unit, string help, Func<LogDirectory, double?> value) =>
-        new(name, MetricKind.Gauge, unit, help, sink =>
-        {
-            foreach (LogDirectory directory in store.AllDirectories)
-            {
-                if (value(directory) is { } now)
-                    sink.Add(now, "logDirectory", directory.Path);
-            }
-        });
+        Gauge(name, unit, help, sink => sink.AddEach(store.AllDirectories, value, "logDirectory", static each => each.Path));
 }

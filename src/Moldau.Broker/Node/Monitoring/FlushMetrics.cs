@@ -1,5 +1,6 @@
 using Moldau.Broker.Metrics;
 using Moldau.Storage;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -21,9 +22,8 @@ internal sealed class FlushMetrics
     /// <summary>Returns the metric.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
-            new(
+            Summary(
                 "kafka.log.LogFlushStats.LogFlushRateAndTimeMs",
-                MetricKind.Summary,
                 "ms",
                 "Time of flushes: until the disk had what was written. Writes with acks=all wait for it.",
                 AddTo

@@ -1,6 +1,7 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Integrity;
 using Moldau.Insight;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -12,13 +13,9 @@ internal sealed class IntegrityMetrics(IntegrityReporter reporter, DamageHistory
     /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
-            new("moldau.damage.ranges", MetricKind.Gauge, "{range}", "Damaged ranges of segments, by the state of their repair.", Ranges),
-            MetricFamily.Single(
-                "moldau.damage.files",
-                MetricKind.Gauge,
-                "{file}",
-                "Damaged files other than segments that have not been repaired.",
-                () => history.Entries.Count(static entry => entry.IsOpen)
+            Gauge("moldau.damage.ranges", "{range}", "Damaged ranges of segments, by the state of their repair.", Ranges),
+            Gauge("moldau.damage.files", "{file}", "Damaged files other than segments that have not been repaired.", () =>
+                history.Entries.Count(static entry => entry.IsOpen)
             ),
             Count("found", "Damaged ranges of segments, and other damaged files, that were found.", static counts => counts.Found),
             Count("repaired", "Damaged ranges of segments, and other damaged files, that were repaired.", static counts => counts.Repaired),
@@ -38,7 +35,7 @@ internal sealed class IntegrityMetrics(IntegrityReporter reporter, DamageHistory
     }
 
     private MetricFamily Count(string name, string help, Func<DamageCounts, long> value) =>
-        new($"moldau.damage.{name}", MetricKind.Counter, "{damage}", help, sink =>
+        Counter($"moldau.damage.{name}", "{damage}", help, sink =>
         {
             (DamageCounts ranges, DamageCounts files) = history.Counts;
             sink.Add(value(ranges), "type", "range");
@@ -46,12 +43,7 @@ internal sealed class IntegrityMetrics(IntegrityReporter reporter, DamageHistory
         });
 
     private MetricFamily Each(string name, string unit, string help, Func<DirectoryPass, double?> value) =>
-        new($"moldau.scrub.{name}", MetricKind.Gauge, unit, help, sink =>
-        {
-            foreach (DirectoryPass pass in reporter.Passes())
-            {
-                if (value(pass) is { } now)
-                    sink.Add(now, "logDirectory", pass.Directory);
-            }
-        });
+        Gauge($"moldau.scrub.{name}", unit, help, sink =>
+            sink.AddEach(reporter.Passes(), value, "logDirectory", static pass => pass.Directory)
+        );
 }

@@ -1,6 +1,7 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Protocol.Transport;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -15,9 +16,7 @@ internal sealed class MemoryMetrics(MemoryBudget memory, NetworkServer network)
     /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
-            MetricFamily.Single($"{Prefix}budget_bytes", MetricKind.Gauge, "By", "The heap that the shares are parts of.", () =>
-                memory.Bytes
-            ),
+            Gauge($"{Prefix}budget_bytes", "By", "The heap that the shares are parts of.", () => memory.Bytes),
             OfShares("limit_bytes", MetricKind.Gauge, "By", "The size of each share of the memory budget.", static share => share.Limit),
             OfShares("used_bytes", MetricKind.Gauge, "By", "The memory that is used or reserved in each share.", static share =>
                 share.Used
@@ -30,42 +29,26 @@ internal sealed class MemoryMetrics(MemoryBudget memory, NetworkServer network)
             OfState("state_refusals", MetricKind.Counter, "{refusal}", "How often state was refused for lack of memory.", static account =>
                 account.Refusals
             ),
-            new(
-                $"{Prefix}client_bytes",
-                MetricKind.Gauge,
-                "By",
-                "The memory of requests and responses, for the clients with most.",
-                AddClients
-            ),
-            MetricFamily.Single(
+            Gauge($"{Prefix}client_bytes", "By", "The memory of requests and responses, for the clients with most.", AddClients),
+            Counter(
                 $"{Prefix}closed_connections",
-                MetricKind.Counter,
                 "{connection}",
                 "Connections that were closed for lack of memory, or of room in the cache of cold reads.",
                 () => network.Evictions.Count
             ),
-            MetricFamily.Single(
+            Counter(
                 $"{Prefix}allocation_failures",
-                MetricKind.Counter,
                 "{failure}",
                 "How often a request or background work has run out of memory, and the node went on.",
                 () => memory.OutOfMemoryCount
             ),
         ];
 
-    private MetricFamily OfShares(string name, MetricKind kind, string unit, string help, Func<MemoryShare, long> value) =>
-        new(Prefix + name, kind, unit, help, sink =>
-        {
-            foreach (MemoryShare share in memory.Shares)
-                sink.Add(value(share), "share", share.Name);
-        });
+    private MetricFamily OfShares(string name, MetricKind kind, string unit, string help, Func<MemoryShare, double?> value) =>
+        new(Prefix + name, kind, unit, help, sink => sink.AddEach(memory.Shares, value, "share", static share => share.Name));
 
-    private MetricFamily OfState(string name, MetricKind kind, string unit, string help, Func<StateAccount, long> value) =>
-        new(Prefix + name, kind, unit, help, sink =>
-        {
-            foreach (StateAccount account in memory.State.Accounts)
-                sink.Add(value(account), "kind", account.Name);
-        });
+    private MetricFamily OfState(string name, MetricKind kind, string unit, string help, Func<StateAccount, double?> value) =>
+        new(Prefix + name, kind, unit, help, sink => sink.AddEach(memory.State.Accounts, value, "kind", static account => account.Name));
 
     private void AddClients(MetricSink sink)
     {
@@ -78,6 +61,6 @@ internal sealed class MemoryMetrics(MemoryBudget memory, NetworkServer network)
             orderby held.Sum() descending, held.Key
             select held;
         foreach (IGrouping<(string User, string Id), long> held in clients.Take(ClientSeries))
-            sink.Add(held.Sum(), [new MetricLabel("user", held.Key.User), new MetricLabel("client_id", held.Key.Id)]);
+            sink.Add(held.Sum(), [new("user", held.Key.User), new("client_id", held.Key.Id)]);
     }
 }

@@ -3,6 +3,7 @@ using Moldau.Broker.Metrics;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -41,16 +42,17 @@ internal sealed class PartitionMetrics(PartitionTable partitions, MetadataCache 
             Count("ReassigningPartitions", "Partitions of this leader that are being moved to other brokers.", static replica =>
                 replica is { IsLeader: true, Registration.IsReassigning: true }
             ),
-            MetricFamily.Single(
+            Gauge(
                 $"{Manager}OfflineReplicaCount",
-                MetricKind.Gauge,
                 "{partition}",
                 "Replicas that this node should have and cannot serve, because their log directory is offline.",
                 () => CountOffline()
             ),
-            Counter("IsrShrinksPerSec", "Changes that have removed replicas from an ISR.", () => isrChanges.Shrinks),
-            Counter("IsrExpandsPerSec", "Changes that have returned a replica to an ISR.", () => isrChanges.Expands),
-            Counter("FailedIsrUpdatesPerSec", "Changes of an ISR that the controller has refused.", () => isrChanges.Failures),
+            Counter($"{Manager}IsrShrinksPerSec", "{change}", "Changes that have removed replicas from an ISR.", () => isrChanges.Shrinks),
+            Counter($"{Manager}IsrExpandsPerSec", "{change}", "Changes that have returned a replica to an ISR.", () => isrChanges.Expands),
+            Counter($"{Manager}FailedIsrUpdatesPerSec", "{change}", "Changes of an ISR that the controller has refused.", () =>
+                isrChanges.Failures
+            ),
             OfLeader("UnderReplicated", "1", "Whether replicas of the partition are not in sync: 1 or 0.", static replica =>
                 replica.IsUnderReplicated ? 1 : 0
             ),
@@ -75,16 +77,12 @@ internal sealed class PartitionMetrics(PartitionTable partitions, MetadataCache 
         ];
 
     private MetricFamily Count(string name, string help, Func<Replica, bool> counts) =>
-        new(Manager + name, MetricKind.Gauge, "{partition}", help, sink => sink.Add(replicas.For(sink).Count(counts)));
-
-    private static MetricFamily Counter(string name, string help, Func<double?> value) =>
-        MetricFamily.Single(Manager + name, MetricKind.Counter, "{change}", help, value);
+        Gauge(Manager + name, "{partition}", help, sink => sink.Add(replicas.For(sink).Count(counts)));
 
     private MetricFamily OfLeader(string name, string unit, string help, Func<Replica, double> value) =>
         Each(Partition + name, unit, help, replica => replica.IsLeader ? value(replica) : null);
 
-    private MetricFamily Each(string name, string unit, string help, Func<Replica, double?> value) =>
-        new(name, MetricKind.Gauge, unit, help, sink =>
+    private MetricFamily Each(string name, string unit, string help, Func<Replica, double?> value) => Gauge(name, unit, help, sink =>
         {
             foreach (Replica replica in replicas.For(sink))
             {

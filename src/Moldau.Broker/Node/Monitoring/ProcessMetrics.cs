@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Metrics;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -19,17 +20,17 @@ internal static class ProcessMetrics
     /// <param name="state">Returns how far the node is.</param>
     public static IEnumerable<MetricFamily> Create(NodeOptions options, NodeRoles roles, Func<NodeState> state) =>
         [
-            new("moldau.node.info", MetricKind.Gauge, "1", "Always 1; the labels describe the node.", sink => sink.Add(
+            Gauge("moldau.node.info", "1", "Always 1; the labels describe the node.", sink => sink.Add(
                     1,
                     [
-                        new MetricLabel("node_id", options.NodeId.ToString(CultureInfo.InvariantCulture)),
-                        new MetricLabel(
+                        new("node_id", options.NodeId.ToString(CultureInfo.InvariantCulture)),
+                        new(
                             "roles",
                             roles.IsBrokerAlone ? "broker"
                                 : roles.IsControllerAlone ? "controller"
                                 : "broker,controller"
                         ),
-                        new MetricLabel("version", Version),
+                        new("version", Version),
                     ]
                 )),
             Gauge($"{Server}BrokerState", "1", "State of the node: 1 starting, 3 running, 7 stopping.", () => (int)state()),
@@ -61,12 +62,6 @@ internal static class ProcessMetrics
     /// <summary>Gets the release.</summary>
     public static string Version =>
         typeof(ProcessMetrics).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "";
-
-    private static MetricFamily Gauge(string name, string unit, string help, Func<double?> value) =>
-        MetricFamily.Single(name, MetricKind.Gauge, unit, help, value);
-
-    private static MetricFamily Counter(string name, string unit, string help, Func<double?> value) =>
-        MetricFamily.Single(name, MetricKind.Counter, unit, help, value);
 
     private static double? OfProcess(Func<Process, double> value)
     {

@@ -1,6 +1,7 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Partitions;
 using Moldau.Metadata.Configuration;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -13,16 +14,14 @@ internal sealed class ProducerMetrics(PartitionTable partitions, NodeOptions opt
     /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
-            MetricFamily.Single(
+            Gauge(
                 "kafka.server.ReplicaManager.PartitionsWithLateTransactionsCount",
-                MetricKind.Gauge,
                 "{partition}",
                 "Partitions of this leader with a transaction that is open 5 minutes beyond transaction.max.timeout.ms: it hangs.",
                 () => CountLate()
             ),
-            MetricFamily.Single(
+            Gauge(
                 "kafka.server.ReplicaManager.ProducerIdCount",
-                MetricKind.Gauge,
                 "{producer}",
                 "Producer ids that the replicas on this node remember, counted for each partition.",
                 () => partitions.All.Sum(static partition => (long)partition.Log.ProducerCount)

@@ -1,6 +1,7 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -26,9 +27,8 @@ internal sealed class QuorumMetrics(RaftNode raft, MetadataCache metadata, TimeP
             ),
             Gauge($"{Raft}log_end_offset", "{record}", "End of this node's copy of the metadata log.", () => raft.LogEndOffset),
             Gauge($"{Raft}number_of_voters", "{voter}", "Voters of the KRaft quorum.", () => raft.Status.Voters.Nodes.Length),
-            new(
+            Gauge(
                 $"{Raft}current_state",
-                MetricKind.Gauge,
                 "1",
                 "Always 1; the label says what this node is in the KRaft quorum: leader, follower, observer or unattached.",
                 sink => sink.Add(1, "current_state", State)
@@ -88,7 +88,4 @@ internal sealed class QuorumMetrics(RaftNode raft, MetadataCache metadata, TimeP
             return now.Voters.Nodes.Any(voter => voter.Id == nodeId) ? "follower" : "observer";
         }
     }
-
-    private static MetricFamily Gauge(string name, string unit, string help, Func<double?> value) =>
-        MetricFamily.Single(name, MetricKind.Gauge, unit, help, value);
 }

@@ -1,5 +1,6 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Quotas;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -35,13 +36,10 @@ internal sealed class QuotaMetrics(QuotaEnforcer quotas)
             ]
         );
         MetricFamily Family(string name, string unit, string help, Func<ClientUsage, double> value) =>
-            new($"kafka.server.{type}.{name}", MetricKind.Gauge, unit, help, sink =>
+            Gauge($"kafka.server.{type}.{name}", unit, help, sink =>
             {
                 foreach (ClientUsage client in usage.For(sink))
-                    sink.Add(
-                        value(client),
-                        [new MetricLabel("user", client.Client.User ?? ""), new MetricLabel("client_id", client.Client.ClientId ?? "")]
-                    );
+                    sink.Add(value(client), [new("user", client.Client.User ?? ""), new("client_id", client.Client.ClientId ?? "")]);
             });
         yield return Family(
             "throttle_time",

@@ -1,4 +1,5 @@
 using Moldau.Broker.Metrics;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -23,9 +24,8 @@ internal sealed class RecentFlushes(TimeProvider time)
     /// <summary>Returns the metric.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
-            MetricFamily.Single(
+            Gauge(
                 "moldau.log.recent_flush_ms",
-                MetricKind.Gauge,
                 "ms",
                 "Median time of the flushes of the last minute, four samples a second. Missing while there are hardly any.",
                 MedianMs

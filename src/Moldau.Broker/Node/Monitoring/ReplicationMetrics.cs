@@ -1,6 +1,7 @@
 using System.Globalization;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Replication;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -19,9 +20,8 @@ internal sealed class ReplicationMetrics(ReplicaFetcherPool fetchers)
                 fetchers.Followed.Count(static one => one.IsFailed)
             ),
             OfReplica("DeadThreadCount", "{fetcher}", "Fetchers that have ended unexpectedly.", () => fetchers.DeadCount),
-            new(
+            Gauge(
                 "kafka.server.FetcherLagMetrics.ConsumerLag",
-                MetricKind.Gauge,
                 "{record}",
                 "Committed records that a follower on this node does not have, by partition.",
                 AddLags
@@ -29,7 +29,7 @@ internal sealed class ReplicationMetrics(ReplicaFetcherPool fetchers)
         ];
 
     private static MetricFamily OfReplica(string name, string unit, string help, Func<double> value) =>
-        new(Prefix + name, MetricKind.Gauge, unit, help, sink => sink.Add(value(), "clientId", "Replica"));
+        Gauge(Prefix + name, unit, help, sink => sink.Add(value(), "clientId", "Replica"));
 
     private void AddLags(MetricSink sink)
     {
@@ -42,8 +42,8 @@ internal sealed class ReplicationMetrics(ReplicaFetcherPool fetchers)
             sink.Add(
                 followed.Lag,
                 [
-                    new MetricLabel("topic", followed.Partition.Name.Topic),
-                    new MetricLabel("partition", followed.Partition.Name.Partition.ToString(CultureInfo.InvariantCulture)),
+                    new("topic", followed.Partition.Name.Topic),
+                    new("partition", followed.Partition.Name.Partition.ToString(CultureInfo.InvariantCulture)),
                 ]
             );
         }

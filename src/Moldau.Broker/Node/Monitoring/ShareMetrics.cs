@@ -2,6 +2,7 @@ using System.Globalization;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Sharing;
 using Moldau.Coordinators.Sharing;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -20,81 +21,66 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
     ];
 
     /// <summary>Returns the metrics.</summary>
-    public IEnumerable<MetricFamily> Create()
-    {
-        yield return new MetricFamily(
-            $"{Group}RecordAcknowledgementsPerSec",
-            MetricKind.Counter,
-            "{record}",
-            "Records that members have acknowledged.",
-            sink =>
-            {
-                foreach (AcknowledgeType type in Types)
-                    sink.Add(statistics.CountOf(type), "ackType", type.ToString());
-            }
-        );
-        yield return new MetricFamily(
-            $"{Group}PartitionLoadTimeMs",
-            MetricKind.Summary,
-            "ms",
-            "Time until the state of a partition was loaded for a group.",
-            sink => sink.Add(statistics.LoadTimes.Read(), RecentDurations.PerMillisecond)
-        );
-        yield return OfDeadLetters("RecordCount", "{record}", "Records that were written to a dead letter topic.", static counts =>
-            counts.Records
-        );
-        yield return OfDeadLetters(
-            "TotalProduceRequestsPerSec",
-            "{request}",
-            "Writes to a dead letter topic, with those that were repeated.",
-            static counts => counts.Requests
-        );
-        yield return OfDeadLetters(
-            "FailedProduceRequestsPerSec",
-            "{request}",
-            "Writes to a dead letter topic that have failed, and are tried again.",
-            static counts => counts.Failures
-        );
-        yield return OfPartition(
-            $"{Partition}InFlightMessageCount",
-            MetricKind.Gauge,
-            "{record}",
-            "Records from the first one that the group has not processed to the last one that was delivered.",
-            static share => share.InFlight().Records
-        );
-        yield return OfPartition(
-            $"{Partition}InFlightBatchCount",
-            MetricKind.Gauge,
-            "{range}",
-            "Ranges of such records that are in the same state.",
-            static share => share.InFlight().Ranges
-        );
-        yield return OfPartition(
-            $"{Partition}AcquisitionLockTimeoutPerSec",
-            MetricKind.Counter,
-            "{record}",
-            "Records that a member has not acknowledged in time.",
-            static share => share.ExpiredLocks
-        );
-        yield return OfPartition(
-            "moldau.share.waiting_dead_letters",
-            MetricKind.Gauge,
-            "{record}",
-            "Records that are not in the dead letter topic yet, and hold back the start of the group.",
-            static share => share.WaitingDeadLetters
-        );
-        yield return new MetricFamily(
-            "moldau.share.lost_records",
-            MetricKind.Counter,
-            "{record}",
-            "Records that a share group has lost to retention, or has given up without a dead letter.",
-            sink =>
-            {
-                foreach ((string group, ShareLossCause cause, long records) in losses.Counts)
-                    sink.Add(records, [new MetricLabel("group", group), new MetricLabel("cause", LabelOf(cause))]);
-            }
-        );
-    }
+    public IEnumerable<MetricFamily> Create() =>
+        [
+            Counter($"{Group}RecordAcknowledgementsPerSec", "{record}", "Records that members have acknowledged.", sink =>
+                sink.AddEach(Types, type => statistics.CountOf(type), "ackType", static type => type.ToString())
+            ),
+            Summary($"{Group}PartitionLoadTimeMs", "ms", "Time until the state of a partition was loaded for a group.", sink =>
+                sink.Add(statistics.LoadTimes.Read(), RecentDurations.PerMillisecond)
+            ),
+            OfDeadLetters("RecordCount", "{record}", "Records that were written to a dead letter topic.", static counts => counts.Records),
+            OfDeadLetters(
+                "TotalProduceRequestsPerSec",
+                "{request}",
+                "Writes to a dead letter topic, with those that were repeated.",
+                static counts => counts.Requests
+            ),
+            OfDeadLetters(
+                "FailedProduceRequestsPerSec",
+                "{request}",
+                "Writes to a dead letter topic that have failed, and are tried again.",
+                static counts => counts.Failures
+            ),
+            OfPartition(
+                $"{Partition}InFlightMessageCount",
+                MetricKind.Gauge,
+                "{record}",
+                "Records from the first one that the group has not processed to the last one that was delivered.",
+                static share => share.InFlight().Records
+            ),
+            OfPartition(
+                $"{Partition}InFlightBatchCount",
+                MetricKind.Gauge,
+                "{range}",
+                "Ranges of such records that are in the same state.",
+                static share => share.InFlight().Ranges
+            ),
+            OfPartition(
+                $"{Partition}AcquisitionLockTimeoutPerSec",
+                MetricKind.Counter,
+                "{record}",
+                "Records that a member has not acknowledged in time.",
+                static share => share.ExpiredLocks
+            ),
+            OfPartition(
+                "moldau.share.waiting_dead_letters",
+                MetricKind.Gauge,
+                "{record}",
+                "Records that are not in the dead letter topic yet, and hold back the start of the group.",
+                static share => share.WaitingDeadLetters
+            ),
+            Counter(
+                "moldau.share.lost_records",
+                "{record}",
+                "Records that a share group has lost to retention, or has given up without a dead letter.",
+                sink =>
+                {
+                    foreach ((string group, ShareLossCause cause, long records) in losses.Counts)
+                        sink.Add(records, [new("group", group), new("cause", LabelOf(cause))]);
+                }
+            ),
+        ];
 
     private static string LabelOf(ShareLossCause cause) =>
         cause switch
@@ -105,7 +91,7 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
         };
 
     private MetricFamily OfDeadLetters(string name, string unit, string help, Func<DeadLetterCounts, long> value) =>
-        new($"{Group}DeadLetterQueue{name}", MetricKind.Counter, unit, help, sink =>
+        Counter($"{Group}DeadLetterQueue{name}", unit, help, sink =>
         {
             foreach ((string group, DeadLetterCounts counts) in statistics.DeadLetters)
                 sink.Add(value(counts), "group", group);
@@ -118,9 +104,9 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
                 sink.Add(
                     value(share),
                     [
-                        new MetricLabel("group", share.Key.GroupId),
-                        new MetricLabel("topic", share.Log.Name.Topic),
-                        new MetricLabel("partition", share.Key.Partition.ToString(CultureInfo.InvariantCulture)),
+                        new("group", share.Key.GroupId),
+                        new("topic", share.Log.Name.Topic),
+                        new("partition", share.Key.Partition.ToString(CultureInfo.InvariantCulture)),
                     ]
                 );
         });

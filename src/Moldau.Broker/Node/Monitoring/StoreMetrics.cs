@@ -1,5 +1,6 @@
 using Moldau.Broker.Metrics;
 using Moldau.ObjectStores;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -25,7 +26,7 @@ internal sealed class StoreMetrics(TimeProvider time)
             ),
             ByKind("Bytes", "By", "Bytes of objects that were written to the object store or read from it.", bytes),
             ByKind("Seconds", "s", "Time that requests to the object store have taken, with retries.", ticks, TimeSpan.TicksPerSecond),
-            new("moldau.store.Errors", MetricKind.Counter, "{error}", "Requests to the object store that failed after retries.", AddErrors),
+            Counter("moldau.store.Errors", "{error}", "Requests to the object store that failed after retries.", AddErrors),
         ];
 
     /// <summary>Counts a request.</summary>
@@ -65,11 +66,9 @@ internal sealed class StoreMetrics(TimeProvider time)
         );
 
     private static MetricFamily ByKind(string name, string unit, string help, long[] sums, double divisor = 1) =>
-        new($"moldau.store.{name}", MetricKind.Counter, unit, help, sink =>
-        {
-            foreach (StoreRequestKind kind in Kinds)
-                sink.Add(Volatile.Read(ref sums[(int)kind]) / divisor, "request", kind.ToString());
-        });
+        Counter($"moldau.store.{name}", unit, help, sink =>
+            sink.AddEach(Kinds, kind => Volatile.Read(ref sums[(int)kind]) / divisor, "request", static kind => kind.ToString())
+        );
 
     private void AddErrors(MetricSink sink)
     {

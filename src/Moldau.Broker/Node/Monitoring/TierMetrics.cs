@@ -1,6 +1,7 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Monitoring;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -21,17 +22,10 @@ internal sealed class TierMetrics(TierMonitor monitor, TierServices services, Tr
     /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() => [.. Counters(), .. Gauges(), .. OfQuotas(), .. OfCache()];
 
-    private static MetricFamily Single(string name, MetricKind kind, string unit, string help, Func<double?> value) =>
-        MetricFamily.Single(Own + name, kind, unit, help, value);
-
     private static MetricFamily[] RecentPauses(string name, string what, TransferQuota quota) =>
         [
-            MetricFamily.Single($"{Quotas}{name}-avg", MetricKind.Gauge, "ms", $"Mean of the recent waits of {what} for their quota.", () =>
-                quota.Waits.Read().MeanMs
-            ),
-            MetricFamily.Single($"{Quotas}{name}-max", MetricKind.Gauge, "ms", $"Longest recent wait of {what} for their quota.", () =>
-                quota.Waits.Read().LongestMs
-            ),
+            Gauge($"{Quotas}{name}-avg", "ms", $"Mean of the recent waits of {what} for their quota.", () => quota.Waits.Read().MeanMs),
+            Gauge($"{Quotas}{name}-max", "ms", $"Longest recent wait of {what} for their quota.", () => quota.Waits.Read().LongestMs),
         ];
 
     // Kafka reports no lag while copying is disabled.
@@ -39,49 +33,52 @@ internal sealed class TierMetrics(TierMonitor monitor, TierServices services, Tr
 
     private MetricFamily[] Counters() =>
         [
-            Counter("RemoteCopyRequests", Request, "Attempts to copy a segment to the object store.", static sum => sum.Copies.Requests),
-            Counter("RemoteCopyBytes", "By", "Bytes of segments that were copied to the object store.", static sum => sum.Copies.Bytes),
-            Counter("RemoteCopyErrors", Request, "Attempts to copy a segment that have failed.", static sum => sum.Copies.Errors),
-            Counter("RemoteFetchRequests", Request, "Reads of records that only the object store has.", static sum => sum.Fetches.Requests),
-            Counter("RemoteFetchBytes", "By", "Bytes that those reads have returned, also from the cache.", static sum =>
+            OfTotals("RemoteCopyRequests", Request, "Attempts to copy a segment to the object store.", static sum => sum.Copies.Requests),
+            OfTotals("RemoteCopyBytes", "By", "Bytes of segments that were copied to the object store.", static sum => sum.Copies.Bytes),
+            OfTotals("RemoteCopyErrors", Request, "Attempts to copy a segment that have failed.", static sum => sum.Copies.Errors),
+            OfTotals("RemoteFetchRequests", Request, "Reads of records that only the object store has.", static sum =>
+                sum.Fetches.Requests
+            ),
+            OfTotals("RemoteFetchBytes", "By", "Bytes that those reads have returned, also from the cache.", static sum =>
                 sum.Fetches.Bytes
             ),
-            Counter("RemoteFetchErrors", Request, "Reads and searches of the object store that have failed.", static sum =>
+            OfTotals("RemoteFetchErrors", Request, "Reads and searches of the object store that have failed.", static sum =>
                 sum.Fetches.Errors
             ),
-            Counter("RemoteDeleteRequests", Request, "Attempts to delete a segment from the object store.", static sum =>
+            OfTotals("RemoteDeleteRequests", Request, "Attempts to delete a segment from the object store.", static sum =>
                 sum.Deletions.Requests
             ),
-            Counter("RemoteDeleteErrors", Request, "Attempts to delete a segment that have failed.", static sum => sum.Deletions.Errors),
-            Counter("BuildRemoteLogAuxStateRequests", Request, "Attempts to start a replica from the object store.", static sum =>
+            OfTotals("RemoteDeleteErrors", Request, "Attempts to delete a segment that have failed.", static sum => sum.Deletions.Errors),
+            OfTotals("BuildRemoteLogAuxStateRequests", Request, "Attempts to start a replica from the object store.", static sum =>
                 sum.Starts.Requests
             ),
-            Counter("BuildRemoteLogAuxStateErrors", Request, "Attempts to start a replica that have failed.", static sum =>
+            OfTotals("BuildRemoteLogAuxStateErrors", Request, "Attempts to start a replica that have failed.", static sum =>
                 sum.Starts.Errors
             ),
         ];
 
     private MetricFamily[] Gauges() =>
         [
-            Gauge("RemoteCopyLagBytes", "By", "Size of the closed segments that are not copied yet.", static each =>
+            OfLedLogs("RemoteCopyLagBytes", "By", "Size of the closed segments that are not copied yet.", static each =>
                 IfCopied(each, each.Log.BacklogBytes)
             ),
-            Gauge("RemoteCopyLagSegments", Segment, "Closed segments that are not copied yet.", static each =>
+            OfLedLogs("RemoteCopyLagSegments", Segment, "Closed segments that are not copied yet.", static each =>
                 IfCopied(each, each.Log.BacklogSegments)
             ),
-            Gauge("RemoteDeleteLagBytes", "By", "Size of the segments that wait for their deletion.", static each =>
+            OfLedLogs("RemoteDeleteLagBytes", "By", "Size of the segments that wait for their deletion.", static each =>
                 each.Remote.GarbageBytes
             ),
-            Gauge("RemoteDeleteLagSegments", Segment, "Segments that wait for their deletion.", static each => each.Remote.GarbageSegments),
-            Gauge("RemoteLogSizeBytes", "By", "Size of the logs' segments in the object store, before compression.", static each =>
+            OfLedLogs("RemoteDeleteLagSegments", Segment, "Segments that wait for their deletion.", static each =>
+                each.Remote.GarbageSegments
+            ),
+            OfLedLogs("RemoteLogSizeBytes", "By", "Size of the logs' segments in the object store, before compression.", static each =>
                 each.Remote.Bytes
             ),
-            Gauge("RemoteLogMetadataCount", Segment, "Segments in the object store, unfinished ones included.", static each =>
+            OfLedLogs("RemoteLogMetadataCount", Segment, "Segments in the object store, unfinished ones included.", static each =>
                 each.Remote.Segments
             ),
-            new(
+            Gauge(
                 $"{Own}backlog_seconds",
-                MetricKind.Gauge,
                 "s",
                 "For how long the oldest segment that is due for its copy has waited. One that a transaction or a setting holds is not due.",
                 sink => sink.Add(snapshots.For(sink).Led.Max(static each => each.Log.DueSeconds) ?? 0)
@@ -90,10 +87,10 @@ internal sealed class TierMetrics(TierMonitor monitor, TierServices services, Tr
 
     private MetricFamily[] OfQuotas() =>
         [
-            Single("copy_throttle_seconds", MetricKind.Counter, "s", "Time that copies have waited for their quota.", () =>
+            Counter($"{Own}copy_throttle_seconds", "s", "Time that copies have waited for their quota.", () =>
                 services.CopyQuota.ThrottledMs / 1000.0
             ),
-            Single("fetch_throttle_seconds", MetricKind.Counter, "s", "Time that downloads have waited for their quota.", () =>
+            Counter($"{Own}fetch_throttle_seconds", "s", "Time that downloads have waited for their quota.", () =>
                 fetchQuota.ThrottledMs / 1000.0
             ),
             .. RecentPauses("remote-copy-throttle-time", "copies", services.CopyQuota),
@@ -102,16 +99,16 @@ internal sealed class TierMetrics(TierMonitor monitor, TierServices services, Tr
 
     private MetricFamily[] OfCache() =>
         [
-            Single("cache_hits", MetricKind.Counter, Request, "Cold reads that found their block in the cache.", () => services.Reads.Hits),
-            Single("cache_misses", MetricKind.Counter, Request, "Cold reads that waited for their block.", () => services.Reads.Misses),
-            Single("cache_bytes", MetricKind.Gauge, "By", "Size of the cache on the disk.", () => services.Reads.CachedBytes),
-            Single("index_cache_bytes", MetricKind.Gauge, "By", "Memory of manifests and indexes.", () => services.Reads.IndexBytes),
-            Single("waiting_reads", MetricKind.Gauge, Request, "Cold reads that wait for a download.", () => services.Reads.PendingReads),
-            Single("downloads", MetricKind.Gauge, Request, "Downloads that are under way.", () => services.Reads.RunningDownloads),
+            Counter($"{Own}cache_hits", Request, "Cold reads that found their block in the cache.", () => services.Reads.Hits),
+            Counter($"{Own}cache_misses", Request, "Cold reads that waited for their block.", () => services.Reads.Misses),
+            Gauge($"{Own}cache_bytes", "By", "Size of the cache on the disk.", () => services.Reads.CachedBytes),
+            Gauge($"{Own}index_cache_bytes", "By", "Memory of manifests and indexes.", () => services.Reads.IndexBytes),
+            Gauge($"{Own}waiting_reads", Request, "Cold reads that wait for a download.", () => services.Reads.PendingReads),
+            Gauge($"{Own}downloads", Request, "Downloads that are under way.", () => services.Reads.RunningDownloads),
         ];
 
-    private MetricFamily Counter(string name, string unit, string help, Func<TierTotals, long> value) =>
-        new($"{Topics}{name}PerSec", MetricKind.Counter, unit, help, sink =>
+    private MetricFamily OfTotals(string name, string unit, string help, Func<TierTotals, long> value) =>
+        Counter($"{Topics}{name}PerSec", unit, help, sink =>
         {
             TierSnapshot now = snapshots.For(sink);
             sink.Add(value(now.Node));
@@ -119,8 +116,8 @@ internal sealed class TierMetrics(TierMonitor monitor, TierServices services, Tr
                 sink.Add(value(totals), "topic", topic);
         });
 
-    private MetricFamily Gauge(string name, string unit, string help, Func<MeasuredLog, long> value) =>
-        new(Topics + name, MetricKind.Gauge, unit, help, sink =>
+    private MetricFamily OfLedLogs(string name, string unit, string help, Func<MeasuredLog, long> value) =>
+        Gauge(Topics + name, unit, help, sink =>
         {
             IReadOnlyList<MeasuredLog> led = snapshots.For(sink).Led;
             sink.Add(led.Sum(value));

@@ -1,5 +1,6 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Partitions;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
 
@@ -18,32 +19,32 @@ internal sealed class TrafficMetrics(PartitionTable partitions)
     /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
-            Counter("MessagesInPerSec", "{record}", "Records that producers have written.", TrafficKind.MessagesIn),
-            Counter("BytesInPerSec", "By", "Bytes that producers have written.", TrafficKind.BytesIn),
-            Counter("BytesOutPerSec", "By", "Bytes that consumers have read.", TrafficKind.BytesOut),
-            Counter("BytesRejectedPerSec", "By", "Bytes that were refused because a batch was too large.", TrafficKind.BytesRejected),
-            Counter("TotalProduceRequestsPerSec", "{request}", "Batches that producers have sent.", TrafficKind.ProduceRequests),
-            Counter(
+            Traffic("MessagesInPerSec", "{record}", "Records that producers have written.", TrafficKind.MessagesIn),
+            Traffic("BytesInPerSec", "By", "Bytes that producers have written.", TrafficKind.BytesIn),
+            Traffic("BytesOutPerSec", "By", "Bytes that consumers have read.", TrafficKind.BytesOut),
+            Traffic("BytesRejectedPerSec", "By", "Bytes that were refused because a batch was too large.", TrafficKind.BytesRejected),
+            Traffic("TotalProduceRequestsPerSec", "{request}", "Batches that producers have sent.", TrafficKind.ProduceRequests),
+            Traffic(
                 "TotalFetchRequestsPerSec",
                 "{request}",
                 "Responses to consumers and followers that contained a partition.",
                 TrafficKind.FetchRequests
             ),
-            Counter(
+            Traffic(
                 "FailedProduceRequestsPerSec",
                 "{request}",
                 "Batches that were refused for a reason that the producer could not expect.",
                 TrafficKind.FailedProduceRequests
             ),
-            Counter("FailedFetchRequestsPerSec", "{request}", "Partitions that could not be read.", TrafficKind.FailedFetchRequests),
-            Counter(
+            Traffic("FailedFetchRequestsPerSec", "{request}", "Partitions that could not be read.", TrafficKind.FailedFetchRequests),
+            Traffic(
                 "ReplicationBytesInPerSec",
                 "By",
                 "Bytes that this node has fetched from leaders.",
                 TrafficKind.ReplicationBytesIn,
                 isOfNode: true
             ),
-            Counter(
+            Traffic(
                 "ReplicationBytesOutPerSec",
                 "By",
                 "Bytes that followers have fetched from this node.",
@@ -52,8 +53,8 @@ internal sealed class TrafficMetrics(PartitionTable partitions)
             ),
         ];
 
-    private MetricFamily Counter(string name, string unit, string help, TrafficKind kind, bool isOfNode = false) =>
-        new($"kafka.server.BrokerTopicMetrics.{name}", MetricKind.Counter, unit, help, sink =>
+    private MetricFamily Traffic(string name, string unit, string help, TrafficKind kind, bool isOfNode = false) =>
+        Counter($"kafka.server.BrokerTopicMetrics.{name}", unit, help, sink =>
         {
             Sums now = sums.For(sink);
             sink.Add(now.Node[(int)kind]);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Moldau.Broker.Metrics;
+using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring.Lag;
 
@@ -56,40 +57,29 @@ internal sealed class LagMetrics(GroupLagCalculator lags)
                 "Partitions without a lag, because the committed offset lies beyond their end.",
                 static group => group.Partitions.Count(static lag => lag.Records is null)
             ),
-            MetricFamily.Single($"{Manager}NumGroups", MetricKind.Gauge, "{group}", "Groups that this node coordinates.", () =>
-                lags.Latest.Count
-            ),
+            Gauge($"{Manager}NumGroups", "{group}", "Groups that this node coordinates.", () => lags.Latest.Count),
             .. States.Select(state =>
-                MetricFamily.Single(
-                    $"{Manager}NumGroups{state}",
-                    MetricKind.Gauge,
-                    "{group}",
-                    $"Groups of this node in the state {state}.",
-                    () => lags.Latest.Count(group => group.State == state)
+                Gauge($"{Manager}NumGroups{state}", "{group}", $"Groups of this node in the state {state}.", () =>
+                    lags.Latest.Count(group => group.State == state)
                 )
             ),
-            MetricFamily.Single($"{Manager}NumOffsets", MetricKind.Gauge, "{offset}", "Committed offsets that this node keeps.", () =>
+            Gauge($"{Manager}NumOffsets", "{offset}", "Committed offsets that this node keeps.", () =>
                 lags.Latest.Sum(static group => group.Partitions.Count)
             ),
-            new($"{Coordinator}group-count", MetricKind.Gauge, "{group}", "Groups of this node by protocol.", sink =>
-            {
-                foreach ((string type, _) in Types)
-                    sink.Add(lags.Latest.Count(group => group.Type == type), "protocol", type);
-            }),
+            Gauge($"{Coordinator}group-count", "{group}", "Groups of this node by protocol.", sink =>
+                sink.AddEach(Types, each => lags.Latest.Count(group => group.Type == each.Type), "protocol", static each => each.Type)
+            ),
             .. Types.Select(type => OfType(type.Type, type.States)),
         ];
 
     private MetricFamily OfType(string type, string[] states) =>
-        new(
-            $"{Coordinator}{type}-group-count",
-            MetricKind.Gauge,
-            "{group}",
-            $"Groups of this node with the {type} protocol, by state.",
-            sink =>
-            {
-                foreach (string state in states)
-                    sink.Add(lags.Latest.Count(group => group.Type == type && group.State == state), "state", state);
-            }
+        Gauge($"{Coordinator}{type}-group-count", "{group}", $"Groups of this node with the {type} protocol, by state.", sink =>
+            sink.AddEach(
+                states,
+                state => lags.Latest.Count(group => group.Type == type && group.State == state),
+                "state",
+                static state => state
+            )
         );
 
     private static LabelSet LabelsOf(GroupLag group, PartitionLag lag) =>
@@ -100,7 +90,7 @@ internal sealed class LagMetrics(GroupLagCalculator lags)
         );
 
     private MetricFamily OfPartition(string name, string unit, string help, Func<PartitionLag, double?> value) =>
-        new(Prefix + name, MetricKind.Gauge, unit, help, sink =>
+        Gauge(Prefix + name, unit, help, sink =>
         {
             foreach ((LabelSet labels, PartitionLag lag) in partitions.For(sink))
             {
@@ -110,12 +100,7 @@ internal sealed class LagMetrics(GroupLagCalculator lags)
         });
 
     private MetricFamily OfGroup(string name, string unit, string help, Func<GroupLag, double?> value) =>
-        new(Prefix + name, MetricKind.Gauge, unit, help, sink =>
-        {
-            foreach (GroupLag group in lags.Latest)
-            {
-                if (group.Partitions.Count > 0 && value(group) is { } now)
-                    sink.Add(now, "group", group.Group);
-            }
-        });
+        Gauge(Prefix + name, unit, help, sink =>
+            sink.AddEach(lags.Latest.Where(static each => each.Partitions.Count > 0), value, "group", static each => each.Group)
+        );
 }
