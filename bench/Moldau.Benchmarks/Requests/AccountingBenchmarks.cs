@@ -70,7 +70,7 @@ public class AccountingBenchmarks
     {
         public override bool HoldsFrame => true;
 
-        protected internal override ValueTask HandleAsync(RequestContext<ProduceRequest, ProduceResponse> context)
+        protected internal override ValueTask HandleAsync(Context context)
         {
             ProduceRequest.TopicProduceData topic = context.Request.TopicData[0];
             ProduceResponse.TopicProduceResponse answer = context.Response.Responses.Add();

@@ -101,32 +101,56 @@ internal abstract class ApiHandler<TRequest, TResponse>(
     /// <summary>Maximum number of idle request contexts that are kept for each API.</summary>
     private const int IdleContextsPerApi = 64;
 
+    /// <summary>
+    /// Size of a request or response, without records, beyond which its context is not reused: the context would keep the arrays of a large
+    /// message.
+    /// </summary>
+    private const int RecycledMessageBytes = 256 * 1024;
+
+    /// <summary>The same for the many APIs that list or describe, which are not on the data path.</summary>
+    private const int RecycledDescriptionBytes = 4 * 1024;
+
     private readonly Lock gate = new();
-    private readonly Stack<RequestContext<TRequest, TResponse>> idle = new();
+    private readonly Stack<Context> idle = new();
 
     /// <summary>
     /// Handles a request: reads <c>context.Request</c> and fills <c>context.Response</c>, whose fields have their defaults. Runs on the
     /// network thread until its first await and must not block. <see cref="RecordBytes"/> of the request are valid until the returned task
     /// completes or <see cref="RequestContext.AllowNextRequest"/> is called.
     /// </summary>
-    protected internal abstract ValueTask HandleAsync(RequestContext<TRequest, TResponse> context);
+    protected internal abstract ValueTask HandleAsync(Context context);
 
     internal override RequestContext Rent(ClientConnection connection)
     {
-        RequestContext<TRequest, TResponse>? context;
+        Context? context;
         lock (gate)
             idle.TryPop(out context);
-        context ??= new RequestContext<TRequest, TResponse>(this);
+        context ??= new Context(this);
         context.Begin(connection);
         return context;
     }
 
-    internal void Recycle(RequestContext<TRequest, TResponse> context)
+    /// <summary>Represents a request of this API.</summary>
+    internal sealed class Context(ApiHandler<TRequest, TResponse> handler) : RequestContext<TRequest, TResponse>
     {
-        lock (gate)
+        internal override ApiHandler Handler => handler;
+
+        internal override ValueTask HandleAsync() => handler.HandleAsync(this);
+
+        internal override void Release()
         {
-            if (idle.Count < IdleContextsPerApi)
-                idle.Push(context);
+            Reserved?.Dispose();
+            Reserved = null;
+            // A large message without records has many array elements, which a recycled one would keep.
+            int recycledBytes = handler.Describes ? RecycledDescriptionBytes : RecycledMessageBytes;
+            if ((FrameBytes > recycledBytes && !handler.HoldsFrame) || ResponseBytes > recycledBytes)
+                return;
+            Response.Reset();
+            lock (handler.gate)
+            {
+                if (handler.idle.Count < IdleContextsPerApi)
+                    handler.idle.Push(this);
+            }
         }
     }
 }

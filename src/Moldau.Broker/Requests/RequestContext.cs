@@ -178,44 +178,19 @@ internal abstract class RequestContext : IMeasuredRequest
 }
 
 /// <inheritdoc/>
-internal sealed class RequestContext<TRequest, TResponse>(ApiHandler<TRequest, TResponse> handler) : RequestContext
+internal abstract class RequestContext<TRequest, TResponse> : RequestContext
     where TRequest : class, IRequest<TResponse>, new()
     where TResponse : class, IResponse, new()
 {
-    /// <summary>
-    /// Size of a request or response, without records, beyond which its context is not reused: the context would keep the arrays of a large
-    /// message.
-    /// </summary>
-    private const int RecycledMessageBytes = 256 * 1024;
-
-    /// <summary>The same for the many APIs that list or describe, which are not on the data path.</summary>
-    private const int RecycledDescriptionBytes = 4 * 1024;
-
     public TRequest Request { get; } = new();
 
     /// <summary>Gets the response; its fields have their defaults until the handler sets them.</summary>
     public TResponse Response { get; private set; } = new();
 
-    internal override ApiHandler Handler => handler;
+    internal sealed override IMessage RequestMessage => Request;
 
-    internal override IMessage RequestMessage => Request;
-
-    internal override IResponse ResponseMessage => Response;
+    internal sealed override IResponse ResponseMessage => Response;
 
     /// <summary>Replaces the response by one that was made elsewhere. The context owns it from then on.</summary>
     public void Answer(TResponse response) => Response = response;
-
-    internal override ValueTask HandleAsync() => handler.HandleAsync(this);
-
-    internal override void Release()
-    {
-        Reserved?.Dispose();
-        Reserved = null;
-        // A large message without records has many array elements, which a recycled one would keep.
-        int recycledBytes = handler.Describes ? RecycledDescriptionBytes : RecycledMessageBytes;
-        if ((FrameBytes > recycledBytes && !handler.HoldsFrame) || ResponseBytes > recycledBytes)
-            return;
-        Response.Reset();
-        handler.Recycle(this);
-    }
 }

@@ -180,7 +180,7 @@ internal sealed class LedPartition : IAsyncDisposable
         where TRequest : class, IRequest<TResponse>, new()
         where TResponse : class, IResponse, new()
     {
-        var context = new RequestContext<TRequest, TResponse>(handler) { Version = version };
+        var context = new ApiHandler<TRequest, TResponse>.Context(handler) { Version = version };
         var parts = new ServerParts(
             new NetworkOptions(),
             new HandlerTable([handler]),

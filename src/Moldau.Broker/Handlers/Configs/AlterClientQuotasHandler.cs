@@ -20,11 +20,11 @@ internal sealed class AlterClientQuotasHandler(ControllerRoutes controller, ITra
     // Before host names are looked up. The controller checks the permission again.
     internal override void Refuse(RequestContext context, ErrorCode error)
     {
-        var refused = (RequestContext<AlterClientQuotasRequest, AlterClientQuotasResponse>)context;
+        var refused = (Context)context;
         ControllerErrors.Fill(refused.Request, refused.Response, error, refused.Version);
     }
 
-    protected internal override async ValueTask HandleAsync(RequestContext<AlterClientQuotasRequest, AlterClientQuotasResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         HashSet<string> unknown = await UnknownHostsAsync(context.Request);
         var forwarded = new AlterClientQuotasRequest { ValidateOnly = context.Request.ValidateOnly };

@@ -16,7 +16,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class AlterConfigsHandler(ControllerRoutes controller, NodeConfigChanges local)
     : ApiHandler<AlterConfigsRequest, AlterConfigsResponse>(ApiKey.AlterConfigs, 0, 2, ListenerKind.Both)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<AlterConfigsRequest, AlterConfigsResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         AlterConfigsRequest request = context.Request;
         ResourceChanges[] asked = ConfigMessages.ChangesOf(request);

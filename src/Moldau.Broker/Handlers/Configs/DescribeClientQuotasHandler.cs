@@ -12,7 +12,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class DescribeClientQuotasHandler(MetadataCache metadata)
     : ApiHandler<DescribeClientQuotasRequest, DescribeClientQuotasResponse>(ApiKey.DescribeClientQuotas, 0, 1)
 {
-    protected internal override ValueTask HandleAsync(RequestContext<DescribeClientQuotasRequest, DescribeClientQuotasResponse> context)
+    protected internal override ValueTask HandleAsync(Context context)
     {
         DescribeClientQuotasResponse response = context.Response;
         ApiError error = ClientQuotaFilter.TryRead(context.Request, out ClientQuotaFilter filter);

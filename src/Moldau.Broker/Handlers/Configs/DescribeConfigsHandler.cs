@@ -26,7 +26,7 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, DynamicConf
 {
     private const short FirstVersionWithTypes = 3;
 
-    protected internal override ValueTask HandleAsync(RequestContext<DescribeConfigsRequest, DescribeConfigsResponse> context)
+    protected internal override ValueTask HandleAsync(Context context)
     {
         MetadataImage image = metadata.Image;
         foreach (DescribeConfigsRequest.DescribeConfigsResource asked in context.Request.Resources)

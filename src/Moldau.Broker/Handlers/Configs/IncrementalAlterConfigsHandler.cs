@@ -20,9 +20,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class IncrementalAlterConfigsHandler(ControllerRoutes controller, NodeConfigChanges local)
     : ApiHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(ApiKey.IncrementalAlterConfigs, 0, 1, ListenerKind.Both)
 {
-    protected internal override async ValueTask HandleAsync(
-        RequestContext<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse> context
-    )
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         IncrementalAlterConfigsRequest request = context.Request;
         ResourceChanges[] asked = ConfigMessages.ChangesOf(request);

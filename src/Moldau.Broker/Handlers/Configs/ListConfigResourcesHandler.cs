@@ -24,7 +24,7 @@ internal sealed class ListConfigResourcesHandler(MetadataCache metadata)
         ConfigResourceType.Group,
     ];
 
-    protected internal override ValueTask HandleAsync(RequestContext<ListConfigResourcesRequest, ListConfigResourcesResponse> context)
+    protected internal override ValueTask HandleAsync(Context context)
     {
         ConfigResourceType[] asked =
             context.Version == 0 ? [ConfigResourceType.ClientMetrics]

@@ -35,7 +35,7 @@ internal sealed class ControllerHandler<TRequest, TResponse>(
     /// <inheritdoc/>
     public override bool ChecksRequests => false;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<TRequest, TResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         if (passes is not null && !await passes(context))
             return;

@@ -34,7 +34,7 @@ internal sealed class EnvelopeHandler(Func<HandlerTable> handlers, BacklogFilter
     /// <summary>Gets what is told of each request that was handled, with the id of the broker that has forwarded it.</summary>
     public Action<RequestContext, int>? Handled { get; init; }
 
-    protected internal override async ValueTask HandleAsync(RequestContext<EnvelopeRequest, EnvelopeResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         if (EnvelopeCodec.ReadAccess(context.Request, context.Access.Authorizer) is not { } client)
         {

@@ -26,7 +26,7 @@ internal sealed partial class ApiVersionsHandler(
     // Clients reject a feature whose minimum is 0 in earlier versions.
     private const short FirstVersionWithZeroMinimum = 4;
 
-    protected internal override ValueTask HandleAsync(RequestContext<ApiVersionsRequest, ApiVersionsResponse> context)
+    protected internal override ValueTask HandleAsync(Context context)
     {
         if (context.IsUnknownApiVersion)
             RefuseVersion(context.Response);
@@ -42,7 +42,7 @@ internal sealed partial class ApiVersionsHandler(
         Add(response, this);
     }
 
-    private void Answer(RequestContext<ApiVersionsRequest, ApiVersionsResponse> context)
+    private void Answer(Context context)
     {
         ErrorCode error = Check(context);
         context.Response.ErrorCode = (short)error;
@@ -66,7 +66,7 @@ internal sealed partial class ApiVersionsHandler(
             AddFeatures(context.Response, context.Version);
     }
 
-    private ErrorCode Check(RequestContext<ApiVersionsRequest, ApiVersionsResponse> context)
+    private ErrorCode Check(Context context)
     {
         ApiVersionsRequest request = context.Request;
         if (context.Version < 3)

@@ -39,14 +39,14 @@ internal sealed class DescribeClusterHandler(MetadataCache metadata, string clus
     /// <summary>Gets the responder for the plans of restores; null on a node without a backup.</summary>
     public RestorePlanResponder? Plans { get; init; }
 
-    protected internal override ValueTask HandleAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context) =>
+    protected internal override ValueTask HandleAsync(Context context) =>
         InsightTag.QuestionOf(context.Request) is { } parts ? reports.AnswerAsync(context, parts)
         : PointTag.OrderOf(context.Request) is { } order && Points is not null ? Points.AnswerAsync(context, order)
         : RefillTag.TopicOf(context.Request) is { } topicId && Refills is not null ? Refills.AnswerAsync(context, topicId)
         : PlanTag.QuestionOf(context.Request) is var (name, wanted) && Plans is not null ? Plans.AnswerAsync(context, name, wanted)
         : DescribeAsync(context);
 
-    private ValueTask DescribeAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)
+    private ValueTask DescribeAsync(Context context)
     {
         DescribeClusterRequest request = context.Request;
         DescribeClusterResponse response = context.Response;
@@ -93,12 +93,7 @@ internal sealed class DescribeClusterHandler(MetadataCache metadata, string clus
         return ValueTask.CompletedTask;
     }
 
-    private void Describe(
-        RequestContext<DescribeClusterRequest, DescribeClusterResponse> context,
-        DescribeClusterRequest request,
-        DescribeClusterResponse response,
-        string listener
-    )
+    private void Describe(Context context, DescribeClusterRequest request, DescribeClusterResponse response, string listener)
     {
         MetadataImage image = metadata.Image;
         response.ClusterId = clusterId;

@@ -19,9 +19,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, LeaderDirections leaders, Func<int> maxPartitions)
     : ApiHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(ApiKey.DescribeTopicPartitions, 0, 0)
 {
-    protected internal override ValueTask HandleAsync(
-        RequestContext<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse> context
-    )
+    protected internal override ValueTask HandleAsync(Context context)
     {
         DescribeTopicPartitionsRequest request = context.Request;
         DescribeTopicPartitionsResponse response = context.Response;
@@ -82,13 +80,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
     }
 
     // False if the page ends within the topic.
-    private bool AddTopic(
-        RequestContext<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse> context,
-        MetadataImage image,
-        TopicImage topic,
-        int from,
-        ref int left
-    )
+    private bool AddTopic(Context context, MetadataImage image, TopicImage topic, int from, ref int left)
     {
         DescribeTopicPartitionsResponse response = context.Response;
         DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic answer = response.Topics.Add();
@@ -133,11 +125,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
         TopicMetadataWriter.AddOffline(entry.OfflineReplicas, image, partition, context.Connection.Listener.Name);
     }
 
-    private static void AddFailed(
-        RequestContext<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse> context,
-        string name,
-        ErrorCode error
-    )
+    private static void AddFailed(Context context, string name, ErrorCode error)
     {
         DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic answer = context.Response.Topics.Add();
         answer.ErrorCode = (short)error;

@@ -30,7 +30,7 @@ internal sealed class FindCoordinatorHandler(
     private const short SeveralKeysSince = 4,
         ShareSince = 6;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<FindCoordinatorRequest, FindCoordinatorResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         if (RuntimeOf(context) is { } runtime && MayFindAny(context))
             await topics.EnsureAsync(runtime.Options.Topic.Name, context.Cancellation);
@@ -45,11 +45,7 @@ internal sealed class FindCoordinatorHandler(
         }
     }
 
-    private void WriteEntry(
-        RequestContext<FindCoordinatorRequest, FindCoordinatorResponse> context,
-        FindCoordinatorResponse.Coordinator entry,
-        string key
-    )
+    private void WriteEntry(Context context, FindCoordinatorResponse.Coordinator entry, string key)
     {
         ErrorCode error = Find(context, key, out Endpoint? endpoint, out int nodeId);
         entry.Key = key;
@@ -60,7 +56,7 @@ internal sealed class FindCoordinatorHandler(
         entry.Port = endpoint?.Port ?? -1;
     }
 
-    private void WriteSingle(RequestContext<FindCoordinatorRequest, FindCoordinatorResponse> context)
+    private void WriteSingle(Context context)
     {
         ErrorCode error = Find(context, context.Request.Key, out Endpoint? endpoint, out int nodeId);
         FindCoordinatorResponse response = context.Response;
@@ -71,17 +67,12 @@ internal sealed class FindCoordinatorHandler(
         response.Port = endpoint?.Port ?? -1;
     }
 
-    private string MessageOf(RequestContext<FindCoordinatorRequest, FindCoordinatorResponse> context, ErrorCode error, string key) =>
+    private string MessageOf(Context context, ErrorCode error, string key) =>
         error == ErrorCode.CoordinatorNotAvailable && FindOutdated(KindOf(context.Request.KeyType)!.Value) is { } broker
             ? $"broker {broker.Id} runs a version of Moldau without this coordinator; upgrade it, or unregister it if it is gone"
             : AccessErrors.MessageOf(error, Key, key) ?? error.KafkaName();
 
-    private ErrorCode Find(
-        RequestContext<FindCoordinatorRequest, FindCoordinatorResponse> context,
-        string key,
-        out Endpoint? endpoint,
-        out int nodeId
-    )
+    private ErrorCode Find(Context context, string key, out Endpoint? endpoint, out int nodeId)
     {
         (endpoint, nodeId) = (null, -1);
         if (KindOf(context.Request.KeyType) is not { } kind)
@@ -106,7 +97,7 @@ internal sealed class FindCoordinatorHandler(
         return ErrorCode.None;
     }
 
-    private static bool MayFindAny(RequestContext<FindCoordinatorRequest, FindCoordinatorResponse> context)
+    private static bool MayFindAny(Context context)
     {
         CoordinatorKind kind = KindOf(context.Request.KeyType)!.Value;
         return context.Version < SeveralKeysSince
@@ -123,8 +114,7 @@ internal sealed class FindCoordinatorHandler(
             _ => context.Check(ResourceType.Cluster, Access.ClusterName),
         };
 
-    private ICoordinatorRuntime? RuntimeOf(RequestContext<FindCoordinatorRequest, FindCoordinatorResponse> context) =>
-        KindOf(context.Request.KeyType) is { } kind ? FindServed(kind) : null;
+    private ICoordinatorRuntime? RuntimeOf(Context context) => KindOf(context.Request.KeyType) is { } kind ? FindServed(kind) : null;
 
     private ICoordinatorRuntime? FindServed(CoordinatorKind kind) => FindOutdated(kind) is null ? coordinators.Find(kind) : null;
 

@@ -31,10 +31,10 @@ internal sealed class MetadataHandler(
     internal override void Refuse(RequestContext context, ErrorCode error)
     {
         context.TryFail(error);
-        RefuseTopics((RequestContext<MetadataRequest, MetadataResponse>)context, error);
+        RefuseTopics((Context)context, error);
     }
 
-    protected internal override ValueTask HandleAsync(RequestContext<MetadataRequest, MetadataResponse> context)
+    protected internal override ValueTask HandleAsync(Context context)
     {
         MetadataRequest request = context.Request;
         MetadataImage image = metadata.Image;
@@ -86,7 +86,7 @@ internal sealed class MetadataHandler(
     }
 
     // The authorizer records each decision. Without topics, the operation is one on the cluster.
-    private static void Audit(RequestContext<MetadataRequest, MetadataResponse> context, AclOperation operation, string request)
+    private static void Audit(Context context, AclOperation operation, string request)
     {
         if (operation is not (AclOperation.Write or AclOperation.Delete or AclOperation.AlterConfigs))
             return;
@@ -97,7 +97,7 @@ internal sealed class MetadataHandler(
             _ = access.Allows(operation, ResourceType.Topic, topic.Name ?? "");
     }
 
-    private static void RefuseTopics(RequestContext<MetadataRequest, MetadataResponse> context, ErrorCode error)
+    private static void RefuseTopics(Context context, ErrorCode error)
     {
         foreach (MetadataRequest.MetadataRequestTopic requested in context.Request.Topics ?? [])
         {
@@ -108,7 +108,7 @@ internal sealed class MetadataHandler(
         }
     }
 
-    private static bool HasInvalidTopics(RequestContext<MetadataRequest, MetadataResponse> context)
+    private static bool HasInvalidTopics(Context context)
     {
         if (context.Request.Topics is null || context.Version >= FirstVersionByTopicId)
             return false;
@@ -121,7 +121,7 @@ internal sealed class MetadataHandler(
         return false;
     }
 
-    private void AddCluster(RequestContext<MetadataRequest, MetadataResponse> context, MetadataImage image)
+    private void AddCluster(Context context, MetadataImage image)
     {
         MetadataResponse response = context.Response;
         response.ClusterId = clusterId;
@@ -146,7 +146,7 @@ internal sealed class MetadataHandler(
     }
 
     private void AddRequested(
-        RequestContext<MetadataRequest, MetadataResponse> context,
+        Context context,
         MetadataImage image,
         TopicMetadataWriter topics,
         MetadataRequest.MetadataRequestTopic requested

@@ -55,7 +55,7 @@ internal sealed class FetchHandler(
     public MemoryShare? WaitMemory { get; init; }
 
     // As in Kafka, a controller listener serves the metadata log only, and the other listeners do not serve it.
-    protected internal override ValueTask HandleAsync(RequestContext<FetchRequest, FetchResponse> context) =>
+    protected internal override ValueTask HandleAsync(Context context) =>
         metadataLog is not null && context.Connection.Listener.Kind == ListenerKind.Controller ? metadataLog.HandleAsync(context)
         : AnyReplica is not null && AnyReplicaFetch.Serves(context.Request, context.Access) ? FetchAnyReplicaAsync(AnyReplica, context)
         : FetchAsync(context);

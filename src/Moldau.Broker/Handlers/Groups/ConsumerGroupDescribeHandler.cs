@@ -16,9 +16,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class ConsumerGroupDescribeHandler(GroupCoordinator coordinator, ServedProtocols protocols)
     : ApiHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(ApiKey.ConsumerGroupDescribe, 0, 1)
 {
-    protected internal override async ValueTask HandleAsync(
-        RequestContext<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse> context
-    )
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ILookup<ErrorCode, string> asked = context.Request.GroupIds.ToLookup(id => Check(context, id));
         foreach (IGrouping<ErrorCode, string> refused in asked.Where(static group => group.Key != ErrorCode.None))

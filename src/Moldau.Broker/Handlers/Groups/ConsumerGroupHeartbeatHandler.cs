@@ -20,9 +20,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class ConsumerGroupHeartbeatHandler(GroupCoordinator coordinator, ServedProtocols protocols)
     : ApiHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(ApiKey.ConsumerGroupHeartbeat, 0, 1)
 {
-    protected internal override async ValueTask HandleAsync(
-        RequestContext<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse> context
-    )
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ErrorCode refusal = protocols.ConsumerRefusal is not ErrorCode.None and var unserved ? unserved : Check(context);
         ConsumerGroupHeartbeatResponse answer =
@@ -44,7 +42,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupCoordinator coordinator
     }
 
     // Clients may not learn from an assignment that a topic exists.
-    private static ErrorCode Check(RequestContext<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse> context)
+    private static ErrorCode Check(Context context)
     {
         ErrorCode refusal = context.Check(ResourceType.Group, context.Request.GroupId);
         foreach (string topic in context.Request.SubscribedTopicNames ?? [])
@@ -59,9 +57,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupCoordinator coordinator
 
     private static ConsumerGroupHeartbeatResponse Refused(ErrorCode error) => new() { ErrorCode = (short)error };
 
-    private Task<ConsumerGroupHeartbeatResponse> ExecuteAsync(
-        RequestContext<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse> context
-    )
+    private Task<ConsumerGroupHeartbeatResponse> ExecuteAsync(Context context)
     {
         ConsumerGroupHeartbeatRequest request = context.Request;
         // Tools that send bare requests, each on a new connection, name no software and get Kafka's responses.

@@ -15,7 +15,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class DeleteGroupsHandler(GroupCoordinator coordinator, ShareOffsetEditor shareOffsets)
     : ApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>(ApiKey.DeleteGroups, 0, 3)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<DeleteGroupsRequest, DeleteGroupsResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ILookup<ErrorCode, string> groups = context.Request.GroupsNames.ToLookup(id => context.Check(ResourceType.Group, id));
         // What remains of a share group's offsets then refuses the deletion of the group.

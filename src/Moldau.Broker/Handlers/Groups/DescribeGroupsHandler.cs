@@ -16,7 +16,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class DescribeGroupsHandler(GroupCoordinator coordinator)
     : ApiHandler<DescribeGroupsRequest, DescribeGroupsResponse>(ApiKey.DescribeGroups, 0, 6)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<DescribeGroupsRequest, DescribeGroupsResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         RequestOrigin origin = RequestOriginFactory.Of(context);
         ILookup<ErrorCode, string> asked = context.Request.Groups.ToLookup(id => context.Check(ResourceType.Group, id));

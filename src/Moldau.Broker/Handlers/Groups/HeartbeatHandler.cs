@@ -18,7 +18,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class HeartbeatHandler(GroupCoordinator coordinator)
     : ApiHandler<HeartbeatRequest, HeartbeatResponse>(ApiKey.Heartbeat, 0, 4)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<HeartbeatRequest, HeartbeatResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         HeartbeatRequest request = context.Request;
         ErrorCode refusal = context.Check(ResourceType.Group, request.GroupId);

@@ -20,7 +20,7 @@ internal sealed class JoinGroupHandler(GroupCoordinator coordinator)
 {
     private const short NullProtocolNameSince = 7;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<JoinGroupRequest, JoinGroupResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         JoinGroupRequest request = context.Request;
         string memberId = request.MemberId;

@@ -18,7 +18,7 @@ internal sealed class LeaveGroupHandler(GroupCoordinator coordinator)
 {
     private const short SeveralMembersSince = 3;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<LeaveGroupRequest, LeaveGroupResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         LeaveGroupRequest request = context.Version < SeveralMembersSince ? Single(context.Request) : context.Request;
         ErrorCode refusal = context.Check(ResourceType.Group, request.GroupId);

@@ -15,7 +15,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class ListGroupsHandler(GroupCoordinator coordinator)
     : ApiHandler<ListGroupsRequest, ListGroupsResponse>(ApiKey.ListGroups, 0, 5)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<ListGroupsRequest, ListGroupsResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         string[] states = [.. context.Request.StatesFilter],
             types = [.. context.Request.TypesFilter];

@@ -20,9 +20,7 @@ internal sealed class StreamsGroupDescribeHandler(GroupCoordinator coordinator, 
     /// <summary>The <c>TopologyDescriptionStatus</c> of a group whose description is not stored.</summary>
     private const sbyte NotStored = 1;
 
-    protected internal override async ValueTask HandleAsync(
-        RequestContext<StreamsGroupDescribeRequest, StreamsGroupDescribeResponse> context
-    )
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ILookup<ErrorCode, string> asked = context.Request.GroupIds.ToLookup(id => Check(context, id));
         foreach (IGrouping<ErrorCode, string> refused in asked.Where(static group => group.Key != ErrorCode.None))
@@ -40,10 +38,7 @@ internal sealed class StreamsGroupDescribeHandler(GroupCoordinator coordinator, 
             context.Response.Groups.Add(Complete(context, group));
     }
 
-    private static DescribedGroup Complete(
-        RequestContext<StreamsGroupDescribeRequest, StreamsGroupDescribeResponse> context,
-        DescribedGroup group
-    )
+    private static DescribedGroup Complete(Context context, DescribedGroup group)
     {
         if (group.ErrorCode != (short)ErrorCode.None)
             return group;

@@ -29,9 +29,7 @@ internal sealed class StreamsGroupHeartbeatHandler(
 {
     private const int FailuresInDetail = 3;
 
-    protected internal override async ValueTask HandleAsync(
-        RequestContext<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse> context
-    )
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         StreamsGroupHeartbeatResponse? refusal = protocols.StreamsRefusal is not ErrorCode.None and var unserved
             ? Refused(unserved)
@@ -60,7 +58,7 @@ internal sealed class StreamsGroupHeartbeatHandler(
         response.PartitionsByUserEndpoint = result.PartitionsByUserEndpoint;
     }
 
-    private static StreamsGroupHeartbeatResponse? Check(RequestContext<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse> context)
+    private static StreamsGroupHeartbeatResponse? Check(Context context)
     {
         ErrorCode refusal = context.Check(ResourceType.Group, context.Request.GroupId);
         if (refusal != ErrorCode.None)
@@ -94,7 +92,7 @@ internal sealed class StreamsGroupHeartbeatHandler(
     private static StreamsGroupHeartbeatResponse Refused(ErrorCode error, string? message = null) =>
         new() { ErrorCode = (short)error, ErrorMessage = message };
 
-    private Task<StreamsHeartbeatAnswer> ExecuteAsync(RequestContext<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse> context)
+    private Task<StreamsHeartbeatAnswer> ExecuteAsync(Context context)
     {
         StreamsGroupHeartbeatRequest request = context.Request;
         RequestOrigin origin = RequestOriginFactory.OfHeartbeat(context, request.MemberId, request.MemberEpoch);
@@ -106,10 +104,7 @@ internal sealed class StreamsGroupHeartbeatHandler(
     }
 
     /// <summary>Creates the missing topics, and adds to the answer why some cannot be created.</summary>
-    private void CreateTopics(
-        RequestContext<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse> context,
-        StreamsHeartbeatAnswer answer
-    )
+    private void CreateTopics(Context context, StreamsHeartbeatAnswer answer)
     {
         string[] names = [.. answer.MissingTopics.Select(static topic => topic.Name)];
         Access access = context.Access with { ClientId = context.ClientId ?? "" };

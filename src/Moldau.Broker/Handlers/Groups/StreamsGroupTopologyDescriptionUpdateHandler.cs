@@ -16,9 +16,7 @@ internal sealed class StreamsGroupTopologyDescriptionUpdateHandler()
         0
     )
 {
-    protected internal override ValueTask HandleAsync(
-        RequestContext<StreamsGroupTopologyDescriptionUpdateRequest, StreamsGroupTopologyDescriptionUpdateResponse> context
-    )
+    protected internal override ValueTask HandleAsync(Context context)
     {
         ErrorCode refusal = context.Check(ResourceType.Group, context.Request.GroupId);
         context.Response.ErrorCode = (short)(refusal == ErrorCode.None ? ErrorCode.UnsupportedVersion : refusal);

@@ -18,7 +18,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class SyncGroupHandler(GroupCoordinator coordinator)
     : ApiHandler<SyncGroupRequest, SyncGroupResponse>(ApiKey.SyncGroup, 0, 5)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<SyncGroupRequest, SyncGroupResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         SyncGroupRequest request = context.Request;
         ErrorCode refusal = context.Check(ResourceType.Group, request.GroupId);

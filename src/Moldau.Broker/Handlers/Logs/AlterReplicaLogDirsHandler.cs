@@ -16,7 +16,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class AlterReplicaLogDirsHandler(DirectoryPlacement placement)
     : ApiHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(ApiKey.AlterReplicaLogDirs, 1, 2)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         var answers = new Dictionary<string, AlterReplicaLogDirsResponse.AlterReplicaLogDirTopicResult>(StringComparer.Ordinal);
         foreach (AlterReplicaLogDirsRequest.AlterReplicaLogDir asked in context.Request.Dirs)
@@ -40,7 +40,7 @@ internal sealed class AlterReplicaLogDirsHandler(DirectoryPlacement placement)
     // The response has errors of partitions only.
     internal override void Refuse(RequestContext context, ErrorCode error)
     {
-        var refused = (RequestContext<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>)context;
+        var refused = (Context)context;
         foreach (
             AlterReplicaLogDirsRequest.AlterReplicaLogDirTopic topic in refused.Request.Dirs.SelectMany(static directory =>
                 directory.Topics

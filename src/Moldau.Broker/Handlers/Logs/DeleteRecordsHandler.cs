@@ -30,7 +30,7 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
 
     private readonly DirectoryThreads threads = new(scheduler);
 
-    protected internal override async ValueTask HandleAsync(RequestContext<DeleteRecordsRequest, DeleteRecordsResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         long deadline = purgatory.DeadlineAfter(TimeSpan.FromMilliseconds(Math.Max(0, context.Request.TimeoutMs)));
         long diskDeadline = Math.Max(deadline, purgatory.DeadlineAfter(Limits.OwnFlushWait));
@@ -42,7 +42,7 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
         );
     }
 
-    private List<Deletion> Find(RequestContext<DeleteRecordsRequest, DeleteRecordsResponse> context)
+    private List<Deletion> Find(Context context)
     {
         var found = new List<Deletion>();
         foreach (DeleteRecordsRequest.DeleteRecordsTopic topic in context.Request.Topics)

@@ -14,7 +14,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class DescribeLogDirsHandler(DirectoryUsage directories)
     : ApiHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(ApiKey.DescribeLogDirs, 1, 5)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<DescribeLogDirsRequest, DescribeLogDirsResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         HashSet<TopicPartition>? asked = context.Request.Topics is { } topics
             ?

@@ -16,7 +16,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class DescribeProducersHandler(PartitionFinder partitions)
     : ApiHandler<DescribeProducersRequest, DescribeProducersResponse>(ApiKey.DescribeProducers, 0, 0)
 {
-    protected internal override ValueTask HandleAsync(RequestContext<DescribeProducersRequest, DescribeProducersResponse> context)
+    protected internal override ValueTask HandleAsync(Context context)
     {
         foreach (DescribeProducersRequest.TopicRequest topic in context.Request.Topics)
         {

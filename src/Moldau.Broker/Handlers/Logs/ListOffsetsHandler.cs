@@ -43,7 +43,7 @@ internal sealed class ListOffsetsHandler(
 
     private readonly DirectoryThreads threads = new(scheduler);
 
-    protected internal override async ValueTask HandleAsync(RequestContext<ListOffsetsRequest, ListOffsetsResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         await WaitForFlushesAsync(context);
         HashSet<TopicPartition>? duplicates = FindDuplicates(context.Request);
@@ -83,11 +83,7 @@ internal sealed class ListOffsetsHandler(
     }
 
     // Registries read up to the end of their topic before they answer. With an old end they would deny ids that others have issued.
-    private async ValueTask<bool> IsLeaderAsync(
-        RequestContext<ListOffsetsRequest, ListOffsetsResponse> context,
-        IPartition hosted,
-        long timestamp
-    )
+    private async ValueTask<bool> IsLeaderAsync(Context context, IPartition hosted, long timestamp)
     {
         if (context.Request.ReplicaId != Consumer)
             return true;
@@ -97,7 +93,7 @@ internal sealed class ListOffsetsHandler(
     }
 
     // All at once, because each may wait for the store.
-    private async Task ListTieredAsync(RequestContext<ListOffsetsRequest, ListOffsetsResponse> context, List<Search> searches)
+    private async Task ListTieredAsync(Context context, List<Search> searches)
     {
         int askedMs = context.Request.TimeoutMs;
         TimeSpan time = askedMs > 0 ? TimeSpan.FromMilliseconds(askedMs) : (timeouts ?? TierTimeouts.Default).Search;
@@ -107,7 +103,7 @@ internal sealed class ListOffsetsHandler(
     }
 
     // All results except the earliest offset depend on the committed end, unless the log end offset was asked for.
-    private async ValueTask WaitForFlushesAsync(RequestContext<ListOffsetsRequest, ListOffsetsResponse> context)
+    private async ValueTask WaitForFlushesAsync(Context context)
     {
         ListOffsetsRequest request = context.Request;
         if (request.ReplicaId == DebuggingReplica)
@@ -131,12 +127,7 @@ internal sealed class ListOffsetsHandler(
         await flushes.WaitAsync(purgatory, purgatory.DeadlineAfter(Limits.OwnFlushWait));
     }
 
-    private ErrorCode Check(
-        RequestContext<ListOffsetsRequest, ListOffsetsResponse> context,
-        string topic,
-        ListOffsetsRequest.ListOffsetsPartition asked,
-        out IPartition? hosted
-    )
+    private ErrorCode Check(Context context, string topic, ListOffsetsRequest.ListOffsetsPartition asked, out IPartition? hosted)
     {
         hosted = null;
         if (asked.Timestamp < 0 && context.Version < FirstVersionOf(asked.Timestamp))
@@ -148,11 +139,7 @@ internal sealed class ListOffsetsHandler(
             : hosted!.CheckLeader(asked.CurrentLeaderEpoch, leaderOnly: context.Request.ReplicaId != DebuggingReplica);
     }
 
-    private async ValueTask ListAsync(
-        RequestContext<ListOffsetsRequest, ListOffsetsResponse> context,
-        Search search,
-        CancellationToken cancellation
-    )
+    private async ValueTask ListAsync(Context context, Search search, CancellationToken cancellation)
     {
         (IPartition hosted, long timestamp, ListOffsetsResponse.ListOffsetsPartitionResponse answer) = search;
         // Read before the end, which may pass the start of the epoch meanwhile.

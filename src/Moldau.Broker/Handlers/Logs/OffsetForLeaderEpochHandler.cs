@@ -17,9 +17,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class OffsetForLeaderEpochHandler(PartitionFinder partitions, LeadershipCheck leadership)
     : ApiHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(ApiKey.OffsetForLeaderEpoch, 2, 4)
 {
-    protected internal override async ValueTask HandleAsync(
-        RequestContext<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse> context
-    )
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         foreach (OffsetForLeaderEpochRequest.OffsetForLeaderTopic topic in context.Request.Topics)
         {

@@ -25,7 +25,7 @@ internal sealed class OffsetCommitHandler(
 {
     private readonly OffsetCommitFilter filter = new(topics, ApiKey.OffsetCommit, tables);
 
-    protected internal override async ValueTask HandleAsync(RequestContext<OffsetCommitRequest, OffsetCommitResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ErrorCode refusal = context.Check(ResourceType.Group, context.Request.GroupId);
         if (refusal != ErrorCode.None)

@@ -17,7 +17,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class OffsetDeleteHandler(GroupCoordinator coordinator, GroupTopics topics)
     : ApiHandler<OffsetDeleteRequest, OffsetDeleteResponse>(ApiKey.OffsetDelete, 0, 0)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<OffsetDeleteRequest, OffsetDeleteResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         var unknown = new MessageArray<OffsetDeleteResponse.OffsetDeleteResponseTopic>();
         OffsetDeleteRequest existing = SelectExisting(context, unknown);
@@ -49,10 +49,7 @@ internal sealed class OffsetDeleteHandler(GroupCoordinator coordinator, GroupTop
         }
     }
 
-    private OffsetDeleteRequest SelectExisting(
-        RequestContext<OffsetDeleteRequest, OffsetDeleteResponse> context,
-        MessageArray<OffsetDeleteResponse.OffsetDeleteResponseTopic> unknown
-    )
+    private OffsetDeleteRequest SelectExisting(Context context, MessageArray<OffsetDeleteResponse.OffsetDeleteResponseTopic> unknown)
     {
         var existing = new OffsetDeleteRequest { GroupId = context.Request.GroupId };
         foreach (OffsetDeleteRequest.OffsetDeleteRequestTopic asked in context.Request.Topics)

@@ -32,7 +32,7 @@ internal sealed class OffsetFetchHandler(
     private const short SeveralGroupsSince = 8,
         GroupErrorSince = 2;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<OffsetFetchRequest, OffsetFetchResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         if (context.Version < SeveralGroupsSince)
         {
@@ -46,7 +46,7 @@ internal sealed class OffsetFetchHandler(
             context.Response.Groups.Add(await answer);
     }
 
-    private async Task<GroupResponse> FetchAsync(RequestContext<OffsetFetchRequest, OffsetFetchResponse> context, GroupRequest asked)
+    private async Task<GroupResponse> FetchAsync(Context context, GroupRequest asked)
     {
         ErrorCode refusal = context.Check(ResourceType.Group, asked.GroupId);
         if (refusal != ErrorCode.None)
@@ -132,7 +132,7 @@ internal sealed class OffsetFetchHandler(
     /// Returns the response to a request for all topics: without those that the client may not see and, if topics are identified by id,
     /// those that do not exist any more.
     /// </summary>
-    private GroupResponse SelectVisible(RequestContext<OffsetFetchRequest, OffsetFetchResponse> context, GroupResponse response)
+    private GroupResponse SelectVisible(Context context, GroupResponse response)
     {
         var visible = new GroupResponse { GroupId = response.GroupId };
         foreach (OffsetFetchResponse.OffsetFetchResponseTopics topic in response.Topics)
@@ -184,11 +184,7 @@ internal sealed class OffsetFetchHandler(
         return single;
     }
 
-    private static void WriteSingle(
-        RequestContext<OffsetFetchRequest, OffsetFetchResponse> context,
-        GroupRequest request,
-        GroupResponse answer
-    )
+    private static void WriteSingle(Context context, GroupRequest request, GroupResponse answer)
     {
         context.Response.ErrorCode = answer.ErrorCode;
         if (context.Version < GroupErrorSince && answer.ErrorCode != (short)ErrorCode.None)

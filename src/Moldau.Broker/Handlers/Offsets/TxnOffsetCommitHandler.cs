@@ -26,7 +26,7 @@ internal sealed class TxnOffsetCommitHandler(GroupCoordinator groups, GroupTopic
 
     private readonly OffsetCommitFilter filter = new(topics, ApiKey.TxnOffsetCommit);
 
-    protected internal override async ValueTask HandleAsync(RequestContext<TxnOffsetCommitRequest, TxnOffsetCommitResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         OffsetCommitRequest request = ToOffsetCommit(context.Request);
         ErrorCode refusal = context.Check(ResourceType.TransactionalId, context.Request.TransactionalId);
@@ -50,10 +50,7 @@ internal sealed class TxnOffsetCommitHandler(GroupCoordinator groups, GroupTopic
         Fill(context, response);
     }
 
-    private async Task<OffsetCommitResponse> CommitAsync(
-        RequestContext<TxnOffsetCommitRequest, TxnOffsetCommitResponse> context,
-        OffsetCommitRequest existing
-    )
+    private async Task<OffsetCommitResponse> CommitAsync(Context context, OffsetCommitRequest existing)
     {
         (ErrorCode error, TransactionalWrite transaction) = await verification.VerifyAsync(context.Request, context.Version);
         if (error != ErrorCode.None)
@@ -96,7 +93,7 @@ internal sealed class TxnOffsetCommitHandler(GroupCoordinator groups, GroupTopic
     }
 
     // Java producers before version 2.0 fail at COORDINATOR_LOAD_IN_PROGRESS (KAFKA-7296).
-    private static void Fill(RequestContext<TxnOffsetCommitRequest, TxnOffsetCommitResponse> context, OffsetCommitResponse response)
+    private static void Fill(Context context, OffsetCommitResponse response)
     {
         foreach (OffsetCommitResponse.OffsetCommitResponseTopic answered in response.Topics)
         {

@@ -53,7 +53,7 @@ internal sealed class ProduceHandler(
     public override bool HoldsFrame => true;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    protected internal override async ValueTask HandleAsync(RequestContext<ProduceRequest, ProduceResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         PendingAppends pending = context.Scratch as PendingAppends ?? new PendingAppends();
         context.Scratch = pending;

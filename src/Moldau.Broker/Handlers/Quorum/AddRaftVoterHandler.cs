@@ -16,7 +16,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class AddRaftVoterHandler(VoterChangeForwarder voters)
     : ApiHandler<AddRaftVoterRequest, AddRaftVoterResponse>(ApiKey.AddRaftVoter, 0, 1, ListenerKind.Both)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<AddRaftVoterRequest, AddRaftVoterResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ApiError error = await voters.AddAsync(context.Request);
         context.Response.ErrorCode = (short)error.Code;

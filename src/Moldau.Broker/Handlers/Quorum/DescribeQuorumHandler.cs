@@ -21,7 +21,7 @@ internal sealed class DescribeQuorumHandler(RaftNode raft)
 {
     private const short FirstVersionWithDirectories = 2;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<DescribeQuorumRequest, DescribeQuorumResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         context.Response.ErrorMessage = "";
         if (!AsksForMetadataLog(context.Request))

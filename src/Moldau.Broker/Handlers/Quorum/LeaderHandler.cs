@@ -23,7 +23,7 @@ internal sealed class LeaderHandler<TRequest, TResponse>(
     /// <inheritdoc/>
     public override bool ChecksRequests => false;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<TRequest, TResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ControllerAnswer<TResponse> answer =
             context.Connection.Listener.Kind == ListenerKind.Controller

@@ -33,7 +33,7 @@ internal sealed class QuorumHandler<TRequest, TResponse, TAnswer>(
     where TResponse : class, IResponse, new()
     where TAnswer : RaftResponse
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<TRequest, TResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         // For Fetch, which clients send too. The other requests have been checked.
         ErrorCode refusal = Key == ApiKey.Fetch ? context.Check(ResourceType.Cluster, Access.ClusterName) : ErrorCode.None;

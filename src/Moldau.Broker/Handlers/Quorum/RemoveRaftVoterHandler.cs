@@ -15,7 +15,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class RemoveRaftVoterHandler(VoterChangeForwarder voters)
     : ApiHandler<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(ApiKey.RemoveRaftVoter, 0, 0, ListenerKind.Both)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<RemoveRaftVoterRequest, RemoveRaftVoterResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ApiError error = await voters.RemoveAsync(context.Request);
         context.Response.ErrorCode = (short)error.Code;

@@ -13,6 +13,6 @@ namespace Moldau.Broker.Handlers;
 internal sealed class UpdateRaftVoterHandler(VoterChangeForwarder voters)
     : ApiHandler<UpdateRaftVoterRequest, UpdateRaftVoterResponse>(ApiKey.UpdateRaftVoter, 0, 0, ListenerKind.Controller)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<UpdateRaftVoterRequest, UpdateRaftVoterResponse> context) =>
+    protected internal override async ValueTask HandleAsync(Context context) =>
         await voters.UpdateAsync(context.Request, context.Response, context.Connection.Listener.Name);
 }

@@ -23,7 +23,7 @@ internal sealed class DelegationTokenHandler<TRequest, TResponse>(
     where TRequest : class, IRequest<TResponse>, new()
     where TResponse : class, IResponse, new()
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<TRequest, TResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         if (!DelegationTokenClients.Allows(context))
         {

@@ -16,7 +16,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class DescribeAclsHandler(MetadataCache metadata, AclAuthorizer? authorizer)
     : ApiHandler<DescribeAclsRequest, DescribeAclsResponse>(ApiKey.DescribeAcls, 1, 3, ListenerKind.Both)
 {
-    protected internal override ValueTask HandleAsync(RequestContext<DescribeAclsRequest, DescribeAclsResponse> context)
+    protected internal override ValueTask HandleAsync(Context context)
     {
         DescribeAclsRequest request = context.Request;
         DescribeAclsResponse response = context.Response;

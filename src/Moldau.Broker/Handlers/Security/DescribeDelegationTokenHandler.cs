@@ -19,9 +19,7 @@ internal sealed class DescribeDelegationTokenHandler(MetadataCache metadata, Tok
 {
     private const short FirstVersionWithRequester = 3;
 
-    protected internal override ValueTask HandleAsync(
-        RequestContext<DescribeDelegationTokenRequest, DescribeDelegationTokenResponse> context
-    )
+    protected internal override ValueTask HandleAsync(Context context)
     {
         ErrorCode error =
             !DelegationTokenClients.Allows(context) ? ErrorCode.DelegationTokenRequestNotAllowed

@@ -22,9 +22,7 @@ internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata
         ListenerKind.Both
     )
 {
-    protected internal override ValueTask HandleAsync(
-        RequestContext<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse> context
-    )
+    protected internal override ValueTask HandleAsync(Context context)
     {
         ScramImage image = metadata.Image.Scram;
         bool withIds = OwnTags.CredentialsAndAcls.Id.In(context.Request.UnknownTags) is not null;

@@ -16,7 +16,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class SaslAuthenticateHandler()
     : ApiHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(ApiKey.SaslAuthenticate, 0, 2, ListenerKind.Both)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<SaslAuthenticateRequest, SaslAuthenticateResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         IAuthentication authentication = context.Connection.Authentication;
         if (await authentication.AuthenticateAsync(context.Request, context.Response))

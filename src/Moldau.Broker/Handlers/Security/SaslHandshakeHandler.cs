@@ -13,7 +13,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class SaslHandshakeHandler()
     : ApiHandler<SaslHandshakeRequest, SaslHandshakeResponse>(ApiKey.SaslHandshake, 0, 1, ListenerKind.Both)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<SaslHandshakeRequest, SaslHandshakeResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         context.IsLastAnswer = !await context.Connection.Authentication.SelectAsync(context.Request, context.Version, context.Response);
         if (

@@ -19,9 +19,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class AlterShareGroupOffsetsHandler(ShareOffsetEditor offsets, MetadataCache metadata)
     : ApiHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(ApiKey.AlterShareGroupOffsets, 0, 0)
 {
-    protected internal override async ValueTask HandleAsync(
-        RequestContext<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse> context
-    )
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         AlterShareGroupOffsetsRequest request = context.Request;
         ErrorCode error =
@@ -47,7 +45,7 @@ internal sealed class AlterShareGroupOffsetsHandler(ShareOffsetEditor offsets, M
 
     // Partitions that exist are added to the changes, and their answers to a list in the same order.
     private void Read(
-        RequestContext<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse> context,
+        Context context,
         List<(SharePartitionKey Key, long StartOffset)> changes,
         List<AlterShareGroupOffsetsResponse.AlterShareGroupOffsetsResponsePartition> answers
     )

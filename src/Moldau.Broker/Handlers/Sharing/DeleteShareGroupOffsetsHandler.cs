@@ -17,9 +17,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class DeleteShareGroupOffsetsHandler(ShareOffsetEditor offsets, MetadataCache metadata)
     : ApiHandler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(ApiKey.DeleteShareGroupOffsets, 0, 0)
 {
-    protected internal override async ValueTask HandleAsync(
-        RequestContext<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse> context
-    )
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         DeleteShareGroupOffsetsRequest request = context.Request;
         ErrorCode error =

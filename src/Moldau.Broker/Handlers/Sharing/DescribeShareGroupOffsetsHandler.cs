@@ -20,9 +20,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetEditor offsets, LatestOffsets latest, MetadataCache metadata)
     : ApiHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(ApiKey.DescribeShareGroupOffsets, 0, 1)
 {
-    protected internal override async ValueTask HandleAsync(
-        RequestContext<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse> context
-    )
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         foreach (DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup asked in context.Request.Groups)
         {
@@ -39,7 +37,7 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetEditor offsets
     }
 
     private async Task<ErrorCode> DescribeAsync(
-        RequestContext<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse> context,
+        Context context,
         DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup asked,
         DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group
     )
@@ -88,7 +86,7 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetEditor offsets
     }
 
     // Without a list, topics that the client may not see are left out.
-    private static bool Hides(RequestContext<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse> context, string topic)
+    private static bool Hides(Context context, string topic)
     {
         if (context.Check(ResourceType.Topic, topic) == ErrorCode.None)
             return false;

@@ -27,7 +27,7 @@ internal sealed class ShareAcknowledgeHandler(
 {
     private const int FinalEpoch = -1;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<ShareAcknowledgeRequest, ShareAcknowledgeResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ShareAcknowledgeRequest request = context.Request;
         ApiError error = context.CheckMember(metadata, request.GroupId, request.MemberId);
@@ -51,7 +51,7 @@ internal sealed class ShareAcknowledgeHandler(
             sessions.End(session!);
     }
 
-    private ApiError FindSession(RequestContext<ShareAcknowledgeRequest, ShareAcknowledgeResponse> context, out ShareSession? session)
+    private ApiError FindSession(Context context, out ShareSession? session)
     {
         ShareAcknowledgeRequest request = context.Request;
         session = null;
@@ -77,7 +77,7 @@ internal sealed class ShareAcknowledgeHandler(
             ),
         ];
 
-    private void Add(RequestContext<ShareAcknowledgeRequest, ShareAcknowledgeResponse> context, SharePartitionKey key, ErrorCode error)
+    private void Add(Context context, SharePartitionKey key, ErrorCode error)
     {
         ShareAcknowledgeResponse response = context.Response;
         if (response.Responses.Count == 0 || response.Responses[^1].TopicId != key.TopicId)

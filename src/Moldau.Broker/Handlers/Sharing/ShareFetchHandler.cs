@@ -39,7 +39,7 @@ internal sealed class ShareFetchHandler(
         FinalEpoch = -1;
     private const sbyte ExactMode = 1;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<ShareFetchRequest, ShareFetchResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ShareFetchRequest request = context.Request;
         ShareSession? session = null;
@@ -78,7 +78,7 @@ internal sealed class ShareFetchHandler(
     // -1 would be a wait without an end.
     private static TimeSpan WaitOf(ShareFetchRequest request) => TimeSpan.FromMilliseconds(Math.Max(0, request.MaxWaitMs));
 
-    private ApiError Check(RequestContext<ShareFetchRequest, ShareFetchResponse> context)
+    private ApiError Check(Context context)
     {
         ShareFetchRequest request = context.Request;
         ApiError error = context.CheckMember(metadata, request.GroupId, request.MemberId);
@@ -111,7 +111,7 @@ internal sealed class ShareFetchHandler(
         }
     }
 
-    private async ValueTask HandleAsync(RequestContext<ShareFetchRequest, ShareFetchResponse> context, ShareSession session)
+    private async ValueTask HandleAsync(Context context, ShareSession session)
     {
         Dictionary<(Uuid TopicId, int Partition), Task<ErrorCode>> acknowledged = Acknowledge(context);
         List<(Uuid TopicId, int Partition, ShareRead Read)> found = [];
@@ -140,9 +140,7 @@ internal sealed class ShareFetchHandler(
         }
     }
 
-    private Dictionary<(Uuid TopicId, int Partition), Task<ErrorCode>> Acknowledge(
-        RequestContext<ShareFetchRequest, ShareFetchResponse> context
-    )
+    private Dictionary<(Uuid TopicId, int Partition), Task<ErrorCode>> Acknowledge(Context context)
     {
         ShareFetchRequest request = context.Request;
         var running = new Dictionary<(Uuid TopicId, int Partition), Task<ErrorCode>>();
@@ -172,10 +170,7 @@ internal sealed class ShareFetchHandler(
         return running;
     }
 
-    private async ValueTask<List<(Uuid TopicId, int Partition, ShareRead Read)>> FetchAsync(
-        RequestContext<ShareFetchRequest, ShareFetchResponse> context,
-        ShareSession session
-    )
+    private async ValueTask<List<(Uuid TopicId, int Partition, ShareRead Read)>> FetchAsync(Context context, ShareSession session)
     {
         ShareFetchRequest request = context.Request;
         int maxBytes = Math.Min(request.MaxBytes, fetchMaxBytes());

@@ -16,7 +16,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class ShareGroupDescribeHandler(GroupCoordinator coordinator, MetadataCache metadata)
     : ApiHandler<ShareGroupDescribeRequest, ShareGroupDescribeResponse>(ApiKey.ShareGroupDescribe, 1, 1)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<ShareGroupDescribeRequest, ShareGroupDescribeResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         bool isEnabled = metadata.Image.Features.Level(FeatureCatalog.ShareVersion) > 0;
         ILookup<ErrorCode, string> asked = context.Request.GroupIds.ToLookup(id =>

@@ -17,7 +17,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class ShareGroupHeartbeatHandler(GroupCoordinator coordinator, ServedProtocols protocols)
     : ApiHandler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(ApiKey.ShareGroupHeartbeat, 1, 1)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ShareGroupHeartbeatRequest request = context.Request;
         ApiError error = Check(context);
@@ -37,7 +37,7 @@ internal sealed class ShareGroupHeartbeatHandler(GroupCoordinator coordinator, S
         context.Answer(answer);
     }
 
-    private ApiError Check(RequestContext<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse> context)
+    private ApiError Check(Context context)
     {
         ShareGroupHeartbeatRequest request = context.Request;
         // Without a message, as in Kafka: clients say themselves what the error means.

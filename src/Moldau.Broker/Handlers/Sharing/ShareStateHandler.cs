@@ -20,7 +20,7 @@ internal sealed class ShareStateHandler<TRequest, TResponse>(StateExchange<TRequ
     where TRequest : class, IRequest<TResponse>, new()
     where TResponse : class, IResponse, new()
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<TRequest, TResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         List<ShareStateRequest> requests = [.. exchange.Read(context.Request)];
         // As in Kafka.
@@ -36,7 +36,7 @@ internal sealed class ShareStateHandler<TRequest, TResponse>(StateExchange<TRequ
     // The responses have errors of partitions only.
     internal override void Refuse(RequestContext context, ErrorCode error)
     {
-        var refused = (RequestContext<TRequest, TResponse>)context;
+        var refused = (Context)context;
         var answer = new ShareStateAnswer(error);
         exchange.Answer(refused.Response, exchange.Read(refused.Request).Select(request => (request.Key, answer)));
     }

@@ -22,9 +22,7 @@ internal sealed class GetTelemetrySubscriptionsHandler(TelemetryInstanceCache in
         CompressionType.Snappy,
     ];
 
-    protected internal override ValueTask HandleAsync(
-        RequestContext<GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse> context
-    )
+    protected internal override ValueTask HandleAsync(Context context)
     {
         Uuid id = context.Request.ClientInstanceId == Uuid.Zero ? instances.NewId() : context.Request.ClientInstanceId;
         instances.With(id, context, (instance, nowMs) =>

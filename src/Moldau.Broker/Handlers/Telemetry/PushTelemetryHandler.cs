@@ -36,7 +36,7 @@ internal sealed class PushTelemetryHandler(
     private readonly Lock gate = new();
     private readonly WarningLimiter fullTable = new(scheduler.Time, Limits.RepeatedWarning);
 
-    protected internal override async ValueTask HandleAsync(RequestContext<PushTelemetryRequest, PushTelemetryResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         PushTelemetryRequest request = context.Request;
         if (request.ClientInstanceId == Uuid.Zero || request.ClientInstanceId == Uuid.ClusterMetadata)

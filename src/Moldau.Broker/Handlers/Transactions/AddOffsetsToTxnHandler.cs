@@ -19,7 +19,7 @@ internal sealed class AddOffsetsToTxnHandler(TransactionCoordinator transactions
 {
     private const short FencedSince = 2;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         AddOffsetsToTxnRequest request = context.Request;
         ErrorCode error = context.Check(ResourceType.TransactionalId, request.TransactionalId);

@@ -30,7 +30,7 @@ internal sealed class AddPartitionsToTxnHandler(TransactionCoordinator transacti
     /// </summary>
     private static readonly TimeSpan BrokerWait = TimeSpan.FromSeconds(1);
 
-    protected internal override async ValueTask HandleAsync(RequestContext<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         AddPartitionsToTxnRequest request = context.Request;
         AddPartitionsToTxnResponse response = context.Response;
@@ -85,11 +85,7 @@ internal sealed class AddPartitionsToTxnHandler(TransactionCoordinator transacti
         }
     }
 
-    private async Task<List<ErrorCode>> AddForClientAsync(
-        RequestContext<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse> context,
-        ProducerClaim claim,
-        TopicPartition[] partitions
-    )
+    private async Task<List<ErrorCode>> AddForClientAsync(Context context, ProducerClaim claim, TopicPartition[] partitions)
     {
         ErrorCode refusal = context.Check(ResourceType.TransactionalId, claim.TransactionalId);
         if (refusal != ErrorCode.None)

@@ -14,9 +14,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class DescribeTransactionsHandler(TransactionCoordinator transactions)
     : ApiHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>(ApiKey.DescribeTransactions, 0, 0)
 {
-    protected internal override async ValueTask HandleAsync(
-        RequestContext<DescribeTransactionsRequest, DescribeTransactionsResponse> context
-    )
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ILookup<ErrorCode, string> asked = context.Request.TransactionalIds.ToLookup(id => context.Check(ResourceType.TransactionalId, id));
         foreach (IGrouping<ErrorCode, string> refused in asked.Where(static group => group.Key != ErrorCode.None))

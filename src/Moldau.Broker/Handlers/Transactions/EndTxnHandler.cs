@@ -18,7 +18,7 @@ internal sealed class EndTxnHandler(TransactionCoordinator transactions) : ApiHa
     private const short FencedSince = 2,
         OwnEpochsSince = 5;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<EndTxnRequest, EndTxnResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         EndTxnRequest request = context.Request;
         ErrorCode refusal = context.Check(ResourceType.TransactionalId, request.TransactionalId);

@@ -30,7 +30,7 @@ internal sealed class InitProducerIdHandler(
         HighestUnstable = 6;
     private const short FencedSince = 4;
 
-    protected internal override async ValueTask HandleAsync(RequestContext<InitProducerIdRequest, InitProducerIdResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         InitProducerIdRequest request = context.Request;
         InitProducerIdResponse response = context.Response;
@@ -65,7 +65,7 @@ internal sealed class InitProducerIdHandler(
     }
 
     // Whoever may write to a topic may also do it idempotently (KIP-679).
-    private static ErrorCode Check(RequestContext<InitProducerIdRequest, InitProducerIdResponse> context)
+    private static ErrorCode Check(Context context)
     {
         if (context.Request.TransactionalId is { } transactionalId)
         {

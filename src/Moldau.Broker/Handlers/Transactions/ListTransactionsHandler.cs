@@ -18,7 +18,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class ListTransactionsHandler(TransactionCoordinator transactions)
     : ApiHandler<ListTransactionsRequest, ListTransactionsResponse>(ApiKey.ListTransactions, 0, 2)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<ListTransactionsRequest, ListTransactionsResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         ListTransactionsRequest request = context.Request;
         ListTransactionsResponse response = context.Response;

@@ -18,7 +18,7 @@ namespace Moldau.Broker.Handlers;
 internal sealed class WriteTxnMarkersHandler(MarkerWriter markers)
     : ApiHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(ApiKey.WriteTxnMarkers, 1, 2)
 {
-    protected internal override async ValueTask HandleAsync(RequestContext<WriteTxnMarkersRequest, WriteTxnMarkersResponse> context)
+    protected internal override async ValueTask HandleAsync(Context context)
     {
         // All appends begin before the first wait, so that one flush covers them.
         List<(TopicPartition Partition, TransactionEnd End, Task<ErrorCode> Error)> writes =
@@ -35,7 +35,7 @@ internal sealed class WriteTxnMarkersHandler(MarkerWriter markers)
     // The response has errors of partitions only.
     internal override void Refuse(RequestContext context, ErrorCode error)
     {
-        var refused = (RequestContext<WriteTxnMarkersRequest, WriteTxnMarkersResponse>)context;
+        var refused = (Context)context;
         Fill(refused.Response, MarkersOf(refused.Request).Select(marker => (marker.Partition, marker.End, error)));
     }
 

@@ -13,5 +13,5 @@ internal sealed class ScriptedHandler<TRequest, TResponse>(
     where TRequest : class, IRequest<TResponse>, new()
     where TResponse : class, IResponse, new()
 {
-    protected internal override ValueTask HandleAsync(RequestContext<TRequest, TResponse> context) => handle(context);
+    protected internal override ValueTask HandleAsync(Context context) => handle(context);
 }
