@@ -173,7 +173,8 @@ internal abstract class RequestContext : IMeasuredRequest
     /// <summary>Recycles the context once its response has been sent or dropped.</summary>
     internal abstract void Release();
 
-    private bool HasErrorCode() =>
+    /// <summary>Returns whether this version of the response has an error for the request as a whole.</summary>
+    internal bool HasErrorCode() =>
         ResponseMessage.Schema.Fields.Any(field => field.Name == nameof(IResponse.ErrorCode) && field.Versions.Contains(Version));
 }
 

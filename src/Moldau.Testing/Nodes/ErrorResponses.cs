@@ -1,7 +1,9 @@
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Requests;
+using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Security;
 
 namespace Moldau.Testing.Nodes;
 
@@ -14,6 +16,7 @@ internal static class ErrorResponses
     public static void Fill(RequestContext context, ErrorCode error)
     {
         short code = (short)error;
+        var explained = new ApiError(error, AccessErrors.MessageOf(error, context.Handler.Key));
         switch (context)
         {
             case RequestContext<ProduceRequest, ProduceResponse> produce:
@@ -51,13 +54,13 @@ internal static class ErrorResponses
                 Fill(add.Request, add.Response, code);
                 break;
             case RequestContext<CreateTopicsRequest, CreateTopicsResponse> create:
-                ControllerErrors.Fill(create.Request, create.Response, error, create.Version);
+                ControllerErrors.Fill(create.Request, create.Response, explained);
                 break;
             case RequestContext<DeleteTopicsRequest, DeleteTopicsResponse> delete:
-                ControllerErrors.Fill(delete.Request, delete.Response, error, delete.Version);
+                ControllerErrors.Fill(delete.Request, delete.Response, explained);
                 break;
             case RequestContext<CreatePartitionsRequest, CreatePartitionsResponse> create:
-                ControllerErrors.Fill(create.Request, create.Response, error, create.Version);
+                ControllerErrors.Fill(create.Request, create.Response, explained);
                 break;
             default:
                 context.Handler.Refuse(context, error);

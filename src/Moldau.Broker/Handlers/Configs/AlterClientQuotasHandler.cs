@@ -21,7 +21,7 @@ internal sealed class AlterClientQuotasHandler(ControllerRoutes controller, ITra
     internal override void Refuse(RequestContext context, ErrorCode error)
     {
         var refused = (Context)context;
-        ControllerErrors.Fill(refused.Request, refused.Response, error, refused.Version);
+        ControllerErrors.Fill(refused.Request, refused.Response, ApiError.Refused(error, Key));
     }
 
     protected internal override async ValueTask HandleAsync(Context context)
@@ -33,7 +33,7 @@ internal sealed class AlterClientQuotasHandler(ControllerRoutes controller, ITra
         if (answer.Response is { } response)
             context.Answer(response);
         else
-            ControllerErrors.Fill(forwarded, context.Response, answer.Error, context.Version);
+            ControllerErrors.Fill(forwarded, context.Response, ApiError.Refused(answer.Error, Key));
         foreach (AlterClientQuotasRequest.EntryData entry in context.Request.Entries)
         {
             if (HostOf(entry) is { } host && unknown.Contains(host))

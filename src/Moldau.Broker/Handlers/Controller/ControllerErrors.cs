@@ -10,19 +10,16 @@ namespace Moldau.Broker.Handlers;
 /// </summary>
 internal static class ControllerErrors
 {
-    /// <summary>Returns the message that goes with an error; null if the error is no refusal.</summary>
-    public static string? MessageOf(IResponse response, ErrorCode error) => AccessErrors.MessageOf(error, response.Key);
-
-    public static void Fill(CreateTopicsRequest request, CreateTopicsResponse response, ErrorCode error, short version)
+    public static void Fill(CreateTopicsRequest request, CreateTopicsResponse response, ApiError error)
     {
         foreach (CreateTopicsRequest.CreatableTopic topic in request.Topics)
         {
             CreateTopicsResponse.CreatableTopicResult result = response.Topics.Add();
-            (result.Name, result.ErrorCode, result.ErrorMessage) = (topic.Name, (short)error, MessageOf(response, error));
+            (result.Name, result.ErrorCode, result.ErrorMessage) = (topic.Name, (short)error.Code, error.Message);
         }
     }
 
-    public static void Fill(DeleteTopicsRequest request, DeleteTopicsResponse response, ErrorCode error, short version)
+    public static void Fill(DeleteTopicsRequest request, DeleteTopicsResponse response, ApiError error)
     {
         foreach (string name in request.TopicNames)
             Add(name, Uuid.Zero);
@@ -32,23 +29,23 @@ internal static class ControllerErrors
         void Add(string? name, Uuid id)
         {
             DeleteTopicsResponse.DeletableTopicResult result = response.Responses.Add();
-            (result.Name, result.TopicId, result.ErrorCode) = (name, id, (short)error);
+            (result.Name, result.TopicId, result.ErrorCode) = (name, id, (short)error.Code);
         }
     }
 
-    public static void Fill(CreatePartitionsRequest request, CreatePartitionsResponse response, ErrorCode error, short version)
+    public static void Fill(CreatePartitionsRequest request, CreatePartitionsResponse response, ApiError error)
     {
         foreach (CreatePartitionsRequest.CreatePartitionsTopic topic in request.Topics)
         {
             CreatePartitionsResponse.CreatePartitionsTopicResult result = response.Results.Add();
-            (result.Name, result.ErrorCode) = (topic.Name, (short)error);
+            (result.Name, result.ErrorCode) = (topic.Name, (short)error.Code);
         }
     }
 
-    public static void Fill(AlterClientQuotasRequest request, AlterClientQuotasResponse response, ErrorCode error, short version)
+    public static void Fill(AlterClientQuotasRequest request, AlterClientQuotasResponse response, ApiError error)
     {
         foreach (AlterClientQuotasRequest.EntryData entry in request.Entries)
-            Add(response, entry, new ApiError(error, MessageOf(response, error)));
+            Add(response, entry, error);
     }
 
     /// <summary>Appends the result for an entity.</summary>
@@ -60,55 +57,41 @@ internal static class ControllerErrors
             result.Entity.Add(new AlterClientQuotasResponse.EntityData { EntityType = part.EntityType, EntityName = part.EntityName });
     }
 
-    public static void Fill(CreateAclsRequest request, CreateAclsResponse response, ErrorCode error, short version)
+    public static void Fill(CreateAclsRequest request, CreateAclsResponse response, ApiError error)
     {
         for (int i = 0; i < request.Creations.Count; i++)
         {
             CreateAclsResponse.AclCreationResult result = response.Results.Add();
-            (result.ErrorCode, result.ErrorMessage) = ((short)error, MessageOf(response, error));
+            (result.ErrorCode, result.ErrorMessage) = ((short)error.Code, error.Message);
         }
     }
 
-    public static void Fill(DeleteAclsRequest request, DeleteAclsResponse response, ErrorCode error, short version)
+    public static void Fill(DeleteAclsRequest request, DeleteAclsResponse response, ApiError error)
     {
         for (int i = 0; i < request.Filters.Count; i++)
         {
             DeleteAclsResponse.DeleteAclsFilterResult result = response.FilterResults.Add();
-            (result.ErrorCode, result.ErrorMessage) = ((short)error, MessageOf(response, error));
+            (result.ErrorCode, result.ErrorMessage) = ((short)error.Code, error.Message);
         }
     }
 
-    public static void Fill(ElectLeadersRequest request, ElectLeadersResponse response, ErrorCode error, short version)
+    public static void Fill(ElectLeadersRequest request, ElectLeadersResponse response, ApiError error)
     {
-        // Version 0 has no such field.
-        if (version >= 1)
-            response.ErrorCode = (short)error;
-        if (request.TopicPartitions is not { } topics)
-            return;
-        foreach (ElectLeadersRequest.TopicPartitionsEntry topic in topics)
+        foreach (ElectLeadersRequest.TopicPartitionsEntry topic in request.TopicPartitions ?? [])
         {
             ElectLeadersResponse.ReplicaElectionResult result = response.ReplicaElectionResults.Add();
             result.Topic = topic.Topic;
             foreach (int partition in topic.Partitions)
             {
                 ElectLeadersResponse.PartitionResultEntry entry = result.PartitionResult.Add();
-                (entry.PartitionId, entry.ErrorCode, entry.ErrorMessage) = (partition, (short)error, MessageOf(response, error));
+                (entry.PartitionId, entry.ErrorCode, entry.ErrorMessage) = (partition, (short)error.Code, error.Message);
             }
         }
     }
 
-    public static void Fill(
-        AlterPartitionReassignmentsRequest request,
-        AlterPartitionReassignmentsResponse response,
-        ErrorCode error,
-        short version
-    )
+    public static void Fill(AlterPartitionReassignmentsRequest request, AlterPartitionReassignmentsResponse response, ApiError error)
     {
-        (response.ErrorCode, response.ErrorMessage, response.AllowReplicationFactorChange) = (
-            (short)error,
-            MessageOf(response, error),
-            request.AllowReplicationFactorChange
-        );
+        (response.ErrorMessage, response.AllowReplicationFactorChange) = (error.Message, request.AllowReplicationFactorChange);
         foreach (AlterPartitionReassignmentsRequest.ReassignableTopic topic in request.Topics)
         {
             AlterPartitionReassignmentsResponse.ReassignableTopicResponse result = response.Responses.Add();
@@ -116,21 +99,12 @@ internal static class ControllerErrors
             foreach (AlterPartitionReassignmentsRequest.ReassignablePartition partition in topic.Partitions)
             {
                 AlterPartitionReassignmentsResponse.ReassignablePartitionResponse entry = result.Partitions.Add();
-                (entry.PartitionIndex, entry.ErrorCode, entry.ErrorMessage) = (
-                    partition.PartitionIndex,
-                    (short)error,
-                    MessageOf(response, error)
-                );
+                (entry.PartitionIndex, entry.ErrorCode, entry.ErrorMessage) = (partition.PartitionIndex, (short)error.Code, error.Message);
             }
         }
     }
 
-    public static void Fill(
-        AlterUserScramCredentialsRequest request,
-        AlterUserScramCredentialsResponse response,
-        ErrorCode error,
-        short version
-    )
+    public static void Fill(AlterUserScramCredentialsRequest request, AlterUserScramCredentialsResponse response, ApiError error)
     {
         foreach (
             string user in request
@@ -140,7 +114,7 @@ internal static class ControllerErrors
         )
         {
             AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult result = response.Results.Add();
-            (result.User, result.ErrorCode, result.ErrorMessage) = (user, (short)error, MessageOf(response, error));
+            (result.User, result.ErrorCode, result.ErrorMessage) = (user, (short)error.Code, error.Message);
         }
     }
 }

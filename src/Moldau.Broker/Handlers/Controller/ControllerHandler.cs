@@ -1,5 +1,6 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Requests;
+using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -12,9 +13,8 @@ namespace Moldau.Broker.Handlers;
 /// <param name="controller">The ways to the controller.</param>
 /// <param name="minVersion">The lowest supported version.</param>
 /// <param name="maxVersion">The highest supported version.</param>
-/// <param name="listeners">The listeners that serve the API.</param>
-/// <param name="refuse">Fills the response for a request that the controller has not answered
-/// (<see cref="ControllerAnswer{TResponse}.Error"/>). Its last argument is the version.</param>
+/// <param name="refuse">Adds the error of a request that the controller has not answered to the response; null if the error code of the
+/// whole response is enough.</param>
 /// <param name="answered">Called when the controller has answered; null if nobody needs to know.</param>
 /// <param name="published">Completes when this node has published what the controller has answered; null if clients need not wait for
 /// it.</param>
@@ -23,15 +23,17 @@ internal sealed class ControllerHandler<TRequest, TResponse>(
     ControllerRoutes controller,
     short minVersion,
     short maxVersion,
-    ListenerKind listeners,
-    Action<TRequest, TResponse, ErrorCode, short> refuse,
+    Action<TRequest, TResponse, ApiError>? refuse = null,
     Action<RequestContext<TRequest, TResponse>>? answered = null,
     Func<TRequest, TResponse, Task>? published = null,
     Func<RequestContext<TRequest, TResponse>, Task<bool>>? passes = null
-) : ApiHandler<TRequest, TResponse>(new TRequest().Key, minVersion, maxVersion, listeners)
+) : ApiHandler<TRequest, TResponse>(new TRequest().Key, minVersion, maxVersion, ServedOn)
     where TRequest : class, IRequest<TResponse>, new()
     where TResponse : class, IResponse, new()
 {
+    private static ListenerKind ServedOn =>
+        ControllerOperationTable.Find(new TRequest()).IsForClients ? ListenerKind.Both : ListenerKind.Controller;
+
     /// <inheritdoc/>
     public override bool ChecksRequests => false;
 
@@ -46,8 +48,11 @@ internal sealed class ControllerHandler<TRequest, TResponse>(
                 await published(context.Request, response);
             context.Answer(response);
             answered?.Invoke(context);
+            return;
         }
-        else
-            refuse(context.Request, context.Response, answer.Error, context.Version);
+
+        if (context.HasErrorCode())
+            context.Response.ErrorCode = (short)answer.Error;
+        refuse?.Invoke(context.Request, context.Response, ApiError.Refused(answer.Error, Key));
     }
 }

@@ -45,9 +45,7 @@ internal sealed class TopicRestoreFilter(TopicReturn? returns)
 
         if (!error.IsFailure)
             return true;
-        ControllerErrors.Fill(request, context.Response, error.Code, context.Version);
-        foreach (CreateTopicsResponse.CreatableTopicResult result in context.Response.Topics)
-            result.ErrorMessage = error.Message;
+        ControllerErrors.Fill(request, context.Response, error);
         return false;
     }
 }

@@ -11,12 +11,8 @@ namespace Moldau.Broker.Handlers;
 /// </summary>
 /// <param name="handler">The handler, which answers for the replica of this node.</param>
 /// <param name="controller">The way to the leader, which is the active controller.</param>
-/// <param name="refuse">Fills the response when no leader has answered.</param>
-internal sealed class LeaderHandler<TRequest, TResponse>(
-    ApiHandler<TRequest, TResponse> handler,
-    ActiveControllerChannel controller,
-    Action<TResponse, ErrorCode> refuse
-) : ApiHandler<TRequest, TResponse>(handler.Key, handler.MinVersion, handler.MaxVersion, handler.Listeners)
+internal sealed class LeaderHandler<TRequest, TResponse>(ApiHandler<TRequest, TResponse> handler, ActiveControllerChannel controller)
+    : ApiHandler<TRequest, TResponse>(handler.Key, handler.MinVersion, handler.MaxVersion, handler.Listeners)
     where TRequest : class, IRequest<TResponse>, new()
     where TResponse : class, IResponse, new()
 {
@@ -32,9 +28,9 @@ internal sealed class LeaderHandler<TRequest, TResponse>(
         if (answer.Response is { } response)
             context.Answer(response);
         else if (answer.Error != ErrorCode.LeaderNotAvailable)
-            refuse(context.Response, answer.Error);
+            context.Response.ErrorCode = (short)answer.Error;
         else if (context.Access.CheckRequest(Key) is not ErrorCode.None and var refusal)
-            refuse(context.Response, refusal);
+            context.Response.ErrorCode = (short)refusal;
         else
             await handler.HandleAsync(context);
     }

@@ -37,22 +37,11 @@ internal sealed class QuorumHandler<TRequest, TResponse, TAnswer>(
     {
         // For Fetch, which clients send too. The other requests have been checked.
         ErrorCode refusal = Key == ApiKey.Fetch ? context.Check(ResourceType.Cluster, Access.ClusterName) : ErrorCode.None;
-        if (refusal != ErrorCode.None)
+        if (refusal == ErrorCode.None)
+            refusal = CheckCluster(context.Request);
+        if (refusal != ErrorCode.None || read(context.Request) is not { } request)
         {
-            context.Response.ErrorCode = (short)refusal;
-            return;
-        }
-
-        refusal = CheckCluster(context.Request);
-        if (refusal != ErrorCode.None)
-        {
-            context.Response.ErrorCode = (short)refusal;
-            return;
-        }
-
-        if (read(context.Request) is not { } request)
-        {
-            context.Response.ErrorCode = (short)ErrorCode.InvalidRequest;
+            context.Response.ErrorCode = (short)(refusal == ErrorCode.None ? ErrorCode.InvalidRequest : refusal);
             return;
         }
 

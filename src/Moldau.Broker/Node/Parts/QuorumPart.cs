@@ -25,19 +25,13 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
     /// <summary>Gets the replica. Set by the start.</summary>
     public RaftNode Raft { get; private set; } = null!;
 
-    public override IEnumerable<ApiHandler> Handlers
-    {
-        get
-        {
-            return
-            [
-                new UpdateRaftVoterHandler(Voters),
-                .. QuorumHandlerList.Create(Raft),
-                // On a broker, the handler of Fetch serves the partitions too.
-                .. (roles.IsBroker ? Array.Empty<ApiHandler>() : [QuorumHandlerList.CreateFetch(Raft)]),
-            ];
-        }
-    }
+    public override IEnumerable<ApiHandler> Handlers =>
+        [
+            new UpdateRaftVoterHandler(Voters),
+            .. QuorumHandlerList.Create(Raft),
+            // On a broker, the handler of Fetch serves the partitions too.
+            .. (roles.IsBroker ? Array.Empty<ApiHandler>() : [QuorumHandlerList.CreateFetch(Raft)]),
+        ];
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => [new RewindReport(node, storage.Store)];
 
@@ -46,21 +40,9 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
     /// <summary>Returns the handlers of the APIs that clients may send to any node and that the leader answers.</summary>
     public IEnumerable<ApiHandler> LeaderHandlers(ActiveControllerChannel controller) =>
         [
-            new LeaderHandler<DescribeQuorumRequest, DescribeQuorumResponse>(
-                new DescribeQuorumHandler(Raft),
-                controller,
-                static (response, error) => response.ErrorCode = (short)error
-            ),
-            new LeaderHandler<AddRaftVoterRequest, AddRaftVoterResponse>(
-                new AddRaftVoterHandler(Voters),
-                controller,
-                static (response, error) => response.ErrorCode = (short)error
-            ),
-            new LeaderHandler<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
-                new RemoveRaftVoterHandler(Voters),
-                controller,
-                static (response, error) => response.ErrorCode = (short)error
-            ),
+            new LeaderHandler<DescribeQuorumRequest, DescribeQuorumResponse>(new DescribeQuorumHandler(Raft), controller),
+            new LeaderHandler<AddRaftVoterRequest, AddRaftVoterResponse>(new AddRaftVoterHandler(Voters), controller),
+            new LeaderHandler<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(new RemoveRaftVoterHandler(Voters), controller),
         ];
 
     public override async Task StartAsync(CancellationToken cancellation)
