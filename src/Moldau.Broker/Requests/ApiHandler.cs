@@ -78,6 +78,10 @@ internal abstract class ApiHandler(ApiKey key, short minVersion, short maxVersio
     /// </summary>
     internal virtual void Refuse(RequestContext context, ErrorCode error) => context.ClosesConnection = !context.TryFail(error);
 
+    /// <summary>Returns an entry of the response for each name that a check has refused.</summary>
+    protected static IEnumerable<T> Refusals<T>(ILookup<ErrorCode, string> names, Func<string, ErrorCode, T> entry) =>
+        names.Where(static same => same.Key != ErrorCode.None).SelectMany(same => same.Select(name => entry(name, same.Key)));
+
     /// <summary>Returns a recycled or new context for the next request.</summary>
     internal abstract RequestContext Rent(ClientConnection connection);
 }

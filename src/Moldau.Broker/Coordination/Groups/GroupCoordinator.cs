@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Scheduling;
@@ -59,17 +60,7 @@ internal sealed class GroupCoordinator
     public CoordinatorRuntime<GroupShard> Shards { get; }
 
     /// <summary>Returns the id of a new member of a consumer group that has not chosen one.</summary>
-    public string NewMemberId()
-    {
-        Span<byte> bytes = stackalloc byte[Uuid.Size];
-        Uuid id;
-        do
-        {
-            scheduler.FillRandom(bytes);
-        } while (!Uuid.TryFromRandom(bytes, out id));
-
-        return id.ToString();
-    }
+    public string NewMemberId() => RandomIds.Next(scheduler).ToString();
 
     /// <summary>Returns a random UUID (version 4), which ends the id of a new member as in Kafka.</summary>
     public string NewMemberIdSuffix()

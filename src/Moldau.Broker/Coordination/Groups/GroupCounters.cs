@@ -6,6 +6,23 @@ using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Coordination.Groups;
 
+/// <summary>Specifies what the group coordinator counts.</summary>
+internal enum GroupCount
+{
+    /// <summary>Offsets that were committed, also in transactions.</summary>
+    Offsets,
+    ExpiredOffsets,
+
+    /// <summary>Offsets that were deleted with OffsetDelete.</summary>
+    DeletedOffsets,
+
+    /// <summary>How often a classic group was stored with the assignments of its members.</summary>
+    ClassicAssignments,
+    ConsumerEpochs,
+    ShareEpochs,
+    StreamsEpochs,
+}
+
 /// <summary>Counts offsets and rebalances by the records and events of the group coordinator's shards. Thread-safe.</summary>
 internal sealed class GroupCounters
 {
@@ -14,35 +31,10 @@ internal sealed class GroupCounters
 
     private readonly Lock gate = new();
     private readonly Dictionary<string, (long Count, long Last)> rebalances = new(StringComparer.Ordinal);
-    private long offsets,
-        expiredOffsets,
-        deletedOffsets,
-        allRebalances,
-        classicAssignments,
-        consumerEpochs,
-        shareEpochs,
-        streamsEpochs;
+    private readonly long[] counts = new long[Enum.GetValues<GroupCount>().Length];
+    private long allRebalances;
 
-    /// <summary>Gets the number of offsets that were committed, also in transactions.</summary>
-    public long Offsets => Interlocked.Read(ref offsets);
-
-    /// <summary>Gets the number of offsets that have expired.</summary>
-    public long ExpiredOffsets => Interlocked.Read(ref expiredOffsets);
-
-    /// <summary>Gets the number of offsets that were deleted with OffsetDelete.</summary>
-    public long DeletedOffsets => Interlocked.Read(ref deletedOffsets);
-
-    /// <summary>Gets how often a classic group was stored with the assignments of its members.</summary>
-    public long ClassicAssignments => Interlocked.Read(ref classicAssignments);
-
-    /// <summary>Gets the number of epochs that consumer groups have begun.</summary>
-    public long ConsumerEpochs => Interlocked.Read(ref consumerEpochs);
-
-    /// <summary>Gets the number of epochs that share groups have begun.</summary>
-    public long ShareEpochs => Interlocked.Read(ref shareEpochs);
-
-    /// <summary>Gets the number of epochs that streams groups have begun.</summary>
-    public long StreamsEpochs => Interlocked.Read(ref streamsEpochs);
+    public long this[GroupCount count] => Interlocked.Read(ref counts[(int)count]);
 
     /// <summary>Returns the number of rebalances that each group has begun at this node.</summary>
     public IReadOnlyList<(string Group, long Count)> Rebalances()
@@ -56,12 +48,12 @@ internal sealed class GroupCounters
         if (ReferenceEquals(occurrence.Kind, EventCatalog.RebalanceStarted))
             CountRebalance(occurrence.Subject);
         else if (ReferenceEquals(occurrence.Kind, EventCatalog.OffsetsExpired))
-            Interlocked.Add(ref expiredOffsets, OffsetsIn(occurrence));
+            Add(GroupCount.ExpiredOffsets, OffsetsIn(occurrence));
         else if (
             ReferenceEquals(occurrence.Kind, EventCatalog.OffsetsDeleted)
             && occurrence.Fields[EventField.Reason] == GroupEvents.OnRequest
         )
-            Interlocked.Add(ref deletedOffsets, OffsetsIn(occurrence));
+            Add(GroupCount.DeletedOffsets, OffsetsIn(occurrence));
     }
 
     public void Count(CoordinatorRecord record)
@@ -69,19 +61,19 @@ internal sealed class GroupCounters
         switch (record.Value)
         {
             case OffsetCommitValue:
-                Interlocked.Increment(ref offsets);
+                Add(GroupCount.Offsets, 1);
                 break;
             case GroupMetadataValue { Members.Count: > 0 }:
-                Interlocked.Increment(ref classicAssignments);
+                Add(GroupCount.ClassicAssignments, 1);
                 break;
             case ConsumerGroupMetadataValue:
-                Interlocked.Increment(ref consumerEpochs);
+                Add(GroupCount.ConsumerEpochs, 1);
                 break;
             case ShareGroupMetadataValue:
-                Interlocked.Increment(ref shareEpochs);
+                Add(GroupCount.ShareEpochs, 1);
                 break;
             case StreamsGroupMetadataValue:
-                Interlocked.Increment(ref streamsEpochs);
+                Add(GroupCount.StreamsEpochs, 1);
                 break;
             case null when GroupOf(record.Key) is { } deleted:
                 lock (gate)
@@ -102,6 +94,8 @@ internal sealed class GroupCounters
         };
 
     private static long OffsetsIn(Occurrence occurrence) => long.Parse(occurrence.Fields[EventField.Offsets], CultureInfo.InvariantCulture);
+
+    private void Add(GroupCount count, long amount) => Interlocked.Add(ref counts[(int)count], amount);
 
     private void CountRebalance(string group)
     {

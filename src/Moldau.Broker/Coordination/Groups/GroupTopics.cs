@@ -25,7 +25,5 @@ internal sealed class GroupTopics(MetadataCache metadata)
     }
 
     /// <summary>Returns the id of a topic, or zero if there is no such topic.</summary>
-    public Uuid IdOf(string name) => Find(name)?.Id ?? Uuid.Zero;
-
-    public TopicImage? Find(string name) => metadata.Image.Topics.Find(name);
+    public Uuid IdOf(string name) => metadata.Image.Topics.Find(name)?.Id ?? Uuid.Zero;
 }

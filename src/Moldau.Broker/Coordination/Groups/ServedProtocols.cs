@@ -10,12 +10,6 @@ namespace Moldau.Broker.Coordination.Groups;
 /// <param name="enabled"><c>group.coordinator.rebalance.protocols</c></param>
 internal sealed class ServedProtocols(MetadataCache metadata, IReadOnlyList<string> enabled)
 {
-    /// <summary>Gets whether consumer groups (KIP-848) are served.</summary>
-    public bool HasConsumer => ConsumerRefusal == ErrorCode.None;
-
-    /// <summary>Gets whether streams groups (KIP-1071) are served.</summary>
-    public bool HasStreams => StreamsRefusal == ErrorCode.None;
-
     /// <summary>Gets the error for members of consumer groups; NONE if these are served.</summary>
     public ErrorCode ConsumerRefusal => Refuse("consumer", FeatureCatalog.GroupVersion);
 

@@ -117,11 +117,11 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
         entry.PartitionIndex = number;
         entry.LeaderId = error == ErrorCode.None ? partition.Leader : PartitionRegistration.NoLeader;
         entry.LeaderEpoch = partition.LeaderEpoch;
-        TopicMetadataWriter.AddAll(entry.ReplicaNodes, partition.Replicas);
-        TopicMetadataWriter.AddAll(entry.IsrNodes, partition.Isr);
+        entry.ReplicaNodes.AddRange(partition.Replicas.AsSpan());
+        entry.IsrNodes.AddRange(partition.Isr.AsSpan());
         // Empty, not null: clients take null for a broker that does not support eligible leader replicas.
-        TopicMetadataWriter.AddAll(entry.EligibleLeaderReplicas = [], partition.Elr);
-        TopicMetadataWriter.AddAll(entry.LastKnownElr = [], partition.LastKnownElr);
+        entry.EligibleLeaderReplicas = [.. partition.Elr];
+        entry.LastKnownElr = [.. partition.LastKnownElr];
         TopicMetadataWriter.AddOffline(entry.OfflineReplicas, image, partition, context.Connection.Listener.Name);
     }
 

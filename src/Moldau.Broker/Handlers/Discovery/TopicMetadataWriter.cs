@@ -27,8 +27,8 @@ internal readonly struct TopicMetadataWriter(MetadataImage image, LeaderDirectio
             entry.PartitionIndex = number;
             entry.LeaderId = error == ErrorCode.None ? partition.Leader : PartitionRegistration.NoLeader;
             entry.LeaderEpoch = partition.LeaderEpoch;
-            AddAll(entry.ReplicaNodes, partition.Replicas);
-            AddAll(entry.IsrNodes, partition.Isr);
+            entry.ReplicaNodes.AddRange(partition.Replicas.AsSpan());
+            entry.IsrNodes.AddRange(partition.Isr.AsSpan());
             AddOffline(entry.OfflineReplicas, image, partition, context.Connection.Listener.Name);
         }
     }
@@ -42,13 +42,6 @@ internal readonly struct TopicMetadataWriter(MetadataImage image, LeaderDirectio
         if (image.Cluster.Broker(leader) is not { Fenced: false } broker)
             return ErrorCode.LeaderNotAvailable;
         return MetadataCache.EndpointOf(broker, listener) is null ? ErrorCode.ListenerNotFound : ErrorCode.None;
-    }
-
-    /// <summary>Copies broker ids.</summary>
-    public static void AddAll(MessageArray<int> target, ImmutableArray<int> brokers)
-    {
-        foreach (int broker in brokers)
-            target.Add(broker);
     }
 
     /// <summary>Adds the replicas that clients of the listener cannot reach, and those in offline log directories.</summary>

@@ -19,12 +19,7 @@ internal sealed class ConsumerGroupDescribeHandler(GroupCoordinator coordinator,
     protected internal override async ValueTask HandleAsync(Context context)
     {
         ILookup<ErrorCode, string> asked = context.Request.GroupIds.ToLookup(id => Check(context, id));
-        foreach (IGrouping<ErrorCode, string> refused in asked.Where(static group => group.Key != ErrorCode.None))
-        {
-            foreach (string id in refused)
-                context.Response.Groups.Add(Refused(id, refused.Key));
-        }
-
+        context.Response.Groups.AddRange(Refusals(asked, Refused));
         DescribedGroup[] groups = await coordinator.Shards.ExecuteForEachAsync(
             [.. asked[ErrorCode.None]],
             ids => (shard, now, token) => shard.Consumer.ConsumerGroupDescribe(now, ids, token),
@@ -41,7 +36,7 @@ internal sealed class ConsumerGroupDescribeHandler(GroupCoordinator coordinator,
 
     private ErrorCode Check(RequestContext context, string groupId)
     {
-        if (!protocols.HasConsumer)
+        if (protocols.ConsumerRefusal != ErrorCode.None)
             return ErrorCode.UnsupportedVersion;
         ErrorCode refusal = context.Check(ResourceType.Group, groupId);
         return refusal == ErrorCode.None && groupId.Length == 0 ? ErrorCode.InvalidGroupId : refusal;

@@ -32,13 +32,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupCoordinator coordinator
         if (answer.ErrorCode == (short)ErrorCode.None)
             context.Connection.HasConsumerHeartbeat = true;
         context.Connection.RoundTrip.HeartbeatAnswered(answer.MemberId, context.Request.MemberEpoch, answer.MemberEpoch);
-        ConsumerGroupHeartbeatResponse response = context.Response;
-        response.ErrorCode = answer.ErrorCode;
-        response.ErrorMessage = answer.ErrorMessage;
-        response.MemberId = answer.MemberId;
-        response.MemberEpoch = answer.MemberEpoch;
-        response.HeartbeatIntervalMs = answer.HeartbeatIntervalMs;
-        response.Assignment = answer.Assignment;
+        context.Answer(answer);
     }
 
     // Clients may not learn from an assignment that a topic exists.
@@ -47,9 +41,8 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupCoordinator coordinator
         ErrorCode refusal = context.Check(ResourceType.Group, context.Request.GroupId);
         foreach (string topic in context.Request.SubscribedTopicNames ?? [])
         {
-            if (refusal != ErrorCode.None)
-                break;
-            refusal = context.Check(ResourceType.Topic, topic);
+            if (refusal == ErrorCode.None)
+                refusal = context.Check(ResourceType.Topic, topic);
         }
 
         return refusal;

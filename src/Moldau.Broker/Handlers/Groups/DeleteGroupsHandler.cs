@@ -23,15 +23,12 @@ internal sealed class DeleteGroupsHandler(GroupCoordinator coordinator, ShareOff
         DeleteGroupsResponse.DeletableGroupResult[] results = await coordinator.Shards.ExecuteForEachAsync(
             [.. groups[ErrorCode.None]],
             ids => (shard, now, token) => shard.DeleteGroups(now, ids, token),
-            (id, error) => new DeleteGroupsResponse.DeletableGroupResult { GroupId = id, ErrorCode = (short)error }
+            Refused
         );
         context.Response.Results.AddRange(results);
-        foreach (IGrouping<ErrorCode, string> refused in groups.Where(static group => group.Key != ErrorCode.None))
-        {
-            foreach (string id in refused)
-                context.Response.Results.Add(
-                    new DeleteGroupsResponse.DeletableGroupResult { GroupId = id, ErrorCode = (short)refused.Key }
-                );
-        }
+        context.Response.Results.AddRange(Refusals(groups, Refused));
     }
+
+    private static DeleteGroupsResponse.DeletableGroupResult Refused(string id, ErrorCode error) =>
+        new() { GroupId = id, ErrorCode = (short)error };
 }

@@ -20,16 +20,11 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator coordinator)
     {
         RequestOrigin origin = RequestOriginFactory.Of(context);
         ILookup<ErrorCode, string> asked = context.Request.Groups.ToLookup(id => context.Check(ResourceType.Group, id));
-        foreach (IGrouping<ErrorCode, string> refused in asked.Where(static group => group.Key != ErrorCode.None))
-        {
-            foreach (string id in refused)
-                context.Response.Groups.Add(new DescribeGroupsResponse.DescribedGroup { GroupId = id, ErrorCode = (short)refused.Key });
-        }
-
+        context.Response.Groups.AddRange(Refusals(asked, Refused));
         DescribeGroupsResponse.DescribedGroup[] groups = await coordinator.Shards.ExecuteForEachAsync(
             [.. asked[ErrorCode.None]],
             ids => (shard, now, token) => shard.Classic.DescribeGroups(now, ids, origin, token),
-            (id, error) => new DescribeGroupsResponse.DescribedGroup { GroupId = id, ErrorCode = (short)error }
+            Refused
         );
         foreach (DescribeGroupsResponse.DescribedGroup group in groups)
         {
@@ -40,4 +35,7 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator coordinator)
             context.Response.Groups.Add(group);
         }
     }
+
+    private static DescribeGroupsResponse.DescribedGroup Refused(string id, ErrorCode error) =>
+        new() { GroupId = id, ErrorCode = (short)error };
 }

@@ -40,22 +40,8 @@ internal sealed class StreamsGroupHeartbeatHandler(
         if (answer.MissingTopics.Count > 0)
             CreateTopics(context, answer);
 
-        StreamsGroupHeartbeatResponse response = context.Response,
-            result = answer.Response;
-        context.Connection.RoundTrip.HeartbeatAnswered(result.MemberId, context.Request.MemberEpoch, result.MemberEpoch);
-        response.ErrorCode = result.ErrorCode;
-        response.ErrorMessage = result.ErrorMessage;
-        response.MemberId = result.MemberId;
-        response.MemberEpoch = result.MemberEpoch;
-        response.HeartbeatIntervalMs = result.HeartbeatIntervalMs;
-        response.TaskOffsetIntervalMs = result.TaskOffsetIntervalMs;
-        response.AcceptableRecoveryLag = result.AcceptableRecoveryLag;
-        response.Status = result.Status;
-        response.ActiveTasks = result.ActiveTasks;
-        response.StandbyTasks = result.StandbyTasks;
-        response.WarmupTasks = result.WarmupTasks;
-        response.EndpointInformationEpoch = result.EndpointInformationEpoch;
-        response.PartitionsByUserEndpoint = result.PartitionsByUserEndpoint;
+        context.Connection.RoundTrip.HeartbeatAnswered(answer.Response.MemberId, context.Request.MemberEpoch, answer.Response.MemberEpoch);
+        context.Answer(answer.Response);
     }
 
     private static StreamsGroupHeartbeatResponse? Check(Context context)

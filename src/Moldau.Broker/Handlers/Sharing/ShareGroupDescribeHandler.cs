@@ -22,8 +22,7 @@ internal sealed class ShareGroupDescribeHandler(GroupCoordinator coordinator, Me
         ILookup<ErrorCode, string> asked = context.Request.GroupIds.ToLookup(id =>
             isEnabled ? context.Check(ResourceType.Group, id) : ErrorCode.UnsupportedVersion
         );
-        foreach (IGrouping<ErrorCode, string> refused in asked.Where(static group => group.Key != ErrorCode.None))
-            context.Response.Groups.AddRange(refused.Select(id => Refused(id, refused.Key)));
+        context.Response.Groups.AddRange(Refusals(asked, Refused));
         ShareGroupDescribeResponse.DescribedGroup[] groups = await coordinator.Shards.ExecuteForEachAsync(
             [.. asked[ErrorCode.None]],
             static ids => (shard, now, token) => shard.Share.Describe(now, ids, token),

@@ -17,8 +17,7 @@ internal sealed class DescribeTransactionsHandler(TransactionCoordinator transac
     protected internal override async ValueTask HandleAsync(Context context)
     {
         ILookup<ErrorCode, string> asked = context.Request.TransactionalIds.ToLookup(id => context.Check(ResourceType.TransactionalId, id));
-        foreach (IGrouping<ErrorCode, string> refused in asked.Where(static group => group.Key != ErrorCode.None))
-            context.Response.TransactionStates.AddRange(refused.Select(id => Failed(id, refused.Key)));
+        context.Response.TransactionStates.AddRange(Refusals(asked, Failed));
 
         DescribeTransactionsResponse.TransactionStateEntry[] states = await transactions.Shards.ExecuteForEachAsync(
             [.. asked[ErrorCode.None]],

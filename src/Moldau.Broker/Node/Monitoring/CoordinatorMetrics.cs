@@ -21,23 +21,18 @@ internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
             OfShards("group", coordinators.Groups.Shards),
             OfShards("transaction", coordinators.Transactions.Shards),
             OfShards("share", coordinators.Sharing.Shards),
-            OfGroups("offset-commit", "{offset}", "Offsets that groups have committed.", static counters => counters.Offsets),
-            OfGroups("offset-expiration", "{offset}", "Committed offsets that have expired.", static counters => counters.ExpiredOffsets),
-            OfGroups("offset-deletion", "{offset}", "Committed offsets that were deleted with OffsetDelete.", static counters =>
-                counters.DeletedOffsets
+            OfGroups("offset-commit", "{offset}", "Offsets that groups have committed.", GroupCount.Offsets),
+            OfGroups("offset-expiration", "{offset}", "Committed offsets that have expired.", GroupCount.ExpiredOffsets),
+            OfGroups("offset-deletion", "{offset}", "Committed offsets that were deleted with OffsetDelete.", GroupCount.DeletedOffsets),
+            OfGroups(
+                "group-completed-rebalance",
+                "{rebalance}",
+                "Assignments that classic groups have stored.",
+                GroupCount.ClassicAssignments
             ),
-            OfGroups("group-completed-rebalance", "{rebalance}", "Assignments that classic groups have stored.", static counters =>
-                counters.ClassicAssignments
-            ),
-            OfGroups("consumer-group-rebalance", "{rebalance}", "Epochs that consumer groups have begun.", static counters =>
-                counters.ConsumerEpochs
-            ),
-            OfGroups("share-group-rebalance", "{rebalance}", "Epochs that share groups have begun.", static counters =>
-                counters.ShareEpochs
-            ),
-            OfGroups("streams-group-rebalance", "{rebalance}", "Epochs that streams groups have begun.", static counters =>
-                counters.StreamsEpochs
-            ),
+            OfGroups("consumer-group-rebalance", "{rebalance}", "Epochs that consumer groups have begun.", GroupCount.ConsumerEpochs),
+            OfGroups("share-group-rebalance", "{rebalance}", "Epochs that share groups have begun.", GroupCount.ShareEpochs),
+            OfGroups("streams-group-rebalance", "{rebalance}", "Epochs that streams groups have begun.", GroupCount.StreamsEpochs),
             Counter("kafka.consumergroup.group_rebalances", "{rebalance}", "Rebalances that a group has begun.", sink =>
                 sink.AddEach(coordinators.Groups.Counters.Rebalances(), static each => each.Count, "group", static each => each.Group)
             ),
@@ -61,8 +56,8 @@ internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
             ),
         ];
 
-    private MetricFamily OfGroups(string name, string unit, string help, Func<GroupCounters, long> value) =>
-        Counter($"kafka.server.group-coordinator-metrics.{name}-count", unit, help, () => value(coordinators.Groups.Counters));
+    private MetricFamily OfGroups(string name, string unit, string help, GroupCount count) =>
+        Counter($"kafka.server.group-coordinator-metrics.{name}-count", unit, help, () => coordinators.Groups.Counters[count]);
 
     private MetricFamily OfMarkers(string queue, string help, Func<TransactionShard, int> size) =>
         Gauge($"kafka.coordinator.transaction.TransactionMarkerChannelManager.{queue}QueueSize", "{transaction}", help, () =>

@@ -36,7 +36,6 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
         {
             GroupCoordinator groups = Coordinators.Groups;
             TransactionCoordinator transactions = Coordinators.Transactions;
-            ShareCoordinator sharing = Coordinators.Sharing;
             var known = new GroupTopics(node.Metadata);
             var protocols = new ServedProtocols(node.Metadata, node.Options.Values.Get(GroupKeys.GroupCoordinatorRebalanceProtocols) ?? []);
             var creation = new CoordinatorTopicCreation(topics.AutoCreation, node.Metadata, node.Purgatory);
@@ -47,9 +46,26 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             return
             [
                 new FindCoordinatorHandler(Coordinators, node.Metadata, creation, topics.Leaders, node.Options.NodeId),
-                .. GroupHandlerList.All(groups, known, protocols, Coordinators.ShareOffsets, finder, node.Leadership, tables, overlaps),
-                .. GroupHandlerList.Share(groups, protocols, Coordinators.ShareOffsets, latest, node.Metadata),
-                .. GroupHandlerList.Streams(groups, protocols, topics.ApplicationCreation),
+                new JoinGroupHandler(groups),
+                new SyncGroupHandler(groups),
+                new HeartbeatHandler(groups),
+                new LeaveGroupHandler(groups),
+                new DescribeGroupsHandler(groups),
+                new ConsumerGroupHeartbeatHandler(groups, protocols),
+                new ConsumerGroupDescribeHandler(groups, protocols),
+                new OffsetCommitHandler(groups, known, tables, overlaps),
+                new OffsetFetchHandler(groups, known, finder, node.Leadership),
+                new OffsetDeleteHandler(groups, known),
+                new ListGroupsHandler(groups),
+                new DeleteGroupsHandler(groups, Coordinators.ShareOffsets),
+                new ShareGroupHeartbeatHandler(groups, protocols),
+                new ShareGroupDescribeHandler(groups, node.Metadata),
+                new DescribeShareGroupOffsetsHandler(Coordinators.ShareOffsets, latest, node.Metadata),
+                new AlterShareGroupOffsetsHandler(Coordinators.ShareOffsets, node.Metadata),
+                new DeleteShareGroupOffsetsHandler(Coordinators.ShareOffsets, node.Metadata),
+                new StreamsGroupHeartbeatHandler(groups, protocols, topics.ApplicationCreation),
+                new StreamsGroupDescribeHandler(groups, protocols),
+                new StreamsGroupTopologyDescriptionUpdateHandler(),
                 new InitProducerIdHandler(
                     producerIds!,
                     transactions,
@@ -63,17 +79,11 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
                 new WriteTxnMarkersHandler(Coordinators.Markers),
                 new DescribeTransactionsHandler(transactions),
                 new ListTransactionsHandler(transactions),
-                new ShareStateHandler<InitializeShareGroupStateRequest, InitializeShareGroupStateResponse>(
-                    new InitializeExchange(),
-                    sharing
-                ),
-                new ShareStateHandler<ReadShareGroupStateRequest, ReadShareGroupStateResponse>(new ReadExchange(), sharing),
-                new ShareStateHandler<WriteShareGroupStateRequest, WriteShareGroupStateResponse>(new WriteExchange(), sharing),
-                new ShareStateHandler<DeleteShareGroupStateRequest, DeleteShareGroupStateResponse>(new DeleteExchange(), sharing),
-                new ShareStateHandler<ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse>(
-                    new SummaryExchange(),
-                    sharing
-                ),
+                Serve(new InitializeExchange()),
+                Serve(new ReadExchange()),
+                Serve(new WriteExchange()),
+                Serve(new DeleteExchange()),
+                Serve(new SummaryExchange()),
             ];
         }
     }
@@ -125,4 +135,8 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
         if (Coordinators is not null)
             await Coordinators.StopAsync();
     }
+
+    private ShareStateHandler<TRequest, TResponse> Serve<TRequest, TResponse>(StateExchange<TRequest, TResponse> exchange)
+        where TRequest : class, IRequest<TResponse>, new()
+        where TResponse : class, IResponse, new() => new(exchange, Coordinators.Sharing);
 }
