@@ -30,20 +30,14 @@ internal sealed class DescribeClusterHandler(MetadataCache metadata, string clus
     private const sbyte Brokers = 1,
         Controllers = 2;
 
-    /// <summary>Gets the responder for the steps of restore points; null on a node without a backup.</summary>
-    public RestorePointResponder? Points { get; init; }
-
-    /// <summary>Gets the responder for the logs that are filled from the backup; null on a node without one.</summary>
-    public RefillResponder? Refills { get; init; }
-
-    /// <summary>Gets the responder for the plans of restores; null on a node without a backup.</summary>
-    public RestorePlanResponder? Plans { get; init; }
+    /// <summary>Gets the responder for restore points, refills and the plans of restores; null on a node without a backup.</summary>
+    public BackupResponder? Backup { get; init; }
 
     protected internal override ValueTask HandleAsync(Context context) =>
         InsightTag.QuestionOf(context.Request) is { } parts ? reports.AnswerAsync(context, parts)
-        : PointTag.OrderOf(context.Request) is { } order && Points is not null ? Points.AnswerAsync(context, order)
-        : RefillTag.TopicOf(context.Request) is { } topicId && Refills is not null ? Refills.AnswerAsync(context, topicId)
-        : PlanTag.QuestionOf(context.Request) is var (name, wanted) && Plans is not null ? Plans.AnswerAsync(context, name, wanted)
+        : PointTag.OrderOf(context.Request) is { } order && Backup is not null ? Backup.AnswerAsync(context, order)
+        : RefillTag.TopicOf(context.Request) is { } topicId && Backup is not null ? Backup.AnswerAsync(context, topicId)
+        : PlanTag.QuestionOf(context.Request) is var (name, wanted) && Backup is not null ? Backup.AnswerAsync(context, name, wanted)
         : DescribeAsync(context);
 
     private ValueTask DescribeAsync(Context context)

@@ -88,8 +88,8 @@ internal sealed class TopicsPart(
             }
         )
         {
-            Points = backup?.Backup.Member is { } member ? new RestorePointResponder(clusterId, member, node.Scheduler) : null,
-            Plans = backup?.Returns is { } returns ? new RestorePlanResponder(clusterId, returns.Chooser) : null,
-            Refills = backup?.Refills is { } refills ? new RefillResponder(clusterId, refills, node.Scheduler) : null,
+            Backup = backup is null
+                ? null
+                : new BackupResponder(clusterId, backup.Backup.Member, backup.Refills, backup.Returns.Chooser, node.Scheduler),
         };
 }

@@ -2,6 +2,7 @@ using Moldau.Broker.Peers;
 using Moldau.Broker.Quorum.Messages;
 using Moldau.Client.Connections;
 using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 using Moldau.Raft;
 
 namespace Moldau.Broker.Quorum.Network;
@@ -20,20 +21,18 @@ internal static class RaftExchange
         switch (request)
         {
             case RaftVoteRequest vote:
-                var voted = await connection.SendAsync(VoteMessages.Write(vote, clusterId));
-                return Accept(voted.ErrorCode) ? VoteMessages.Read(voted, listener) : null;
+                return VoteMessages.Read(Accepted(await connection.SendAsync(VoteMessages.Write(vote, clusterId))), listener);
             case RaftBeginEpochRequest begin:
-                var begun = await connection.SendAsync(BeginEpochMessages.Write(begin, clusterId));
-                return Accept(begun.ErrorCode) ? BeginEpochMessages.Read(begun, listener) : null;
+                return BeginEpochMessages.Read(Accepted(await connection.SendAsync(BeginEpochMessages.Write(begin, clusterId))), listener);
             case RaftEndEpochRequest end:
-                var ended = await connection.SendAsync(EndEpochMessages.Write(end, clusterId));
-                return Accept(ended.ErrorCode) ? EndEpochMessages.Read(ended, listener) : null;
+                return EndEpochMessages.Read(Accepted(await connection.SendAsync(EndEpochMessages.Write(end, clusterId))), listener);
             case RaftFetchRequest fetch:
-                var fetched = await connection.SendAsync(FetchMessages.Write(fetch, clusterId));
-                return Accept(fetched.ErrorCode) ? FetchMessages.Read(fetched, listener) : null;
+                return FetchMessages.Read(Accepted(await connection.SendAsync(FetchMessages.Write(fetch, clusterId))), listener);
             case RaftFetchSnapshotRequest fetch:
-                var part = await connection.SendAsync(FetchSnapshotMessages.Write(fetch, clusterId));
-                return Accept(part.ErrorCode) ? FetchSnapshotMessages.Read(part, listener) : null;
+                return FetchSnapshotMessages.Read(
+                    Accepted(await connection.SendAsync(FetchSnapshotMessages.Write(fetch, clusterId))),
+                    listener
+                );
             case RaftAddVoterRequest add:
                 return VoterChangeMessages.Read(await connection.SendAsync(VoterChangeMessages.Write(add, clusterId)));
             case RaftRemoveVoterRequest remove:
@@ -67,7 +66,8 @@ internal static class RaftExchange
             _ => null,
         };
 
-    private static bool Accept(short error) => error == 0 ? true : throw new RequestRefusedException((ErrorCode)error);
+    private static T Accepted<T>(T response)
+        where T : IResponse => response.ErrorCode == 0 ? response : throw new RequestRefusedException((ErrorCode)response.ErrorCode);
 }
 
 /// <summary>Thrown when another replica has refused a request as a whole.</summary>

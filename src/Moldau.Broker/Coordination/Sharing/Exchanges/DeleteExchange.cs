@@ -15,40 +15,27 @@ internal sealed class DeleteExchange()
         let key = new SharePartitionKey(message.GroupId, topic.TopicId, partition.Partition)
         select (ShareStateRequest)new DeleteShareState(key);
 
-    public override void Answer(
-        DeleteShareGroupStateResponse message,
-        IEnumerable<(SharePartitionKey Key, ShareStateAnswer Answer)> answers
-    )
+    protected override void AddTopic(DeleteShareGroupStateResponse message, IGrouping<Uuid, (int Partition, ShareStateAnswer Answer)> topic)
     {
-        foreach (var topic in answers.GroupBy(static answer => answer.Key.TopicId))
+        DeleteShareGroupStateResponse.DeleteStateResult result = message.Results.Add();
+        result.TopicId = topic.Key;
+        foreach ((int index, ShareStateAnswer answer) in topic)
         {
-            DeleteShareGroupStateResponse.DeleteStateResult result = message.Results.Add();
-            result.TopicId = topic.Key;
-            foreach ((SharePartitionKey key, ShareStateAnswer answer) in topic)
-            {
-                DeleteShareGroupStateResponse.PartitionResult partition = result.Partitions.Add();
-                partition.Partition = key.Partition;
-                partition.ErrorCode = (short)answer.Error;
-                partition.ErrorMessage = answer.Message;
-            }
+            DeleteShareGroupStateResponse.PartitionResult partition = result.Partitions.Add();
+            partition.Partition = index;
+            partition.ErrorCode = (short)answer.Error;
+            partition.ErrorMessage = answer.Message;
         }
     }
 
-    protected override DeleteShareGroupStateRequest Write(string groupId, IEnumerable<IGrouping<Uuid, ShareStateRequest>> topics)
-    {
-        var message = new DeleteShareGroupStateRequest { GroupId = groupId };
-        foreach (IGrouping<Uuid, ShareStateRequest> topic in topics)
-        {
-            DeleteShareGroupStateRequest.DeleteStateData entry = message.Topics.Add();
-            entry.TopicId = topic.Key;
-            foreach (ShareStateRequest request in topic)
-            {
-                DeleteShareGroupStateRequest.PartitionData partition = entry.Partitions.Add();
-                partition.Partition = request.Key.Partition;
-            }
-        }
+    protected override DeleteShareGroupStateRequest RequestOf(string groupId) => new() { GroupId = groupId };
 
-        return message;
+    protected override void AddTopic(DeleteShareGroupStateRequest message, IGrouping<Uuid, ShareStateRequest> topic)
+    {
+        DeleteShareGroupStateRequest.DeleteStateData entry = message.Topics.Add();
+        entry.TopicId = topic.Key;
+        foreach (ShareStateRequest request in topic)
+            entry.Partitions.Add().Partition = request.Key.Partition;
     }
 
     protected override IEnumerable<(Uuid TopicId, int Partition, ShareStateAnswer Answer)> Read(DeleteShareGroupStateResponse message) =>

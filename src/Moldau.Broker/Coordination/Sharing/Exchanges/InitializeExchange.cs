@@ -15,42 +15,35 @@ internal sealed class InitializeExchange()
         let key = new SharePartitionKey(message.GroupId, topic.TopicId, partition.Partition)
         select (ShareStateRequest)new InitializeShareState(key, partition.StateEpoch, partition.StartOffset);
 
-    public override void Answer(
+    protected override void AddTopic(
         InitializeShareGroupStateResponse message,
-        IEnumerable<(SharePartitionKey Key, ShareStateAnswer Answer)> answers
+        IGrouping<Uuid, (int Partition, ShareStateAnswer Answer)> topic
     )
     {
-        foreach (var topic in answers.GroupBy(static answer => answer.Key.TopicId))
+        InitializeShareGroupStateResponse.InitializeStateResult result = message.Results.Add();
+        result.TopicId = topic.Key;
+        foreach ((int index, ShareStateAnswer answer) in topic)
         {
-            InitializeShareGroupStateResponse.InitializeStateResult result = message.Results.Add();
-            result.TopicId = topic.Key;
-            foreach ((SharePartitionKey key, ShareStateAnswer answer) in topic)
-            {
-                InitializeShareGroupStateResponse.PartitionResult partition = result.Partitions.Add();
-                partition.Partition = key.Partition;
-                partition.ErrorCode = (short)answer.Error;
-                partition.ErrorMessage = answer.Message;
-            }
+            InitializeShareGroupStateResponse.PartitionResult partition = result.Partitions.Add();
+            partition.Partition = index;
+            partition.ErrorCode = (short)answer.Error;
+            partition.ErrorMessage = answer.Message;
         }
     }
 
-    protected override InitializeShareGroupStateRequest Write(string groupId, IEnumerable<IGrouping<Uuid, ShareStateRequest>> topics)
-    {
-        var message = new InitializeShareGroupStateRequest { GroupId = groupId };
-        foreach (IGrouping<Uuid, ShareStateRequest> topic in topics)
-        {
-            InitializeShareGroupStateRequest.InitializeStateData entry = message.Topics.Add();
-            entry.TopicId = topic.Key;
-            foreach (InitializeShareState request in topic.Cast<InitializeShareState>())
-            {
-                InitializeShareGroupStateRequest.PartitionData partition = entry.Partitions.Add();
-                partition.Partition = request.Key.Partition;
-                partition.StateEpoch = request.StateEpoch;
-                partition.StartOffset = request.StartOffset;
-            }
-        }
+    protected override InitializeShareGroupStateRequest RequestOf(string groupId) => new() { GroupId = groupId };
 
-        return message;
+    protected override void AddTopic(InitializeShareGroupStateRequest message, IGrouping<Uuid, ShareStateRequest> topic)
+    {
+        InitializeShareGroupStateRequest.InitializeStateData entry = message.Topics.Add();
+        entry.TopicId = topic.Key;
+        foreach (InitializeShareState request in topic.Cast<InitializeShareState>())
+        {
+            InitializeShareGroupStateRequest.PartitionData partition = entry.Partitions.Add();
+            partition.Partition = request.Key.Partition;
+            partition.StateEpoch = request.StateEpoch;
+            partition.StartOffset = request.StartOffset;
+        }
     }
 
     protected override IEnumerable<(Uuid TopicId, int Partition, ShareStateAnswer Answer)> Read(

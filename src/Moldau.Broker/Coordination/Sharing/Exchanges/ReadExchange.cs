@@ -14,50 +14,43 @@ internal sealed class ReadExchange() : StateExchange<ReadShareGroupStateRequest,
         let key = new SharePartitionKey(message.GroupId, topic.TopicId, partition.Partition)
         select (ShareStateRequest)new ReadShareState(key, partition.LeaderEpoch);
 
-    public override void Answer(ReadShareGroupStateResponse message, IEnumerable<(SharePartitionKey Key, ShareStateAnswer Answer)> answers)
+    protected override void AddTopic(ReadShareGroupStateResponse message, IGrouping<Uuid, (int Partition, ShareStateAnswer Answer)> topic)
     {
-        foreach (var topic in answers.GroupBy(static answer => answer.Key.TopicId))
+        ReadShareGroupStateResponse.ReadStateResult result = message.Results.Add();
+        result.TopicId = topic.Key;
+        foreach ((int index, ShareStateAnswer answer) in topic)
         {
-            ReadShareGroupStateResponse.ReadStateResult result = message.Results.Add();
-            result.TopicId = topic.Key;
-            foreach ((SharePartitionKey key, ShareStateAnswer answer) in topic)
+            ReadShareGroupStateResponse.PartitionResult partition = result.Partitions.Add();
+            partition.Partition = index;
+            partition.ErrorCode = (short)answer.Error;
+            partition.ErrorMessage = answer.Message;
+            if (answer.State is not { } state)
+                continue;
+            partition.StateEpoch = state.StateEpoch;
+            partition.StartOffset = state.StartOffset;
+            foreach (DeliveryBatch batch in state.Batches)
             {
-                ReadShareGroupStateResponse.PartitionResult partition = result.Partitions.Add();
-                partition.Partition = key.Partition;
-                partition.ErrorCode = (short)answer.Error;
-                partition.ErrorMessage = answer.Message;
-                if (answer.State is not { } state)
-                    continue;
-                partition.StateEpoch = state.StateEpoch;
-                partition.StartOffset = state.StartOffset;
-                foreach (DeliveryBatch batch in state.Batches)
-                {
-                    ReadShareGroupStateResponse.StateBatch written = partition.StateBatches.Add();
-                    written.FirstOffset = batch.FirstOffset;
-                    written.LastOffset = batch.LastOffset;
-                    written.DeliveryState = (sbyte)batch.State;
-                    written.DeliveryCount = batch.DeliveryCount;
-                }
+                ReadShareGroupStateResponse.StateBatch written = partition.StateBatches.Add();
+                written.FirstOffset = batch.FirstOffset;
+                written.LastOffset = batch.LastOffset;
+                written.DeliveryState = (sbyte)batch.State;
+                written.DeliveryCount = batch.DeliveryCount;
             }
         }
     }
 
-    protected override ReadShareGroupStateRequest Write(string groupId, IEnumerable<IGrouping<Uuid, ShareStateRequest>> topics)
-    {
-        var message = new ReadShareGroupStateRequest { GroupId = groupId };
-        foreach (IGrouping<Uuid, ShareStateRequest> topic in topics)
-        {
-            ReadShareGroupStateRequest.ReadStateData entry = message.Topics.Add();
-            entry.TopicId = topic.Key;
-            foreach (ReadShareState request in topic.Cast<ReadShareState>())
-            {
-                ReadShareGroupStateRequest.PartitionData partition = entry.Partitions.Add();
-                partition.Partition = request.Key.Partition;
-                partition.LeaderEpoch = request.LeaderEpoch;
-            }
-        }
+    protected override ReadShareGroupStateRequest RequestOf(string groupId) => new() { GroupId = groupId };
 
-        return message;
+    protected override void AddTopic(ReadShareGroupStateRequest message, IGrouping<Uuid, ShareStateRequest> topic)
+    {
+        ReadShareGroupStateRequest.ReadStateData entry = message.Topics.Add();
+        entry.TopicId = topic.Key;
+        foreach (ReadShareState request in topic.Cast<ReadShareState>())
+        {
+            ReadShareGroupStateRequest.PartitionData partition = entry.Partitions.Add();
+            partition.Partition = request.Key.Partition;
+            partition.LeaderEpoch = request.LeaderEpoch;
+        }
     }
 
     protected override IEnumerable<(Uuid TopicId, int Partition, ShareStateAnswer Answer)> Read(ReadShareGroupStateResponse message) =>

@@ -21,7 +21,11 @@ internal abstract class StateExchange<TRequest, TResponse>(ApiKey key, short max
     public abstract IEnumerable<ShareStateRequest> Read(TRequest message);
 
     /// <summary>Writes the answers to requests, in their order, into a response.</summary>
-    public abstract void Answer(TResponse message, IEnumerable<(SharePartitionKey Key, ShareStateAnswer Answer)> answers);
+    public void Answer(TResponse message, IEnumerable<(SharePartitionKey Key, ShareStateAnswer Answer)> answers)
+    {
+        foreach (var topic in answers.GroupBy(static each => each.Key.TopicId, static each => (each.Key.Partition, each.Answer)))
+            AddTopic(message, topic);
+    }
 
     public async Task<Dictionary<SharePartitionKey, ShareStateAnswer>> SendAsync(
         BrokerChannel brokers,
@@ -30,15 +34,22 @@ internal abstract class StateExchange<TRequest, TResponse>(ApiKey key, short max
     )
     {
         string groupId = requests[0].Key.GroupId;
-        TResponse response = await brokers.SendAsync(coordinator, Write(groupId, requests.GroupBy(static request => request.Key.TopicId)));
+        TRequest message = RequestOf(groupId);
+        foreach (IGrouping<Uuid, ShareStateRequest> topic in requests.GroupBy(static request => request.Key.TopicId))
+            AddTopic(message, topic);
+        TResponse response = await brokers.SendAsync(coordinator, message);
         var answers = new Dictionary<SharePartitionKey, ShareStateAnswer>();
         foreach ((Uuid topicId, int partition, ShareStateAnswer answer) in Read(response))
             answers[new SharePartitionKey(groupId, topicId, partition)] = answer;
         return answers;
     }
 
-    /// <summary>Returns the message with requests for share partitions of one group.</summary>
-    protected abstract TRequest Write(string groupId, IEnumerable<IGrouping<Uuid, ShareStateRequest>> topics);
+    /// <summary>Returns a request without topics.</summary>
+    protected abstract TRequest RequestOf(string groupId);
+
+    protected abstract void AddTopic(TRequest message, IGrouping<Uuid, ShareStateRequest> topic);
+
+    protected abstract void AddTopic(TResponse message, IGrouping<Uuid, (int Partition, ShareStateAnswer Answer)> topic);
 
     /// <summary>Returns the answers of a response.</summary>
     protected abstract IEnumerable<(Uuid TopicId, int Partition, ShareStateAnswer Answer)> Read(TResponse message);

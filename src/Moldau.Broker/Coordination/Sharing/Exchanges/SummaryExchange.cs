@@ -15,47 +15,37 @@ internal sealed class SummaryExchange()
         let key = new SharePartitionKey(message.GroupId, topic.TopicId, partition.Partition)
         select (ShareStateRequest)new SummarizeShareState(key);
 
-    public override void Answer(
+    protected override void AddTopic(
         ReadShareGroupStateSummaryResponse message,
-        IEnumerable<(SharePartitionKey Key, ShareStateAnswer Answer)> answers
+        IGrouping<Uuid, (int Partition, ShareStateAnswer Answer)> topic
     )
     {
-        foreach (var topic in answers.GroupBy(static answer => answer.Key.TopicId))
+        ReadShareGroupStateSummaryResponse.ReadStateSummaryResult result = message.Results.Add();
+        result.TopicId = topic.Key;
+        foreach ((int index, ShareStateAnswer answer) in topic)
         {
-            ReadShareGroupStateSummaryResponse.ReadStateSummaryResult result = message.Results.Add();
-            result.TopicId = topic.Key;
-            foreach ((SharePartitionKey key, ShareStateAnswer answer) in topic)
-            {
-                ReadShareGroupStateSummaryResponse.PartitionResult partition = result.Partitions.Add();
-                partition.Partition = key.Partition;
-                partition.ErrorCode = (short)answer.Error;
-                partition.ErrorMessage = answer.Message;
-                if (answer.State is not { } state)
-                    continue;
-                partition.StateEpoch = state.StateEpoch;
-                partition.LeaderEpoch = state.LeaderEpoch;
-                partition.StartOffset = state.StartOffset;
-                partition.DeliveryCompleteCount = state.CompleteCount;
-                partition.UnknownTags = state.OwnFields();
-            }
+            ReadShareGroupStateSummaryResponse.PartitionResult partition = result.Partitions.Add();
+            partition.Partition = index;
+            partition.ErrorCode = (short)answer.Error;
+            partition.ErrorMessage = answer.Message;
+            if (answer.State is not { } state)
+                continue;
+            partition.StateEpoch = state.StateEpoch;
+            partition.LeaderEpoch = state.LeaderEpoch;
+            partition.StartOffset = state.StartOffset;
+            partition.DeliveryCompleteCount = state.CompleteCount;
+            partition.UnknownTags = state.OwnFields();
         }
     }
 
-    protected override ReadShareGroupStateSummaryRequest Write(string groupId, IEnumerable<IGrouping<Uuid, ShareStateRequest>> topics)
-    {
-        var message = new ReadShareGroupStateSummaryRequest { GroupId = groupId };
-        foreach (IGrouping<Uuid, ShareStateRequest> topic in topics)
-        {
-            ReadShareGroupStateSummaryRequest.ReadStateSummaryData entry = message.Topics.Add();
-            entry.TopicId = topic.Key;
-            foreach (ShareStateRequest request in topic)
-            {
-                ReadShareGroupStateSummaryRequest.PartitionData partition = entry.Partitions.Add();
-                partition.Partition = request.Key.Partition;
-            }
-        }
+    protected override ReadShareGroupStateSummaryRequest RequestOf(string groupId) => new() { GroupId = groupId };
 
-        return message;
+    protected override void AddTopic(ReadShareGroupStateSummaryRequest message, IGrouping<Uuid, ShareStateRequest> topic)
+    {
+        ReadShareGroupStateSummaryRequest.ReadStateSummaryData entry = message.Topics.Add();
+        entry.TopicId = topic.Key;
+        foreach (ShareStateRequest request in topic)
+            entry.Partitions.Add().Partition = request.Key.Partition;
     }
 
     protected override IEnumerable<(Uuid TopicId, int Partition, ShareStateAnswer Answer)> Read(

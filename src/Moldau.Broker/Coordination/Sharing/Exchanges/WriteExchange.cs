@@ -23,49 +23,42 @@ internal sealed class WriteExchange()
                 partition.StateBatches.Select(Read).ToList()
             );
 
-    public override void Answer(WriteShareGroupStateResponse message, IEnumerable<(SharePartitionKey Key, ShareStateAnswer Answer)> answers)
+    protected override void AddTopic(WriteShareGroupStateResponse message, IGrouping<Uuid, (int Partition, ShareStateAnswer Answer)> topic)
     {
-        foreach (var topic in answers.GroupBy(static answer => answer.Key.TopicId))
+        WriteShareGroupStateResponse.WriteStateResult result = message.Results.Add();
+        result.TopicId = topic.Key;
+        foreach ((int index, ShareStateAnswer answer) in topic)
         {
-            WriteShareGroupStateResponse.WriteStateResult result = message.Results.Add();
-            result.TopicId = topic.Key;
-            foreach ((SharePartitionKey key, ShareStateAnswer answer) in topic)
-            {
-                WriteShareGroupStateResponse.PartitionResult partition = result.Partitions.Add();
-                partition.Partition = key.Partition;
-                partition.ErrorCode = (short)answer.Error;
-                partition.ErrorMessage = answer.Message;
-            }
+            WriteShareGroupStateResponse.PartitionResult partition = result.Partitions.Add();
+            partition.Partition = index;
+            partition.ErrorCode = (short)answer.Error;
+            partition.ErrorMessage = answer.Message;
         }
     }
 
-    protected override WriteShareGroupStateRequest Write(string groupId, IEnumerable<IGrouping<Uuid, ShareStateRequest>> topics)
+    protected override WriteShareGroupStateRequest RequestOf(string groupId) => new() { GroupId = groupId };
+
+    protected override void AddTopic(WriteShareGroupStateRequest message, IGrouping<Uuid, ShareStateRequest> topic)
     {
-        var message = new WriteShareGroupStateRequest { GroupId = groupId };
-        foreach (IGrouping<Uuid, ShareStateRequest> topic in topics)
+        WriteShareGroupStateRequest.WriteStateData entry = message.Topics.Add();
+        entry.TopicId = topic.Key;
+        foreach (WriteShareState request in topic.Cast<WriteShareState>())
         {
-            WriteShareGroupStateRequest.WriteStateData entry = message.Topics.Add();
-            entry.TopicId = topic.Key;
-            foreach (WriteShareState request in topic.Cast<WriteShareState>())
+            WriteShareGroupStateRequest.PartitionData partition = entry.Partitions.Add();
+            partition.Partition = request.Key.Partition;
+            partition.StateEpoch = request.StateEpoch;
+            partition.LeaderEpoch = request.LeaderEpoch;
+            partition.StartOffset = request.StartOffset;
+            partition.DeliveryCompleteCount = request.CompleteCount;
+            foreach (DeliveryBatch batch in request.Batches)
             {
-                WriteShareGroupStateRequest.PartitionData partition = entry.Partitions.Add();
-                partition.Partition = request.Key.Partition;
-                partition.StateEpoch = request.StateEpoch;
-                partition.LeaderEpoch = request.LeaderEpoch;
-                partition.StartOffset = request.StartOffset;
-                partition.DeliveryCompleteCount = request.CompleteCount;
-                foreach (DeliveryBatch batch in request.Batches)
-                {
-                    WriteShareGroupStateRequest.StateBatch written = partition.StateBatches.Add();
-                    written.FirstOffset = batch.FirstOffset;
-                    written.LastOffset = batch.LastOffset;
-                    written.DeliveryState = (sbyte)batch.State;
-                    written.DeliveryCount = batch.DeliveryCount;
-                }
+                WriteShareGroupStateRequest.StateBatch written = partition.StateBatches.Add();
+                written.FirstOffset = batch.FirstOffset;
+                written.LastOffset = batch.LastOffset;
+                written.DeliveryState = (sbyte)batch.State;
+                written.DeliveryCount = batch.DeliveryCount;
             }
         }
-
-        return message;
     }
 
     protected override IEnumerable<(Uuid TopicId, int Partition, ShareStateAnswer Answer)> Read(WriteShareGroupStateResponse message) =>
