@@ -2,7 +2,7 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// Limits how often a warning is logged that every connection could cause: the first time, then once in an interval, with the number of
-/// occurrences. Not thread-safe.
+/// occurrences. Thread-safe.
 /// </summary>
 /// <param name="time">The clock.</param>
 /// <param name="interval">The shortest interval in the long run.</param>
@@ -10,6 +10,7 @@ namespace Moldau.Protocol.Transport;
 /// different reasons, each of which somebody may look for.</param>
 internal sealed class WarningLimiter(TimeProvider time, TimeSpan interval, int burst = 1)
 {
+    private readonly Lock gate = new();
     private int used;
     private long lastRefill;
     private int count;
@@ -18,13 +19,16 @@ internal sealed class WarningLimiter(TimeProvider time, TimeSpan interval, int b
     /// <param name="times">Occurrences since the last one that was logged.</param>
     public bool ShouldLog(out int times)
     {
-        times = ++count;
-        Refill();
-        if (used == burst)
-            return false;
-        used++;
-        count = 0;
-        return true;
+        lock (gate)
+        {
+            times = ++count;
+            Refill();
+            if (used == burst)
+                return false;
+            used++;
+            count = 0;
+            return true;
+        }
     }
 
     private void Refill()

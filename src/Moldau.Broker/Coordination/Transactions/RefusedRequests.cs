@@ -22,11 +22,7 @@ internal sealed class RefusedRequests(TimeProvider time, ILogger logger)
     public void Report(BrokerId broker, string reason)
     {
         WarningLimiter warning = warnings.GetOrAdd(broker, _ => new WarningLimiter(time, Interval));
-        bool isLogged;
-        int times;
-        lock (warning)
-            isLogged = warning.ShouldLog(out times);
-        if (isLogged)
+        if (warning.ShouldLog(out int times))
             logger.TransactionRequestFailed(broker, reason, times);
     }
 }

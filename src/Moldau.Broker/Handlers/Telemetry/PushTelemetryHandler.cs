@@ -33,7 +33,6 @@ internal sealed class PushTelemetryHandler(
         ClientLabels.SoftwareVersion,
     ];
 
-    private readonly Lock gate = new();
     private readonly WarningLimiter fullTable = new(scheduler.Time, Limits.RepeatedWarning);
 
     protected internal override async ValueTask HandleAsync(Context context)
@@ -87,8 +86,9 @@ internal sealed class PushTelemetryHandler(
                 instance.Labels[ClientLabels.SoftwareVersion],
                 points.Count
             );
-            if (!table.TryStore(instance.Id, labels, points, TelemetryInstanceCache.MemoryMs(instance.IntervalMs)))
-                WarnOfFullTable();
+            bool isStored = table.TryStore(instance.Id, labels, points, TelemetryInstanceCache.MemoryMs(instance.IntervalMs));
+            if (!isStored && fullTable.ShouldLog(out int times))
+                logger.TelemetryDropped(times, (int)table.BytesMax);
             return ErrorCode.None;
         }
         catch (RecordFormatException e) when (e.Error == RecordFormatError.TooLarge)
@@ -99,15 +99,5 @@ internal sealed class PushTelemetryHandler(
         {
             return ErrorCode.InvalidRecord;
         }
-    }
-
-    private void WarnOfFullTable()
-    {
-        bool isDue;
-        int times;
-        lock (gate)
-            isDue = fullTable.ShouldLog(out times);
-        if (isDue)
-            logger.TelemetryDropped(times, (int)table.BytesMax);
     }
 }

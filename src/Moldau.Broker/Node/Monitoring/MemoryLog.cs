@@ -25,22 +25,16 @@ internal sealed class MemoryLog(MemoryBudget memory, TimeProvider time, ILogger 
         memory.State.Exceeded += () => logger.StateExceedsShare(memory.State.DescribeNeed(isExhausted: false));
     }
 
-    private static bool ShouldLog(WarningLimiter limiter, out int times)
-    {
-        lock (limiter)
-            return limiter.ShouldLog(out times);
-    }
-
     private void Exhausted(MemoryShare share)
     {
-        if (ShouldLog(shortages[share], out int times))
+        if (shortages[share].ShouldLog(out int times))
             logger.MemoryShort(share.Name, share.Used, share.Limit, share.Waiting, times);
     }
 
     private void Refused(StateAccount account)
     {
         StateMemory state = memory.State;
-        if (ShouldLog(refusals[account], out int times))
+        if (refusals[account].ShouldLog(out int times))
             logger.StateRefused(
                 account.Name,
                 times,
@@ -53,7 +47,7 @@ internal sealed class MemoryLog(MemoryBudget memory, TimeProvider time, ILogger 
 
     private void OutOfMemory(string work)
     {
-        if (ShouldLog(failures, out int times))
+        if (failures.ShouldLog(out int times))
             logger.OutOfMemory(work, times, memory.Bytes);
     }
 }

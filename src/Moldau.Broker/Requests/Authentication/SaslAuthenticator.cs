@@ -100,11 +100,7 @@ internal sealed class SaslAuthenticator(SaslListenerOptions options, ScramAccoun
     public void ReportRefusal(IConnection connection, string reason)
     {
         Interlocked.Increment(ref refused);
-        int times;
-        bool isLogged;
-        lock (gate)
-            isLogged = refusals.ShouldLog(out times);
-        if (isLogged)
+        if (refusals.ShouldLog(out int times))
             logger.LoginRefused(current.Listener, connection.Remote, times, reason);
     }
 

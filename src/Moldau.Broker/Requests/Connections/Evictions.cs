@@ -20,11 +20,7 @@ internal sealed class Evictions(ILogger logger, TimeProvider time)
         if (connection.IsClosed)
             return;
         Interlocked.Increment(ref count);
-        bool isDue;
-        int times;
-        lock (warnings)
-            isDue = warnings.ShouldLog(out times);
-        if (isDue)
+        if (warnings.ShouldLog(out int times))
             logger.ClosedForMemory(connection.Usage?.Account.Identity.ClientId ?? "", connection.Remote, reason, times);
         connection.Close();
     }

@@ -21,7 +21,6 @@ internal sealed class CacheFolder
     private readonly ILogger logger;
     private readonly ConcurrentQueue<BlockFile> discarded = new();
     private readonly WarningLimiter warnings;
-    private readonly Lock gate = new();
     private readonly string run;
     private long created;
 
@@ -105,11 +104,8 @@ internal sealed class CacheFolder
     /// <summary>Logs a failure of the disk.</summary>
     public void Report(IOException failure)
     {
-        lock (gate)
-        {
-            if (warnings.ShouldLog(out int times))
-                logger.ColdCacheFailed(Path, failure.Message, times);
-        }
+        if (warnings.ShouldLog(out int times))
+            logger.ColdCacheFailed(Path, failure.Message, times);
     }
 
     private string NextPathIn(string folder) => System.IO.Path.Combine(folder, $"{run}-{Interlocked.Increment(ref created)}{Suffix}");

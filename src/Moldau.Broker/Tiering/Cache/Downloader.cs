@@ -10,7 +10,6 @@ namespace Moldau.Broker.Tiering.Cache;
 /// </summary>
 internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, ILogger logger)
 {
-    private readonly Lock gate = new();
     private readonly CancellationTokenSource stop = new();
     private readonly Slots turns = new(options.MaxDownloads);
     private readonly DownloadBackoff backoff = new(scheduler);
@@ -144,12 +143,8 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
             TierException failure = thrown as TierException ?? new($"No memory for a download of segment {part.Segment}", thrown);
             backoff.Failed(part, begunMs, failure);
             Interlocked.Increment(ref failures);
-            lock (gate)
-            {
-                if (warnings.ShouldLog(out int times))
-                    logger.ColdDownloadFailed(failure.Message, times);
-            }
-
+            if (warnings.ShouldLog(out int times))
+                logger.ColdDownloadFailed(failure.Message, times);
             throw failure;
         }
     }

@@ -38,10 +38,7 @@ internal sealed class RemoteLogRetries(TimeSpan firstPause, IScheduler scheduler
 
     private void Warn(string reason)
     {
-        lock (warnings)
-        {
-            if (warnings.ShouldLog(out int times))
-                logger.RemoteMetadataWaits(reason, times);
-        }
+        if (warnings.ShouldLog(out int times))
+            logger.RemoteMetadataWaits(reason, times);
     }
 }
