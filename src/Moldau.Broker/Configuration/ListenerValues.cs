@@ -25,6 +25,10 @@ internal sealed class ListenerValues(ConfigValues values, string listener)
             ? key.Parse(text)
             : values.Get(key);
 
+    /// <summary>Returns a value in milliseconds, within the range that timers support.</summary>
+    public TimeSpan Duration(ConfigKey<long> key, string mechanism, long minMs = 0) =>
+        TimeSpan.FromMilliseconds(Math.Clamp(Get(key, mechanism), minMs, int.MaxValue));
+
     /// <summary>Returns the text of a key by its name: that for this listener, else that of the node; null if neither is set.</summary>
     public string? Text(string name) => OwnText(prefix + name, name) ?? values.Given.GetValueOrDefault(name);
 

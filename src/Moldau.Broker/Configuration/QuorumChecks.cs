@@ -26,25 +26,14 @@ internal static class QuorumChecks
 
         if (voters.Count == 0)
             return;
-        if (ids.Count < voters.Count)
-            throw new ConfigException(Voters, string.Join(',', voters), "duplicate voter");
-        if (roles.IsController && !ids.Contains(nodeId))
-        {
-            throw new ConfigException(
-                Voters,
-                string.Join(',', voters),
-                $"the node is a controller, so its node.id, {nodeId}, must be among the voters"
-            );
-        }
-
-        if (roles.IsBrokerAlone && ids.Contains(nodeId))
-        {
-            throw new ConfigException(
-                Voters,
-                string.Join(',', voters),
-                $"the node is only a broker, so its node.id, {nodeId}, must not be among the voters"
-            );
-        }
+        string? objection =
+            ids.Count < voters.Count ? "duplicate voter"
+            : roles.IsController && !ids.Contains(nodeId) ? $"the node is a controller, so its node.id, {nodeId}, must be among the voters"
+            : roles.IsBrokerAlone && ids.Contains(nodeId)
+                ? $"the node is only a broker, so its node.id, {nodeId}, must not be among the voters"
+            : null;
+        if (objection is not null)
+            throw new ConfigException(Voters, string.Join(',', voters), objection);
 
         if (roles.IsController && ids.Count > 1 && values.Get(ListenerKeys.ControllerListenerNames) is not { Count: > 0 })
         {

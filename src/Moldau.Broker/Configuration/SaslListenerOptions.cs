@@ -90,11 +90,7 @@ internal sealed record SaslListenerOptions
                 own.NameOf(name, SaslKeys.SaslJaasConfig),
                 "PLAIN needs a login module with the users, such as org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"…\";"
             );
-        return new SaslMechanismOptions(
-            name,
-            logins,
-            TimeSpan.FromMilliseconds(Math.Clamp(own.Get(ListenerKeys.ConnectionsMaxReauthMs, name), 0, int.MaxValue))
-        )
+        return new SaslMechanismOptions(name, logins, own.Duration(ListenerKeys.ConnectionsMaxReauthMs, name))
         {
             Tokens = name == SaslMechanisms.OAuthBearer ? SaslTokenOptions.From(own, name) : null,
             AcceptsUnsecuredTokens = name == SaslMechanisms.OAuthBearer && SaslServerHandlers.AsksForUnsecuredTokens(own, logins),

@@ -73,15 +73,9 @@ internal sealed record SaslTokenOptions
             Audiences = audiences,
             SubjectClaim = own.Get(OAuthKeys.SaslOauthbearerSubClaimName, mechanism) ?? "sub",
             ClockSkew = TimeSpan.FromSeconds(own.Get(OAuthKeys.SaslOauthbearerClockSkewSeconds, mechanism)),
-            KeysMaxAge = TimeSpan.FromMilliseconds(
-                Math.Clamp(own.Get(OAuthKeys.SaslOauthbearerJwksEndpointRefreshMs, mechanism), 1, int.MaxValue)
-            ),
-            KeysRetryPause = TimeSpan.FromMilliseconds(
-                Math.Clamp(own.Get(OAuthKeys.SaslOauthbearerJwksEndpointRetryBackoffMs, mechanism), 0, int.MaxValue)
-            ),
-            KeysRetryPauseMax = TimeSpan.FromMilliseconds(
-                Math.Clamp(own.Get(OAuthKeys.SaslOauthbearerJwksEndpointRetryBackoffMaxMs, mechanism), 0, int.MaxValue)
-            ),
+            KeysMaxAge = own.Duration(OAuthKeys.SaslOauthbearerJwksEndpointRefreshMs, mechanism, minMs: 1),
+            KeysRetryPause = own.Duration(OAuthKeys.SaslOauthbearerJwksEndpointRetryBackoffMs, mechanism),
+            KeysRetryPauseMax = own.Duration(OAuthKeys.SaslOauthbearerJwksEndpointRetryBackoffMaxMs, mechanism),
             ScopeClaim = own.Get(OAuthKeys.SaslOauthbearerScopeClaimName, mechanism) ?? "scope",
             Login = JaasLogins.OfListener(own, mechanism).FirstOrDefault(static login => login.IsOAuth),
         };

@@ -1,28 +1,25 @@
 namespace Moldau.Broker.Configuration.Providers;
 
 /// <summary>
-/// Represents <c>allowed.paths</c>: the files and directories that a configuration provider may read. An empty list allows all.
+/// Represents <c>allowed.paths</c>: the files and directories that a configuration provider may read. An empty list allows all. The
+/// constructor throws <see cref="UnresolvedException"/> if a path is relative or does not exist.
 /// </summary>
-internal sealed class AllowedPaths
+internal sealed class AllowedPaths(IConfigSources sources, string? text)
 {
-    private readonly string[] roots;
-
-    /// <summary>Parses a comma-separated list.</summary>
-    /// <exception cref="UnresolvedException">A path is relative or does not exist.</exception>
-    public AllowedPaths(IConfigSources sources, string? text) =>
-        roots = [
-            .. (text ?? "")
-                .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-                .Select(path =>
-                    !Path.IsPathFullyQualified(path)
-                        ? throw new UnresolvedException($"{path} is not an absolute path")
-                        : sources.RealPath(path) ?? throw new UnresolvedException($"{path} does not exist")
-                ),
-        ];
+    private readonly string[] roots =
+    [
+        .. (text ?? "")
+            .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Select(path =>
+                !Path.IsPathFullyQualified(path)
+                    ? throw new UnresolvedException($"{path} is not an absolute path")
+                    : sources.RealPath(path) ?? throw new UnresolvedException($"{path} does not exist")
+            ),
+    ];
 
     /// <summary>Reads a file.</summary>
     /// <exception cref="UnresolvedException">The file does not exist, is not allowed or cannot be read.</exception>
-    public byte[] Read(IConfigSources sources, string path)
+    public byte[] Read(string path)
     {
         // Links are resolved before the comparison, so that a link inside an allowed directory cannot point outside.
         string? real = roots.Length == 0 ? path : sources.RealPath(path);

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Moldau.Metadata.Configuration;
+using Moldau.Storage;
 
 namespace Moldau.Broker.Configuration.Providers;
 
@@ -14,10 +15,14 @@ internal static partial class ConfigProviders
         Package = "org.apache.kafka.common.config.provider.";
     private static readonly string[] Known = ["EnvVarConfigProvider", "FileConfigProvider", "DirectoryConfigProvider"];
 
+    /// <summary>Returns the value for <c>${provider:path:key}</c>.</summary>
+    /// <exception cref="UnresolvedException">There is no such value. The message says why.</exception>
+    private delegate string Provider(string path, string key);
+
     /// <summary>Replaces the placeholders in all values.</summary>
     public static void Resolve(Dictionary<string, string> given, IConfigSources sources, Complaints complaints)
     {
-        Dictionary<string, IConfigProvider?> providers = Create(given, sources, complaints);
+        Dictionary<string, Provider?> providers = Create(given, sources, complaints);
         foreach ((string name, string text) in given.OrderBy(static pair => pair.Key, StringComparer.Ordinal).ToArray())
         {
             if (name.StartsWith(Prefix, StringComparison.Ordinal) || !text.Contains("${", StringComparison.Ordinal))
@@ -26,11 +31,11 @@ internal static partial class ConfigProviders
         }
     }
 
-    private static string Resolve(string name, Match match, Dictionary<string, IConfigProvider?> providers, Complaints complaints)
+    private static string Resolve(string name, Match match, Dictionary<string, Provider?> providers, Complaints complaints)
     {
         string provider = match.Groups["provider"].Value;
         string reason;
-        if (!providers.TryGetValue(provider, out IConfigProvider? found))
+        if (!providers.TryGetValue(provider, out Provider? found))
         {
             reason = $"{NodeKeys.ConfigProviders.Name} has no provider '{provider}'";
         }
@@ -42,7 +47,7 @@ internal static partial class ConfigProviders
         {
             try
             {
-                return found.Get(match.Groups["path"].Value, match.Groups["key"].Value);
+                return found(match.Groups["path"].Value, match.Groups["key"].Value);
             }
             catch (UnresolvedException e)
             {
@@ -54,13 +59,9 @@ internal static partial class ConfigProviders
         return match.Value;
     }
 
-    private static Dictionary<string, IConfigProvider?> Create(
-        Dictionary<string, string> given,
-        IConfigSources sources,
-        Complaints complaints
-    )
+    private static Dictionary<string, Provider?> Create(Dictionary<string, string> given, IConfigSources sources, Complaints complaints)
     {
-        var providers = new Dictionary<string, IConfigProvider?>(StringComparer.Ordinal);
+        var providers = new Dictionary<string, Provider?>(StringComparer.Ordinal);
         IReadOnlyList<string> names =
             given.TryGetValue(NodeKeys.ConfigProviders.Name, out string? text) && NodeKeys.ConfigProviders.Takes(text)
                 ? NodeKeys.ConfigProviders.Parse(text) ?? []
@@ -69,24 +70,16 @@ internal static partial class ConfigProviders
         {
             string key = $"{Prefix}{name}.class",
                 type = given.GetValueOrDefault(key, "").Trim();
-            string Parameter(string parameter) => $"{Prefix}{name}.param.{parameter}";
+            string pathsKey = $"{Prefix}{name}.param.allowed.paths",
+                patternKey = $"{Prefix}{name}.param.allowlist.pattern";
             providers[name] = null;
             try
             {
                 providers[name] = (type.StartsWith(Package, StringComparison.Ordinal) ? type[Package.Length..] : "") switch
                 {
-                    "EnvVarConfigProvider" => new VariableProvider(
-                        sources,
-                        Pattern(given.GetValueOrDefault(Parameter("allowlist.pattern")))
-                    ),
-                    "FileConfigProvider" => new FileProvider(
-                        sources,
-                        new AllowedPaths(sources, given.GetValueOrDefault(Parameter("allowed.paths")))
-                    ),
-                    "DirectoryConfigProvider" => new DirectoryProvider(
-                        sources,
-                        new AllowedPaths(sources, given.GetValueOrDefault(Parameter("allowed.paths")))
-                    ),
+                    "EnvVarConfigProvider" => Variables(sources, Pattern(given.GetValueOrDefault(patternKey))),
+                    "FileConfigProvider" => Properties(new AllowedPaths(sources, given.GetValueOrDefault(pathsKey))),
+                    "DirectoryConfigProvider" => Files(new AllowedPaths(sources, given.GetValueOrDefault(pathsKey))),
                     _ => throw new ConfigException(
                         key,
                         type,
@@ -100,20 +93,52 @@ internal static partial class ConfigProviders
             }
             catch (UnresolvedException e)
             {
-                complaints.Add(
-                    new ConfigException(Parameter("allowed.paths"), given.GetValueOrDefault(Parameter("allowed.paths")), e.Message)
-                );
+                complaints.Add(new ConfigException(pathsKey, given.GetValueOrDefault(pathsKey), e.Message));
             }
             catch (ArgumentException e)
             {
-                complaints.Add(
-                    new ConfigException(Parameter("allowlist.pattern"), given.GetValueOrDefault(Parameter("allowlist.pattern")), e.Message)
-                );
+                complaints.Add(new ConfigException(patternKey, given.GetValueOrDefault(patternKey), e.Message));
             }
         }
 
         return providers;
     }
+
+    // ${env:NAME}. The pattern must match the entire name.
+    private static Provider Variables(IConfigSources sources, Regex? allowed) =>
+        (path, key) =>
+            path.Length > 0 ? throw new UnresolvedException($"an environment variable has no path, but '{path}' is given")
+            : allowed?.IsMatch(key) == false
+                ? throw new UnresolvedException($"allowlist.pattern does not allow the environment variable {key}")
+            : sources.Variable(key) ?? throw new UnresolvedException($"the environment variable {key} is not set");
+
+    // ${file:/path/to/secrets.properties:key}
+    private static Provider Properties(AllowedPaths allowed) =>
+        (path, key) =>
+        {
+            byte[] file = allowed.Read(path);
+            try
+            {
+                foreach ((string name, string value) in PropertiesText.Parse(PropertiesText.Decode(file)))
+                {
+                    if (name == key)
+                        return value;
+                }
+            }
+            catch (FormatException e)
+            {
+                throw new UnresolvedException($"{path} is not a valid properties file: {e.Message}");
+            }
+
+            throw new UnresolvedException($"{path} has no key {key}");
+        };
+
+    // ${dir:/run/secrets:password}. Container platforms mount secrets this way.
+    private static Provider Files(AllowedPaths allowed) =>
+        (path, key) =>
+            path.Length == 0 || key.Length == 0 || Path.GetFileName(key) != key
+                ? throw new UnresolvedException("a directory and the name of a file in it are required")
+                : PropertiesText.Decode(allowed.Read(Path.Join(path, key)));
 
     private static Regex? Pattern(string? text) =>
         text is null ? null : new Regex($"^(?:{text.Trim()})\\z", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
@@ -121,3 +146,6 @@ internal static partial class ConfigProviders
     [GeneratedRegex(@"\$\{(?<provider>[^}]*?):(?:(?<path>[^}]*?):)?(?<key>[^}]*?)\}", RegexOptions.CultureInvariant)]
     private static partial Regex Placeholder();
 }
+
+/// <summary>The exception that is thrown when a placeholder cannot be resolved.</summary>
+internal sealed class UnresolvedException(string reason) : Exception(reason);

@@ -17,22 +17,11 @@ internal sealed class CertificateAuthenticator(ListenerTls listener) : IAuthenti
     public IAuthentication Begin(IConnection connection)
     {
         if (connection is not TlsConnection { PeerCertificate: { } certificate } || !listener.Options.RequestsCertificates)
-            return new Authenticated(Principal.Anonymous);
+            return PlaintextAuthenticator.Instance;
         string name = DistinguishedName.ToText(certificate.SubjectName);
         return listener.Options.PrincipalMapping.NameOf(name) is { } principal
-            ? new Authenticated(new Principal(Principal.User, principal))
+            ? new PlaintextAuthenticator(new Principal(Principal.User, principal))
             : throw new UnknownPrincipalException($"no rule of ssl.principal.mapping.rules matches the certificate {name}");
-    }
-
-    private sealed class Authenticated(Principal principal) : IAuthentication
-    {
-        public Principal Principal => principal;
-
-        public ValueTask<bool> SelectAsync(SaslHandshakeRequest request, short version, SaslHandshakeResponse response) =>
-            NoSasl.Refuse(response);
-
-        public ValueTask<bool> AuthenticateAsync(SaslAuthenticateRequest request, SaslAuthenticateResponse response) =>
-            NoSasl.Refuse(response);
     }
 }
 
