@@ -15,30 +15,19 @@ namespace Moldau.Broker.Configuration;
 /// (KIP-226). The metadata publisher updates it before requests see the new image. Users of a value read <see cref="Current"/> each time or
 /// register with <see cref="WhenChanged"/>. Reads take no lock.
 /// </summary>
-internal sealed class DynamicConfig : IMetadataObserver
+internal sealed class DynamicConfig(NodeOptions atStart, ILogger logger) : IMetadataObserver
 {
-    private readonly NodeOptions atStart;
-    private readonly ILogger logger;
-    private readonly IReadOnlyDictionary<string, string> file;
+    private readonly IReadOnlyDictionary<string, string> file = atStart.FileValues();
     private readonly List<Action<NodeOptions>> listeners = [];
     private readonly List<Func<ConfigValues, Task<string?>>> checks = [];
-    private volatile NodeOptions current;
+    private volatile NodeOptions current = atStart;
     private volatile CachedLayers? cached;
     private ConfigLayers? inForce;
     private IReadOnlyList<string> withheld = [];
     private bool areLoginsFixed;
 
-    /// <summary>Initializes the configuration with that of the file, which applies until metadata is published.</summary>
-    public DynamicConfig(NodeOptions atStart, ILogger logger)
-    {
-        this.atStart = atStart;
-        this.logger = logger;
-        file = atStart.FileValues();
-        current = atStart;
-    }
-
     /// <summary>Gets the configuration of the file, which was checked when the node started.</summary>
-    public NodeOptions AtStart => atStart;
+    public NodeOptions AtStart { get; } = atStart;
 
     /// <summary>Gets the current configuration.</summary>
     public NodeOptions Current => current;
@@ -106,7 +95,7 @@ internal sealed class DynamicConfig : IMetadataObserver
     public ConfigLayers LayersOf(ConfigurationsImage image)
     {
         ImmutableSortedDictionary<string, string> cluster = image.Of(ConfigResource.ClusterDefault),
-            broker = image.Of(ConfigResource.Broker(atStart.NodeId));
+            broker = image.Of(ConfigResource.Broker(AtStart.NodeId));
         CachedLayers? last = cached;
         if (last is not null && ReferenceEquals(last.Cluster, cluster) && ReferenceEquals(last.Broker, broker))
             return last.Layers;
@@ -117,7 +106,7 @@ internal sealed class DynamicConfig : IMetadataObserver
 
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
-        ConfigResource self = ConfigResource.Broker(atStart.NodeId);
+        ConfigResource self = ConfigResource.Broker(AtStart.NodeId);
         if (!delta.ChangedConfigs().Any(resource => resource == ConfigResource.ClusterDefault || resource == self))
             return;
         IReadOnlyList<string> ignoredBefore = LayersOf(delta.Image.Configs).Ignored;
@@ -125,7 +114,7 @@ internal sealed class DynamicConfig : IMetadataObserver
         foreach (string reason in layers.Ignored.Except(ignoredBefore))
             logger.ConfigIgnored(reason);
         inForce = areLoginsFixed ? KeepLogins(layers) : layers;
-        NodeOptions next = atStart with { Values = inForce.Node() };
+        NodeOptions next = AtStart with { Values = inForce.Node() };
         // The program may have stored it, with the same data or as another node.
         if (next.IsEmbedded && ProgramKeys.Objection(current.Values) is null && ProgramKeys.Objection(next.Values) is { } objection)
             logger.ConfigIgnored(objection.Message);

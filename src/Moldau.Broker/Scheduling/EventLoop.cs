@@ -16,7 +16,11 @@ namespace Moldau.Broker.Scheduling;
 /// The loop runs on the scheduler. A request that wakes it continues it on its own thread (<see cref="ActionQueue"/>), for at most
 /// <see cref="EventsPerTurn"/> events.
 /// </remarks>
-internal sealed class EventLoop
+/// <param name="name">The name of the loop in logs and simulations.</param>
+/// <param name="scheduler">The scheduler that runs the loop.</param>
+/// <param name="deadlines">Wakes the loop for its timers.</param>
+/// <param name="timers">The timers, if the loop has any.</param>
+internal sealed class EventLoop(string name, IScheduler scheduler, Purgatory deadlines, LoopTimers? timers = null)
 {
     /// <summary>
     /// Maximum number of requests that wait for one event loop. Further ones are refused. Bounds the memory of a loop that cannot keep up.
@@ -29,28 +33,11 @@ internal sealed class EventLoop
     /// </summary>
     private const int EventsPerTurn = 32;
 
-    private readonly string name;
-    private readonly IScheduler scheduler;
-    private readonly Purgatory deadlines;
-    private readonly LoopTimers? timers;
     private readonly Lock gate = new();
     private readonly Queue<(LoopEvent Event, long PostedMs)> events = new();
     private Waiter? idle;
     private Task? loop;
     private bool isStopping;
-
-    /// <summary>Initializes a loop that has yet to be started.</summary>
-    /// <param name="name">The name of the loop in logs and simulations.</param>
-    /// <param name="scheduler">The scheduler that runs the loop.</param>
-    /// <param name="deadlines">Wakes the loop for its timers.</param>
-    /// <param name="timers">The timers, if the loop has any.</param>
-    public EventLoop(string name, IScheduler scheduler, Purgatory deadlines, LoopTimers? timers = null)
-    {
-        this.name = name;
-        this.scheduler = scheduler;
-        this.deadlines = deadlines;
-        this.timers = timers;
-    }
 
     /// <summary>Gets the monotonic time in milliseconds.</summary>
     public long NowMs => scheduler.Time.MonotonicMs;

@@ -75,9 +75,6 @@ internal sealed class ColdReads : IAsyncDisposable
     /// <summary>Gets the size of the records and indexes that were downloaded, before compression.</summary>
     public long DownloadedBytes => downloader.Bytes;
 
-    /// <summary>Gets the number of downloads that have failed.</summary>
-    public long FailedDownloads => downloader.Failures;
-
     /// <inheritdoc cref="BlockCache.ReadsAllowed"/>
     public int ReadsAllowed(int most) => blocks.ReadsAllowed(most);
 

@@ -19,7 +19,6 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
     private int isStopping;
     private int pendingReads;
     private long bytes;
-    private long failures;
 
     /// <summary>Gets the token that is cancelled at the stop.</summary>
     public CancellationToken Stopping => stop.Token;
@@ -32,9 +31,6 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
 
     /// <summary>Gets the size of the records and indexes that were downloaded, before compression.</summary>
     public long Bytes => Interlocked.Read(ref bytes);
-
-    /// <summary>Gets the number of downloads that have failed.</summary>
-    public long Failures => Interlocked.Read(ref failures);
 
     /// <summary>Gets or sets whether the next download waits for room in the cache.</summary>
     public bool IsCacheFull { get; set; }
@@ -142,7 +138,6 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
         {
             TierException failure = thrown as TierException ?? new($"No memory for a download of segment {part.Segment}", thrown);
             backoff.Failed(part, begunMs, failure);
-            Interlocked.Increment(ref failures);
             if (warnings.ShouldLog(out int times))
                 logger.ColdDownloadFailed(failure.Message, times);
             throw failure;

@@ -32,9 +32,6 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
     /// <summary>Gets the options.</summary>
     public SegmentObjectOptions Options => options;
 
-    /// <summary>Parses the key of any object of a segment. Returns false for all other keys.</summary>
-    public static bool TryParseKey(string key, out SegmentKey parsed) => SegmentKey.TryParse(key, out parsed);
-
     /// <summary>Returns whether a failure means that an object is damaged or missing, and not that the store has failed.</summary>
     public static bool IsDamage(TierException failure) =>
         failure.InnerException

@@ -56,7 +56,7 @@ public sealed class PluginObjectsTests
             Assert.True(manifests.Length > 40);
             foreach (string manifest in manifests)
             {
-                Assert.True(SegmentObjects.TryParseKey(Path.GetRelativePath(root, manifest).Replace('\\', '/'), out SegmentKey key));
+                Assert.True(SegmentKey.TryParse(Path.GetRelativePath(root, manifest).Replace('\\', '/'), out SegmentKey key));
                 ColdWorld.Run(cold => CheckAsync(cold, suffix => File.ReadAllBytes(Path.Combine(root, key.Path + suffix))));
             }
         }

@@ -10,26 +10,18 @@ namespace Moldau.Broker.Requests.Authentication.OAuth;
 /// <summary>
 /// Validates signed access tokens: signature, issuer, audience and lifetime. Blocking, because it may fetch the keys of the issuer.
 /// </summary>
-internal sealed class SignedTokens
+/// <param name="options">The rules.</param>
+/// <param name="time">The clock.</param>
+/// <param name="previous">The validation with the previous rules, whose keys are kept if they are from the same place: their issuer may
+/// be out of reach now.</param>
+internal sealed class SignedTokens(SaslTokenOptions options, TimeProvider time, SignedTokens? previous = null)
 {
     private readonly JsonWebTokenHandler handler = new() { MapInboundClaims = false };
-    private readonly IssuerKeys keys;
-    private readonly TimeProvider time;
-
-    /// <summary>Initializes the validation.</summary>
-    /// <param name="options">The rules.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="previous">The validation with the previous rules, whose keys are kept if they are from the same place: their issuer may
-    /// be out of reach now.</param>
-    public SignedTokens(SaslTokenOptions options, TimeProvider time, SignedTokens? previous = null)
-    {
-        Options = options;
-        this.time = time;
-        keys = previous?.Options.Keys.OriginalString == options.Keys.OriginalString ? previous.keys : new IssuerKeys(options.Keys, time);
-    }
+    private readonly IssuerKeys keys =
+        previous?.Options.Keys.OriginalString == options.Keys.OriginalString ? previous.keys : new IssuerKeys(options.Keys, time);
 
     /// <summary>Gets the rules.</summary>
-    public SaslTokenOptions Options { get; }
+    public SaslTokenOptions Options { get; } = options;
 
     /// <summary>Validates a token.</summary>
     public TokenVerdict Validate(string token)
