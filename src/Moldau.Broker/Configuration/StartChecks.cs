@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Configuration.Rules;
 

@@ -1,10 +1,8 @@
-using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
-using Moldau.Broker.Publishing;
 using Moldau.Broker.Recovery.Tails;
 using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Configuration;

@@ -1,8 +1,6 @@
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Metadata.Image;
-using Moldau.Protocol;
-using Moldau.Protocol.Transport;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Node;

@@ -1,7 +1,6 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Demoting;
-using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Replication;

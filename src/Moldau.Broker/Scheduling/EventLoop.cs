@@ -1,4 +1,3 @@
-using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Scheduling;

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Moldau.Metadata.Configuration;
-using Moldau.Storage;
 
 namespace Moldau.Broker.Configuration.Providers;
 

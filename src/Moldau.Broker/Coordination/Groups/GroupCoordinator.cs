@@ -4,7 +4,6 @@ using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Groups;
-using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Coordination.Groups;

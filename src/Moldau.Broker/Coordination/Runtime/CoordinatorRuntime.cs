@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Moldau.Coordinators.Runtime;
 using Moldau.Protocol;
-using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Coordination.Runtime;
 

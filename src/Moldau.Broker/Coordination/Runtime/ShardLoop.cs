@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Runtime;
 using Moldau.Protocol;

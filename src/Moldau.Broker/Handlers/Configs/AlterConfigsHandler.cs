@@ -4,7 +4,6 @@ using Moldau.Metadata;
 using Moldau.Metadata.Control;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 

@@ -7,7 +7,6 @@ using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 

@@ -1,7 +1,6 @@
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 

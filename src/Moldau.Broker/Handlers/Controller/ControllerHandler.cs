@@ -1,9 +1,7 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Requests;
 using Moldau.Metadata;
-using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 

@@ -1,8 +1,6 @@
 using Moldau.Broker.Backups.Points;
 using Moldau.Broker.Recovery.Refills;
-using Moldau.Broker.Requests;
 using Moldau.Metadata;
-using Moldau.Metadata.Control;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;

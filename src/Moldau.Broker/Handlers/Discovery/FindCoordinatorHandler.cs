@@ -2,7 +2,6 @@ using Moldau.Broker.Coordination;
 using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
-using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;

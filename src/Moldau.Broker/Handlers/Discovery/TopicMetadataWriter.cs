@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Metadata;

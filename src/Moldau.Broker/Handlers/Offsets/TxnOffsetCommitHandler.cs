@@ -1,5 +1,4 @@
 using Moldau.Broker.Coordination.Groups;
-using Moldau.Broker.Coordination.Transactions;
 using Moldau.Broker.Requests;
 using Moldau.Coordinators.Groups;
 using Moldau.Coordinators.Runtime;

@@ -3,7 +3,6 @@ using Moldau.Broker.Requests;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Raft;
-using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 

@@ -2,7 +2,6 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Requests;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 

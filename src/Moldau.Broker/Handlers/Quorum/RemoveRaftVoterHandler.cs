@@ -3,7 +3,6 @@ using Moldau.Broker.Requests;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 

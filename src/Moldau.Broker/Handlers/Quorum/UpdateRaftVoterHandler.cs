@@ -2,7 +2,6 @@ using Moldau.Broker.Quorum;
 using Moldau.Broker.Requests;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 

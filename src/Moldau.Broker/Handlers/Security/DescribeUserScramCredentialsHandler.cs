@@ -4,7 +4,6 @@ using Moldau.Broker.Requests;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Security;
 using Moldau.Security.Sasl.Scram;
 
 namespace Moldau.Broker.Handlers;

@@ -4,7 +4,6 @@ using Moldau.Broker.Requests;
 using Moldau.Coordinators.Sharing;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Metadata.Features;
-using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;

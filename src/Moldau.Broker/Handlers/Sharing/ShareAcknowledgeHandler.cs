@@ -4,7 +4,6 @@ using Moldau.Broker.Requests;
 using Moldau.Broker.Sharing;
 using Moldau.Coordinators.Sharing;
 using Moldau.Metadata;
-using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 

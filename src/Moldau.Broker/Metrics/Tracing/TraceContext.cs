@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;

@@ -6,7 +6,6 @@ using Moldau.Broker.Requests.Authentication;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Insight;
-using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Node.Parts;

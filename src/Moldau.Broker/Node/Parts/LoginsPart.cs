@@ -2,7 +2,6 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Requests;
 using Moldau.Metadata.Configuration;
-using Moldau.Metadata.Control;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;

@@ -1,5 +1,4 @@
 using Moldau.Broker.Configuration;
-using Moldau.Broker.Controllers;
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;

@@ -1,4 +1,3 @@
-using Moldau.Broker.Coordination;
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Partitions;

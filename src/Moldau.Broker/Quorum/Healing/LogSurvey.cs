@@ -1,6 +1,4 @@
-using Moldau.Protocol;
 using Moldau.Protocol.Batches;
-using Moldau.Raft;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 

@@ -1,5 +1,4 @@
 using Moldau.Broker.Quorum.Snapshots;
-using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 

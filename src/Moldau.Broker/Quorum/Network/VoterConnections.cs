@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Peers;
 using Moldau.Client;
-using Moldau.Client.Connections;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 

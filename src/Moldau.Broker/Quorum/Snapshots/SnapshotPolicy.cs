@@ -1,5 +1,3 @@
-using Moldau.Raft;
-
 namespace Moldau.Broker.Quorum.Snapshots;
 
 /// <summary>Specifies why a snapshot is due.</summary>

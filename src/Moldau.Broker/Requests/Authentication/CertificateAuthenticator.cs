@@ -1,5 +1,4 @@
 using Moldau.Broker.Requests.Connections;
-using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 using Moldau.Protocol.Transport.Tls;
 using Moldau.Security;

@@ -1,5 +1,4 @@
 using System.Net;
-using Microsoft.Extensions.Logging;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Quotas;

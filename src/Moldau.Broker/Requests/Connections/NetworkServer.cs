@@ -2,7 +2,6 @@ using System.Net;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Authentication;
 using Moldau.Insight;
-using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Protocol.Transport.Tls;
 

@@ -1,4 +1,3 @@
-using Moldau.Broker.Requests.Connections;
 using Moldau.Coordinators.Groups;
 using Moldau.Insight;
 using Moldau.Protocol;

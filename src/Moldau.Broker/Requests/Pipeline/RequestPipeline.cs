@@ -2,7 +2,6 @@ using Moldau.Broker.Metrics;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
-using Moldau.Security;
 
 namespace Moldau.Broker.Requests.Pipeline;
 
