@@ -44,16 +44,13 @@ internal readonly record struct ClientPoint(
 /// Reads OpenTelemetry's <c>MetricsData</c> (version 1), which clients push. Kafka's clients use gauges and sums; histograms and summaries
 /// are left out.
 /// </summary>
-internal sealed class ClientMetricsReader
+internal sealed class ClientMetricsReader(long clientBytes)
 {
     private const int Differences = 1;
 
     private readonly List<ClientPoint> points = [];
     private readonly List<KeyValuePair<string, string>> resource = [];
-    private readonly long clientBytes;
     private long bytes;
-
-    private ClientMetricsReader(long clientBytes) => this.clientBytes = clientBytes;
 
     /// <summary>Returns the values of a push.</summary>
     /// <param name="source">The push.</param>

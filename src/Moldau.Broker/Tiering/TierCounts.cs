@@ -20,12 +20,8 @@ internal sealed class OperationCounts
         errors,
         bytes;
 
-    /// <summary>Gets the number of operations, failed ones included.</summary>
-    public long Requests => Volatile.Read(ref requests);
-
-    public long Errors => Volatile.Read(ref errors);
-
-    public long Bytes => Volatile.Read(ref bytes);
+    /// <summary>Gets the counts. The requests include the failed ones.</summary>
+    public OperationTotals Totals => new(Volatile.Read(ref requests), Volatile.Read(ref errors), Volatile.Read(ref bytes));
 
     /// <summary>Gets why the last operation failed; null if it has succeeded.</summary>
     public string? Failure { get; private set; }
@@ -43,4 +39,10 @@ internal sealed class OperationCounts
         Interlocked.Increment(ref errors);
         Failure = failure.Message;
     }
+}
+
+/// <summary>Represents the values of <see cref="OperationCounts"/>, or their sum.</summary>
+internal readonly record struct OperationTotals(long Requests, long Errors, long Bytes)
+{
+    public OperationTotals Plus(OperationTotals more) => new(Requests + more.Requests, Errors + more.Errors, Bytes + more.Bytes);
 }

@@ -149,7 +149,7 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
         volumes = new VolumeSizeMonitor(storage.Store, node.Scheduler);
         Metrics.Add(new DirectoryMetrics(storage.Store, volumes).Create());
         if (server is not null)
-            Metrics.Add(new FlushMetrics(storage.Store, node.Scheduler.Time).Create());
+            Metrics.Add([FlushMetrics.Create(storage.Store, node.Scheduler.Time)]);
         // Without fsync no write waits for a flush, and the few that there are write whole segments.
         if (node.Options.Values.Get(MoldauKeys.Durability) != "fsync")
             return;
