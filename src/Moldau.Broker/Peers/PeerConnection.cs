@@ -23,6 +23,16 @@ internal sealed class PeerConnection(ITransport transport, IScheduler scheduler,
             ? open
             : null;
 
+    /// <summary>Returns the options of a connection, with one timeout for its opening and for each request.</summary>
+    public static ClientOptions OptionsOf(string clientId, int timeoutMs) =>
+        new()
+        {
+            BootstrapServers = [],
+            ClientId = clientId,
+            ConnectTimeout = TimeSpan.FromMilliseconds(timeoutMs),
+            RequestTimeout = TimeSpan.FromMilliseconds(timeoutMs),
+        };
+
     /// <summary>
     /// Returns the connection to an address. The task fails with a <see cref="KafkaException"/> if the node cannot be reached, or when the
     /// connection is closed meanwhile.

@@ -70,15 +70,8 @@ internal static class MetadataBatches
     {
         RecordBatch.EnsureValid(batch.Span);
         var header = new RecordBatchHeader(batch.Span);
-        (long baseOffset, long lastOffset, int epoch, long timestampMs, bool isControl) = (
-            header.BaseOffset,
-            header.LastOffset,
-            header.LeaderEpoch,
-            header.MaxTimestamp,
-            header.IsControl
-        );
         List<MetadataRecord> records = [];
-        if (!isControl)
+        if (!header.IsControl)
         {
             foreach (Record record in RecordReader.Open(batch))
             {
@@ -87,7 +80,7 @@ internal static class MetadataBatches
             }
         }
 
-        return new CommittedBatch(baseOffset, lastOffset, epoch, timestampMs, batch.Length, records);
+        return new CommittedBatch(header.BaseOffset, header.LastOffset, header.LeaderEpoch, header.MaxTimestamp, batch.Length, records);
     }
 
     public static RecordBatchOptions Options(long baseOffset, int epoch) =>

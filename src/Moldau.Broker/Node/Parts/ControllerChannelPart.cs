@@ -61,14 +61,7 @@ internal sealed class ControllerChannelPart(NodeContext node, QuorumPart quorum,
 
     private PeerConnection Connection(int timeoutMs)
     {
-        var timeout = TimeSpan.FromMilliseconds(timeoutMs);
-        var options = new ClientOptions
-        {
-            BootstrapServers = [],
-            ClientId = $"{node.Options.NodeId}",
-            ConnectTimeout = timeout,
-            RequestTimeout = timeout,
-        };
+        ClientOptions options = PeerConnection.OptionsOf($"{node.Options.NodeId}", timeoutMs);
         return new PeerConnection(node.Transport, node.Scheduler, () => options with { Security = node.PeerSecurity.ToControllers });
     }
 }

@@ -39,7 +39,12 @@ internal sealed class ClusterInquiry(
     private readonly Dictionary<int, int> pauses = [];
     private readonly Dictionary<int, PeerConnection> connections = others.ToDictionary(
         static voter => voter.Id,
-        _ => new PeerConnection(transport, scheduler, () => OptionsOf(local.Id, timeoutMs, security()))
+        _ => new PeerConnection(transport, scheduler, () =>
+            PeerConnection.OptionsOf($"cluster-inquiry-{local.Id}", timeoutMs) with
+            {
+                Security = security(),
+            }
+        )
     );
 
     /// <summary>Returns the answers of the voters that can be reached and belong to a cluster.</summary>
@@ -181,14 +186,4 @@ internal sealed class ClusterInquiry(
             return null;
         }
     }
-
-    private static ClientOptions OptionsOf(int nodeId, int timeoutMs, ClientSecurity security) =>
-        new()
-        {
-            BootstrapServers = [],
-            ClientId = $"cluster-inquiry-{nodeId}",
-            ConnectTimeout = TimeSpan.FromMilliseconds(timeoutMs),
-            RequestTimeout = TimeSpan.FromMilliseconds(timeoutMs),
-            Security = security,
-        };
 }

@@ -79,14 +79,10 @@ internal static class BeginEpochMessages
     {
         if (response.ErrorCode != 0 || response.Topics is not [{ Partitions: [var partition] }])
             return null;
+        var nodes = response.NodeEndpoints.Select(static node => (node.NodeId, node.Host, (int)node.Port));
         return new RaftBeginEpochResponse((ErrorCode)partition.ErrorCode, partition.LeaderId, partition.LeaderEpoch)
         {
-            LeaderEndpoints =
-            [
-                .. response
-                    .NodeEndpoints.Where(node => node.NodeId == partition.LeaderId)
-                    .Select(node => new VoterEndpoint(listener, node.Host, node.Port)),
-            ],
+            LeaderEndpoints = MetadataPartition.EndpointsOf(partition.LeaderId, nodes, listener),
         };
     }
 }

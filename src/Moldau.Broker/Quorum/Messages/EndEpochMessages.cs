@@ -83,14 +83,10 @@ internal static class EndEpochMessages
     {
         if (response.ErrorCode != 0 || response.Topics is not [{ Partitions: [var partition] }])
             return null;
+        var nodes = response.NodeEndpoints.Select(static node => (node.NodeId, node.Host, (int)node.Port));
         return new RaftEndEpochResponse((ErrorCode)partition.ErrorCode, partition.LeaderId, partition.LeaderEpoch)
         {
-            LeaderEndpoints =
-            [
-                .. response
-                    .NodeEndpoints.Where(node => node.NodeId == partition.LeaderId)
-                    .Select(node => new VoterEndpoint(listener, node.Host, node.Port)),
-            ],
+            LeaderEndpoints = MetadataPartition.EndpointsOf(partition.LeaderId, nodes, listener),
         };
     }
 }

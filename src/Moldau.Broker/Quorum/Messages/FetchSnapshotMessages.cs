@@ -73,6 +73,7 @@ internal static class FetchSnapshotMessages
     {
         if (response.ErrorCode != 0 || response.Topics is not [{ Partitions: [var partition] }])
             return null;
+        var nodes = response.NodeEndpoints.Select(static node => (node.NodeId, node.Host, (int)node.Port));
         return new RaftFetchSnapshotResponse(
             (ErrorCode)partition.ErrorCode,
             partition.CurrentLeader.LeaderId,
@@ -83,12 +84,7 @@ internal static class FetchSnapshotMessages
             partition.UnalignedRecords.Memory
         )
         {
-            LeaderEndpoints =
-            [
-                .. response
-                    .NodeEndpoints.Where(node => node.NodeId == partition.CurrentLeader.LeaderId)
-                    .Select(node => new VoterEndpoint(listener, node.Host, node.Port)),
-            ],
+            LeaderEndpoints = MetadataPartition.EndpointsOf(partition.CurrentLeader.LeaderId, nodes, listener),
         };
     }
 }

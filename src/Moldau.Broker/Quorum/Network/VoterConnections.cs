@@ -19,13 +19,7 @@ internal sealed class VoterConnections(RaftNodeOptions options, ITransport trans
 
     // The replicas that were reported, with the refusal or an empty text if they could not be reached.
     private readonly Dictionary<VoterEndpoint, string> reported = [];
-    private readonly ClientOptions client = new()
-    {
-        BootstrapServers = [],
-        ClientId = $"raft-client-{options.NodeId}",
-        ConnectTimeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs),
-        RequestTimeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs),
-    };
+    private readonly ClientOptions client = PeerConnection.OptionsOf($"raft-client-{options.NodeId}", options.RequestTimeoutMs);
     private bool isClosed;
 
     /// <summary>Gets why a replica that runs cannot be used; null if there is none.</summary>
