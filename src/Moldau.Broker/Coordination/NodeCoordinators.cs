@@ -46,36 +46,17 @@ internal sealed class NodeCoordinators
         var sharing = ShareCoordinatorOptions.From(options.Values, () => config.Current.Values);
         var groups = GroupCoordinatorOptions.From(options.Values, () => config.Current.Values, new GroupSettings(config, metadata));
         var transactions = TransactionCoordinatorOptions.From(options.Values);
-        Sharing = new ShareCoordinator(
-            sharing with
-            {
-                Runtime = sharing.Runtime with { Memory = memory },
-            },
-            partitions,
-            scheduler,
-            purgatory,
-            logger
-        );
+        sharing = sharing with { Runtime = sharing.Runtime with { Memory = memory } };
+        groups = groups with { Runtime = groups.Runtime with { Memory = memory } };
+        transactions = transactions with { Runtime = transactions.Runtime with { Memory = memory } };
+        Sharing = new ShareCoordinator(sharing, partitions, scheduler, purgatory, logger);
         ShareStates = new ShareStateClient(Sharing, metadata, topics, self, shareCoordinators, purgatory, scheduler);
-        Groups = new GroupCoordinator(
-            groups with
-            {
-                Runtime = groups.Runtime with { Memory = memory },
-            },
-            scheduler,
-            purgatory,
-            logger,
-            ShareStates,
-            events
-        );
+        Groups = new GroupCoordinator(groups, scheduler, purgatory, logger, ShareStates, events);
         var finder = new PartitionFinder(partitions, metadata, options.NodeId);
         ShareOffsets = new ShareOffsetEditor(Groups, ShareStates, finder, scheduler);
         Markers = new MarkerWriter(finder, Groups, purgatory, scheduler, requestTimeout);
         Transactions = new TransactionCoordinator(
-            transactions with
-            {
-                Runtime = transactions.Runtime with { Memory = memory },
-            },
+            transactions,
             producerIds,
             new MarkerSender(self, Markers, metadata, channels.ForMarkers, refused),
             scheduler,

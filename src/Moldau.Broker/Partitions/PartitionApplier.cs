@@ -154,7 +154,7 @@ internal sealed class PartitionApplier(
                 if (wasTiered)
                     postponed.Add((topic.Id, number));
                 else if (isStarted)
-                    LeaveTiered(new PartitionChange(topic.Name, topic.Id, number, null, partition), image);
+                    LeaveTiered(new PartitionChange(topic.Name, topic.Id, number, null, partition));
             }
 
             if (!isTiered)
@@ -164,7 +164,7 @@ internal sealed class PartitionApplier(
 
     // Without the segments in the tier, the log would begin with its first local one. A node with a store would take that for the start of
     // the log, and delete the others.
-    private void LeaveTiered(PartitionChange change, MetadataImage image)
+    private void LeaveTiered(PartitionChange change)
     {
         var name = new TopicPartition(change.Topic, change.Partition);
         if (!tiered.TryGetValue(change.Topic, out Uuid known) || known != change.TopicId)
@@ -206,7 +206,7 @@ internal sealed class PartitionApplier(
     {
         if (!hasTier && TopicSettings.IsTiered(image, change.Topic))
         {
-            LeaveTiered(change, image);
+            LeaveTiered(change);
             return;
         }
 

@@ -124,10 +124,6 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
                 : throw new InvalidDataException($"the manifest is that of {manifest.Chunks.LogBytes} bytes, not {segment.SizeBytes}");
         });
 
-    /// <summary>Reads the manifest and an index. Returns null if the segment has no such index, or an empty one.</summary>
-    public async Task<byte[]?> ReadIndexAsync(RemoteSegment segment, SegmentIndexKind kind, CancellationToken cancellation) =>
-        await ReadIndexAsync(segment, await ReadManifestAsync(segment, cancellation), kind, cancellation);
-
     /// <summary>Reads an index. Returns null if the segment has no such index, or an empty one.</summary>
     public Task<byte[]?> ReadIndexAsync(
         RemoteSegment segment,
