@@ -29,7 +29,6 @@ internal sealed class DynamicConfig(NodeOptions atStart, ILogger logger) : IMeta
     /// <summary>Gets the configuration of the file, which was checked when the node started.</summary>
     public NodeOptions AtStart { get; } = atStart;
 
-    /// <summary>Gets the current configuration.</summary>
     public NodeOptions Current => current;
 
     /// <summary>

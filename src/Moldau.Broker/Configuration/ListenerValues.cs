@@ -40,13 +40,11 @@ internal sealed class ListenerValues(ConfigValues values, string listener)
     /// <summary>Returns whether a key is set for this listener, not only for the node.</summary>
     public bool HasOwn(ConfigKey key) => values.Others.ContainsKey(prefix + key.Name);
 
-    /// <summary>Returns the name of a key for this listener.</summary>
     public string NameOf(ConfigKey key) => prefix + key.Name;
 
     /// <summary>Returns the text that is set for a mechanism of this listener; null if there is none.</summary>
     public string? FindOf(string mechanism, ConfigKey key) => values.Others.GetValueOrDefault(NameOf(mechanism, key));
 
-    /// <summary>Returns the name of a key for a mechanism of this listener.</summary>
     public string NameOf(string mechanism, ConfigKey key) => NameOf(mechanism, key.Name);
 
     /// <summary>

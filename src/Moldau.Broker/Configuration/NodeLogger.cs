@@ -42,7 +42,6 @@ internal sealed class NodeLogger(ILogger inner, LogLevel level = LogLevel.Inform
 
     private LogLevel Minimum => own == LogLevel.None ? root : own;
 
-    /// <summary>Returns whether a logger exists.</summary>
     public static bool Exists(string name) => name is Name or Root;
 
     /// <summary>Sets the level of a logger.</summary>

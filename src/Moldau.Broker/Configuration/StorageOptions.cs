@@ -52,7 +52,6 @@ internal static class StorageOptions
             ? LogStoreOptions.DefaultFlushCheckIntervalMs
             : interval;
 
-    /// <summary>Returns the options of the scrubber.</summary>
     public static ScrubOptions Scrub(ConfigValues values) =>
         new() { IntervalMs = values.Get(MoldauKeys.ScrubIntervalMs), BytesPerSecond = values.Get(MoldauKeys.ScrubBytesPerSecond) };
 

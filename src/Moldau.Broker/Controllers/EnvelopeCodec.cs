@@ -14,9 +14,6 @@ internal static class EnvelopeCodec
     private const short PrincipalVersion = 0;
 
     /// <summary>Returns an envelope with a request.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="version">The version in which the client sent it.</param>
-    /// <param name="access">The client.</param>
     public static EnvelopeRequest Pack(IRequest request, short version, Access access)
     {
         using var writer = new WireWriter();

@@ -52,7 +52,6 @@ internal sealed class ProducerIdAllocator(IControllerChannel controller, int nod
         }
     }
 
-    /// <inheritdoc/>
     public ProducerId Take()
     {
         lock (gate)

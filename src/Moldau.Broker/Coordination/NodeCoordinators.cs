@@ -96,7 +96,6 @@ internal sealed class NodeCoordinators
     /// <summary>Gets what changes and reads the offsets of share groups.</summary>
     public ShareOffsetEditor ShareOffsets { get; }
 
-    /// <summary>Gets the topics of the coordinators.</summary>
     public IReadOnlyList<InternalTopic> Topics => [.. runtimes.Select(runtime => runtime.Options.Topic)];
 
     /// <summary>Gets what loads and unloads shards as leaders change, and shows them the metadata.</summary>

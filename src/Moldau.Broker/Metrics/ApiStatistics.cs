@@ -12,7 +12,6 @@ internal sealed class ApiStatistics
     /// <summary>Gets the recent values by <see cref="RequestMeasure"/>.</summary>
     public RecentValues[] Measures { get; } = [.. Enum.GetValues<RequestMeasure>().Select(static _ => new RecentValues())];
 
-    /// <summary>Gets the number of requests.</summary>
     public long Requests { get; private set; }
 
     /// <summary>Gets the number of requests by version.</summary>

@@ -7,7 +7,6 @@ namespace Moldau.Broker.Metrics;
 /// </summary>
 internal sealed class LabelSet(params MetricLabel[] labels)
 {
-    /// <summary>Gets the labels.</summary>
     public ReadOnlySpan<MetricLabel> Labels => labels;
 
     /// <summary>Gets the labels as Prometheus writes them, with braces.</summary>

@@ -25,7 +25,6 @@ internal enum MetricKind
 /// sink.</param>
 internal sealed record MetricFamily(string Name, MetricKind Kind, string Unit, string Help, Action<MetricSink> Collect)
 {
-    /// <summary>Gets the name in Prometheus.</summary>
     public string PrometheusName { get; } = PrometheusNames.Of(Name, Kind);
 
     /// <summary>Returns a gauge with a single series without labels. A value of null leaves the series out.</summary>

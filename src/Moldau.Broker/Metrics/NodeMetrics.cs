@@ -11,7 +11,6 @@ internal sealed class NodeMetrics : IDisposable
     private readonly Meter meter = new(RequestMetrics.MeterName);
     private volatile MetricFamily[] families = [];
 
-    /// <summary>Gets all metrics.</summary>
     public IReadOnlyList<MetricFamily> Families => Clients is { } clients ? [.. families, .. ClientFamilies.Of(clients)] : families;
 
     /// <summary>
@@ -19,7 +18,6 @@ internal sealed class NodeMetrics : IDisposable
     /// </summary>
     public IClientTelemetry? Clients { get; set; }
 
-    /// <summary>Adds metrics.</summary>
     public void Add(IEnumerable<MetricFamily> added)
     {
         MetricFamily[] more = [.. added];

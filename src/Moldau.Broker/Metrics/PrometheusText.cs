@@ -4,7 +4,6 @@ using System.Text;
 namespace Moldau.Broker.Metrics;
 
 /// <summary>Writes metrics in Prometheus's text format, version 0.0.4. Each scrape has its own. Not thread-safe.</summary>
-/// <param name="text">Receives the text.</param>
 internal sealed class PrometheusText(TextBuffer text) : MetricSink
 {
     /// <summary>The content type of the format.</summary>

@@ -10,7 +10,6 @@ internal sealed class RecentDurations(TimeProvider time)
     private readonly RecentValues values = new();
     private long agedAt = time.GetTimestamp();
 
-    /// <summary>Adds a duration.</summary>
     public void Add(TimeSpan duration)
     {
         lock (gate)

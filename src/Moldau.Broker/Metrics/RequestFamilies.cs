@@ -11,7 +11,6 @@ internal sealed class RequestFamilies(RequestStatistics statistics)
 
     private readonly ScrapeCache<IReadOnlyList<(string Name, ApiStatistics Sums)>> apis = new(statistics.Read);
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Counter($"{Prefix}RequestsPerSec", "{request}", "Requests by API and version.", AddRequests),

@@ -64,7 +64,6 @@ internal sealed class RequestMetrics : IDisposable
         }
     }
 
-    /// <summary>Gets the traces of requests.</summary>
     public RequestTracer Traces { get; }
 
     public void Dispose()

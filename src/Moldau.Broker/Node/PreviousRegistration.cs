@@ -13,9 +13,6 @@ namespace Moldau.Broker.Node;
 /// A crash can come between the registration and its answer. The directories then have the incarnation id only, and the metadata have the
 /// epoch.
 /// </remarks>
-/// <param name="node">The node.</param>
-/// <param name="store">The log store.</param>
-/// <param name="quorum">Returns the state of the quorum.</param>
 internal sealed class PreviousRegistration(NodeContext node, LogStore store, Func<QuorumStatus> quorum)
 {
     /// <summary>

@@ -16,7 +16,6 @@ internal sealed class RewindReport(NodeContext node, LogStore store) : IMetadata
 {
     private string? reported;
 
-    /// <inheritdoc/>
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
         string? rewind = TopicSettings.RewindOf(image);

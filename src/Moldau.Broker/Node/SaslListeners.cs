@@ -32,7 +32,6 @@ internal sealed class SaslListeners
         );
     }
 
-    /// <summary>Returns the authenticator of a listener.</summary>
     public IAuthenticator Create(string listener)
     {
         var created = new SaslAuthenticator(

@@ -66,7 +66,6 @@ internal sealed class TlsListeners : IAcceptedStores
         }
     }
 
-    /// <inheritdoc/>
     public byte[]? FileAt(string path) =>
         ofNodes.Select(each => each.Contents.FileAt(path)).FirstOrDefault(static found => found is not null);
 

@@ -62,10 +62,8 @@ internal sealed class HostedPartition : IPartition
 
     public TopicPartition Name { get; }
 
-    /// <summary>Gets the id of the topic.</summary>
     public Uuid TopicId { get; }
 
-    /// <summary>Gets the log.</summary>
     public PartitionLog Log { get; }
 
     /// <summary>Gets or sets the records in the tier; null if the topic has none, or this node has no store.</summary>
@@ -400,7 +398,6 @@ internal sealed class HostedPartition : IPartition
         }
     }
 
-    /// <summary>Returns whether this node follows the leader of an epoch.</summary>
     public bool Follows(LeaderEpoch leaderEpoch)
     {
         lock (gate)

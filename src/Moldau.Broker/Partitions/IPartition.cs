@@ -19,7 +19,6 @@ namespace Moldau.Broker.Partitions;
 /// </remarks>
 internal interface IPartition
 {
-    /// <summary>Gets the topic and partition number.</summary>
     TopicPartition Name { get; }
 
     /// <summary>Gets the configuration of the topic.</summary>
@@ -45,7 +44,6 @@ internal interface IPartition
     /// <summary>Gets what readers need to know about damaged records.</summary>
     ReplicaDamage Damage { get; }
 
-    /// <summary>Gets the leader and its epoch.</summary>
     (BrokerId Leader, LeaderEpoch Epoch) Leadership { get; }
 
     /// <summary>Gets how far <see cref="Leadership"/> can be relied on. A change wakes the <see cref="Watchers"/>.</summary>

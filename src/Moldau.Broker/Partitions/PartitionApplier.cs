@@ -45,14 +45,11 @@ internal sealed class PartitionApplier(
     private readonly Dictionary<string, Uuid> tiered = new(StringComparer.Ordinal);
     private bool isStarted;
 
-    /// <inheritdoc/>
     public bool HasPostponed => postponed.Count > 0;
 
-    /// <inheritdoc/>
     public bool HasWork(MetadataDelta delta, MetadataImage next) =>
         !isStarted || !ReferenceEquals(delta.Image.Topics, next.Topics) || !ReferenceEquals(delta.Image.Configs, next.Configs);
 
-    /// <inheritdoc/>
     public void Apply(MetadataDelta delta, MetadataImage next)
     {
         // Before the registration of this run, the metadata log is not fully replayed: logs of topics that are still missing in the image
@@ -93,7 +90,6 @@ internal sealed class PartitionApplier(
         store.Start();
     }
 
-    /// <inheritdoc/>
     public void Published()
     {
         foreach (HostedPartition partition in removed)
@@ -101,7 +97,6 @@ internal sealed class PartitionApplier(
         removed.Clear();
     }
 
-    /// <inheritdoc/>
     public IReadOnlyList<PartitionChange> OpenPostponed(MetadataImage image)
     {
         List<PartitionChange> opened = [];

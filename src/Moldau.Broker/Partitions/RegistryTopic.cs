@@ -6,7 +6,6 @@ namespace Moldau.Broker.Partitions;
 /// <summary>Describes the topic of the schema registry, and who may write to it (docs/adr/0014).</summary>
 internal static class RegistryTopic
 {
-    /// <summary>The name of the topic.</summary>
     public const string Name = ServiceTopics.Schemas;
 
     /// <summary>The transactional id with which registries write.</summary>

@@ -22,7 +22,6 @@ internal static class ControlRecordCodec
         return builder.BuildArray();
     }
 
-    /// <summary>Returns the options of a control batch.</summary>
     public static RecordBatchOptions Options(long baseOffset, int epoch) =>
         new()
         {
@@ -76,7 +75,6 @@ internal static class ControlRecordCodec
         return new FetchedRecords(bytes[..enumerator.Position], batches.ToImmutable());
     }
 
-    /// <summary>Returns whether a batch has a control record of a type.</summary>
     public static bool Contains(ReadOnlyMemory<byte> batch, ControlRecordType type)
     {
         if (!new RecordBatchHeader(batch.Span).IsControl)
@@ -90,7 +88,6 @@ internal static class ControlRecordCodec
         return false;
     }
 
-    /// <summary>Returns the message of a control record.</summary>
     public static T Read<T>(in Record record)
         where T : IMessage, new()
     {

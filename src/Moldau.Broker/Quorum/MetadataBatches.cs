@@ -91,9 +91,6 @@ internal static class MetadataBatches
 }
 
 /// <summary>Represents an encoded batch.</summary>
-/// <param name="BaseOffset">The first offset.</param>
-/// <param name="Count">The number of records.</param>
-/// <param name="Bytes">The bytes.</param>
 internal readonly record struct EncodedBatch(long BaseOffset, int Count, byte[] Bytes)
 {
     /// <summary>Gets raft's records in the batch; empty in a batch of the controller.</summary>

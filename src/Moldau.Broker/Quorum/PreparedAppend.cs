@@ -6,9 +6,6 @@ namespace Moldau.Broker.Quorum;
 /// Represents records of the controller that are encoded and have offsets, but are not yet appended to the metadata log. The controller
 /// replays them first, so that a record that cannot be replayed never reaches the log.
 /// </summary>
-/// <param name="Epoch">The leader epoch.</param>
-/// <param name="Records">The records.</param>
-/// <param name="Batches">The batches that contain the records.</param>
 internal sealed record PreparedAppend(int Epoch, IReadOnlyList<MetadataRecord> Records, IReadOnlyList<EncodedBatch> Batches)
 {
     /// <summary>Gets the offset of the first record.</summary>

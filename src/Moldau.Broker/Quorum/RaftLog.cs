@@ -57,7 +57,6 @@ internal sealed class RaftLog(PartitionLog log)
     /// <summary>Requests a flush. The log's listener is notified when it is done.</summary>
     public void RequestFlush() => log.RequestFlush();
 
-    /// <summary>Truncates the log to an end offset.</summary>
     public void TruncateTo(long endOffset) => Guard(() => log.TruncateTo((Offset)endOffset));
 
     /// <summary>Deletes all records, and sets the offset of the next one.</summary>

@@ -9,10 +9,8 @@ namespace Moldau.Broker.Quorum;
 /// <summary>Passes changes of the voter set (KIP-853) to this node's replica, which decides on them if it leads.</summary>
 internal sealed class VoterChangeForwarder(RaftNode raft, string clusterId)
 {
-    /// <summary>Adds a voter.</summary>
     public Task<ApiError> AddAsync(AddRaftVoterRequest request) => ChangeAsync(request.ClusterId, VoterChangeMessages.Read(request));
 
-    /// <summary>Removes a voter.</summary>
     public Task<ApiError> RemoveAsync(RemoveRaftVoterRequest request) => ChangeAsync(request.ClusterId, VoterChangeMessages.Read(request));
 
     /// <summary>Updates the endpoints and versions of a voter.</summary>

@@ -35,7 +35,6 @@ internal sealed class ClientMeters<TKey, TMeter>(Func<TMeter> create)
     /// <summary>Gets the meters of the clients that have one of their own.</summary>
     public IEnumerable<KeyValuePair<TKey, TMeter>> All => recent.Concat(earlier);
 
-    /// <summary>Returns the meter of a client.</summary>
     public TMeter Of(TKey client, long nowMs)
     {
         long due = Volatile.Read(ref nextSweepMs);

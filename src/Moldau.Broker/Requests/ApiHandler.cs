@@ -134,7 +134,6 @@ internal abstract class ApiHandler<TRequest, TResponse>(
         return context;
     }
 
-    /// <summary>Represents a request of this API.</summary>
     internal sealed class Context(ApiHandler<TRequest, TResponse> handler) : RequestContext<TRequest, TResponse>
     {
         internal override ApiHandler Handler => handler;

@@ -178,7 +178,6 @@ internal abstract class RequestContext : IMeasuredRequest
         ResponseMessage.Schema.Fields.Any(field => field.Name == nameof(IResponse.ErrorCode) && field.Versions.Contains(Version));
 }
 
-/// <inheritdoc/>
 internal abstract class RequestContext<TRequest, TResponse> : RequestContext
     where TRequest : class, IRequest<TResponse>, new()
     where TResponse : class, IResponse, new()

@@ -19,8 +19,6 @@ internal sealed class DirectoryThreads(IScheduler scheduler)
     private readonly ConcurrentDictionary<string, SemaphoreSlim> turns = new(StringComparer.Ordinal);
 
     /// <summary>Runs work.</summary>
-    /// <param name="directory">The path of the log directory.</param>
-    /// <param name="work">The work.</param>
     public async Task RunAsync(string directory, Action work)
     {
         SemaphoreSlim turn = turns.GetOrAdd(directory, static _ => new SemaphoreSlim(RequestThreadsPerDirectory));

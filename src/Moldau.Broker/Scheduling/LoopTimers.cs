@@ -18,7 +18,6 @@ internal sealed class LoopTimers(Func<long> nextDeadlineMs, Action<long> run, Ac
 
     private long pausedUntilMs = long.MinValue;
 
-    /// <summary>Gets the next deadline.</summary>
     public long NextDeadlineMs => Math.Max(nextDeadlineMs(), pausedUntilMs);
 
     /// <summary>Handles the timers whose deadline is not after <paramref name="dueMs"/>, which may be in the past.</summary>

@@ -41,7 +41,6 @@ internal sealed class Purgatory : IDisposable
             return countByOperation[(int)operation];
     }
 
-    /// <summary>Returns the timestamp of a deadline.</summary>
     public long DeadlineAfter(TimeSpan delay) =>
         delay == Timeout.InfiniteTimeSpan ? long.MaxValue : time.GetTimestamp() + (long)(delay.TotalSeconds * time.TimestampFrequency);
 

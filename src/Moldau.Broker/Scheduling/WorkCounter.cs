@@ -7,7 +7,6 @@ internal sealed class WorkCounter
     private TaskCompletionSource? idle;
     private int running;
 
-    /// <summary>Counts work that begins.</summary>
     public void Begin()
     {
         lock (gate)

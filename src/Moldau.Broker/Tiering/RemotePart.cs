@@ -18,10 +18,8 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
 
     private readonly ColdReads reads = partition.Services.Reads;
 
-    /// <inheritdoc/>
     public long? HighestOffset => partition.View?.Chain.End is { } end ? Math.Min(end, partition.Log.LogEndOffset) - 1 : null;
 
-    /// <inheritdoc/>
     public async ValueTask<RemoteRead> ReadAsync(
         long offset,
         long endOffset,
@@ -61,7 +59,6 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
         }
     }
 
-    /// <inheritdoc/>
     public Task<RemoteSearch> FindByTimeAsync(long timestampMs, CancellationToken cancellation) =>
         SearchAsync(
             async (spans, start) =>
@@ -81,7 +78,6 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
             cancellation
         );
 
-    /// <inheritdoc/>
     public Task<RemoteSearch> FindLargestTimestampAsync(CancellationToken cancellation) =>
         SearchAsync(
             async (spans, start) =>

@@ -35,7 +35,6 @@ internal sealed class StoreClaim(IObjectStore store, Func<string> clusterId, Tim
     /// <summary>Gets a function that returns the cluster whose backup the store has; null if it has none.</summary>
     public required Func<CancellationToken, Task<string?>> FindSaved { get; init; }
 
-    /// <summary>Gets the id of this cluster.</summary>
     public string ClusterId => clusterId();
 
     /// <summary>Returns the id of the cluster that owns a store; null if the store has no marker.</summary>

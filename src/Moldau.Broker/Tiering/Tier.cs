@@ -31,7 +31,6 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
     /// <summary>Returns a tiered partition; null if there is none.</summary>
     public TieredPartition? Find(Uuid topicId, int partition) => partitions.GetValueOrDefault((topicId, partition));
 
-    /// <inheritdoc/>
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
         if (ReferenceEquals(delta.Image.Topics, image.Topics) && ReferenceEquals(delta.Image.Configs, image.Configs) && isStarted)
@@ -62,7 +61,6 @@ internal sealed class Tier(TierServices services, PartitionTable hosted, Metadat
         }
     }
 
-    /// <inheritdoc/>
     public void PartitionsOpened(IReadOnlyList<PartitionChange> partitions)
     {
         foreach (PartitionChange change in partitions)

@@ -31,7 +31,6 @@ internal sealed record CoordinatorOptions
     /// <summary>Gets the number of bytes that are read at a time while a partition is loaded.</summary>
     public required int LoadBufferBytes { get; init; }
 
-    /// <summary>Gets the memory budget of the node.</summary>
     public MemoryBudget Memory { get; init; } = new();
 
     /// <summary>Gets the codec of the batches that the coordinator writes.</summary>

@@ -25,7 +25,6 @@ internal interface ICoordinatorLog
     /// <summary>Gets whether the partition has replicas on other brokers.</summary>
     bool HasOtherReplicas => false;
 
-    /// <summary>Gets the size of the log.</summary>
     long SizeInBytes => 0;
 
     /// <summary>Gets the offset of the next record.</summary>

@@ -10,8 +10,6 @@ using Moldau.Protocol.Messages;
 namespace Moldau.Broker.Coordination.Sharing;
 
 /// <summary>Represents the configuration of the share coordinator.</summary>
-/// <param name="State">The settings of the shards.</param>
-/// <param name="Runtime">The settings of the runtime.</param>
 internal sealed record ShareCoordinatorOptions(ShareStateConfig State, CoordinatorOptions Runtime)
 {
     /// <summary>Reads the configuration of a node.</summary>

@@ -32,7 +32,6 @@ internal sealed class ControllerHandler<TRequest, TResponse>(
     private static ListenerKind ServedOn =>
         ControllerOperationTable.Find(new TRequest()).IsForClients ? ListenerKind.Both : ListenerKind.Controller;
 
-    /// <inheritdoc/>
     public override bool ChecksRequests => false;
 
     protected internal override async ValueTask HandleAsync(Context context)

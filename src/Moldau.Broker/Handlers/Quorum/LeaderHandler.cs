@@ -15,7 +15,6 @@ internal sealed class LeaderHandler<TRequest, TResponse>(ApiHandler<TRequest, TR
     where TRequest : class, IRequest<TResponse>, new()
     where TResponse : class, IResponse, new()
 {
-    /// <inheritdoc/>
     public override bool ChecksRequests => false;
 
     protected internal override async ValueTask HandleAsync(Context context)

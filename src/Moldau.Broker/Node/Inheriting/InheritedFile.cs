@@ -12,7 +12,6 @@ namespace Moldau.Broker.Node.Inheriting;
 /// </summary>
 internal sealed class InheritedFile(IFileSystem files, string directory)
 {
-    /// <summary>The name of the file.</summary>
     public const string Name = "inherited.properties";
 
     private const string ClusterKey = "cluster.id",

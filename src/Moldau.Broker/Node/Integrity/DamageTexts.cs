@@ -20,7 +20,6 @@ internal static class DamageTexts
             FoundMs = status.FoundMs,
         };
 
-    /// <summary>Returns the entry of a file.</summary>
     public static DamageEntry EntryOf(DamagedFile file, long foundMs) =>
         new(file.Path, file.IsRepaired ? DamageStates.Repaired : DamageStates.Damaged, file.Problem)
         {
@@ -53,7 +52,6 @@ internal static class DamageTexts
             .With(EventField.Reason, reason);
     }
 
-    /// <summary>Returns the event for a file.</summary>
     public static Occurrence EventOf(DamagedFile file) =>
         (file.IsRepaired ? EventCatalog.FileRepaired : EventCatalog.FileDamaged)
             .Of(file.Path)

@@ -11,7 +11,6 @@ internal sealed class IntegrityReporter(LogStore store, DamageTable table, Damag
     /// <summary>Maximum number of damaged ranges in a report. Each takes about 400 bytes.</summary>
     private const int ReportedRanges = 2000;
 
-    /// <summary>Returns the report.</summary>
     public IntegrityReport Report()
     {
         // In this order, so that a pass that is reported as complete is reported with all that it has found.

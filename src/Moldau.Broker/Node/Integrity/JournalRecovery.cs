@@ -44,7 +44,6 @@ internal sealed class JournalRecovery(NodeContext node) : IMetadataObserver
         }
     }
 
-    /// <inheritdoc/>
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
         DamagedFile[] repaired;

@@ -7,7 +7,6 @@ namespace Moldau.Broker.Node.Monitoring;
 /// <summary>Measures the backup. Each broker reads from the store how far the whole cluster is saved.</summary>
 internal sealed class BackupMetrics(NodeBackup backup, BackupServices services)
 {
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Gauge("moldau.backup.age_seconds", "s", "Age of the newest state of the cluster that the backup has completely.", () =>

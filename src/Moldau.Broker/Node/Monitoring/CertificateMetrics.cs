@@ -7,7 +7,6 @@ namespace Moldau.Broker.Node.Monitoring;
 /// <summary>Measures how long the certificates of the listeners are still valid.</summary>
 internal sealed class CertificateMetrics(IReadOnlyList<ListenerTls> listeners, TimeProvider time)
 {
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Gauge(

@@ -16,7 +16,6 @@ internal sealed class ConnectionMetrics(ListenersPart listeners, NodeContext nod
 
     private readonly SocketThreads threads = new();
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Gauge($"{Prefix}connection_count", "{connection}", "Open connections by listener.", AddConnections),

@@ -18,7 +18,6 @@ internal sealed class ControllerMetrics(MetadataCache metadata, int nodeId) : IM
     private long uncleanElections,
         electionsFromElr;
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Gauge(

@@ -15,7 +15,6 @@ internal sealed class CoordinatorMetrics(NodeCoordinators coordinators)
 {
     private const string Verification = "kafka.server.AddPartitionsToTxnManager.Verification";
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             OfShards("group", coordinators.Groups.Shards),

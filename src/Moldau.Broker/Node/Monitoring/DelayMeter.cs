@@ -62,7 +62,6 @@ internal sealed class DelayMeter(NodeContext node, StoragePart storage) : NodePa
             );
     }
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> CreateMetrics() =>
         [
             Family(

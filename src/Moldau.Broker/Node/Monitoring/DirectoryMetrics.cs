@@ -11,7 +11,6 @@ internal sealed class DirectoryMetrics(LogStore store, VolumeSizeMonitor volumes
         Cleaner = "kafka.log.LogCleanerManager.",
         Own = "moldau.log_directory.";
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Count("OfflineLogDirectoryCount", "Log directories that have failed.", static directory => directory.IsOffline),

@@ -10,7 +10,6 @@ internal sealed class IntegrityMetrics(IntegrityReporter reporter, DamageHistory
 {
     private static readonly string[] States = [DamageStates.Repairing, DamageStates.Waiting, DamageStates.Lost];
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Gauge("moldau.damage.ranges", "{range}", "Damaged ranges of segments, by the state of their repair.", Ranges),

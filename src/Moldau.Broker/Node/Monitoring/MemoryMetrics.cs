@@ -13,7 +13,6 @@ internal sealed class MemoryMetrics(MemoryBudget memory, NetworkServer network)
 
     private const string Prefix = "moldau.memory.";
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Gauge($"{Prefix}budget_bytes", "By", "The heap that the shares are parts of.", () => memory.Bytes),

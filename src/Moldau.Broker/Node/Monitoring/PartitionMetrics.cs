@@ -21,7 +21,6 @@ internal sealed class PartitionMetrics(PartitionTable partitions, MetadataCache 
         [.. partitions.All.Select(hosted => new Replica(hosted, metadata.Image, nodeId))]
     );
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Count("PartitionCount", "Partitions with a replica on this node.", static _ => true),

@@ -11,7 +11,6 @@ internal sealed class ProducerMetrics(PartitionTable partitions, NodeOptions opt
     /// <summary>How long after the longest timeout a transaction is late, as in Kafka (KIP-664).</summary>
     private const long GraceMs = 5 * 60_000;
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Gauge(

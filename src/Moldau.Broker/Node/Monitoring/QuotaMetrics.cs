@@ -10,7 +10,6 @@ internal sealed class QuotaMetrics(QuotaEnforcer quotas)
     // Clients choose their ids.
     private const int ClientSeries = 100;
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             .. Of("Produce", quotas.Produce, "byte_rate", "By", "Bytes per second that a client with a quota has written."),

@@ -21,7 +21,6 @@ internal sealed class RecentFlushes(TimeProvider time)
     private long begun,
         sampled;
 
-    /// <summary>Returns the metric.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Gauge(

@@ -10,7 +10,6 @@ internal sealed class ReplicationMetrics(ReplicaFetcherPool fetchers)
 {
     private const string Prefix = "kafka.server.ReplicaFetcherManager.";
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             OfReplica("MaxLag", "{record}", "Largest number of committed records that a follower on this node does not have.", () =>

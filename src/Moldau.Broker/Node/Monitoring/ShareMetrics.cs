@@ -20,7 +20,6 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
         AcknowledgeType.Renew,
     ];
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Counter($"{Group}RecordAcknowledgementsPerSec", "{record}", "Records that members have acknowledged.", sink =>

@@ -15,7 +15,6 @@ internal sealed class StoreMetrics(TimeProvider time)
     private readonly long[] ticks = new long[Kinds.Length];
     private readonly long[,] errors = new long[Kinds.Length, Failures.Length];
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             ByKind(
@@ -29,7 +28,6 @@ internal sealed class StoreMetrics(TimeProvider time)
             Counter("moldau.store.Errors", "{error}", "Requests to the object store that failed after retries.", AddErrors),
         ];
 
-    /// <summary>Counts a request.</summary>
     public void Count(StoreRequestKind kind) => Interlocked.Increment(ref requests[(int)kind]);
 
     /// <summary>Adds the time of a call, and its bytes or its failure.</summary>

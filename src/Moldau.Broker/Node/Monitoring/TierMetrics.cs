@@ -19,7 +19,6 @@ internal sealed class TierMetrics(TierMonitor monitor, TierServices services, Tr
 
     private readonly ScrapeCache<TierSnapshot> snapshots = new(monitor.Read);
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() => [.. Counters(), .. Gauges(), .. OfQuotas(), .. OfCache()];
 
     private static MetricFamily[] RecentPauses(string name, string what, TransferQuota quota) =>

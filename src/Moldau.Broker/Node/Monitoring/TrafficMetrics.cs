@@ -16,7 +16,6 @@ internal sealed class TrafficMetrics(PartitionTable partitions)
         return new Sums(topics, node);
     });
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             Traffic("MessagesInPerSec", "{record}", "Records that producers have written.", TrafficKind.MessagesIn),

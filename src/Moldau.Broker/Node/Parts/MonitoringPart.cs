@@ -22,7 +22,6 @@ internal sealed class MonitoringPart(NodeContext node, NodeRoles roles, LifeSign
     private volatile VolumeSizeMonitor? volumes;
     private volatile GroupLagCalculator? lags;
 
-    /// <summary>Gets the metrics of the node.</summary>
     public NodeMetrics Metrics { get; } = new();
 
     /// <summary>Gets the address of the server with its actual port; null if there is none.</summary>

@@ -24,7 +24,6 @@ internal sealed class SharingPart(NodeContext node, StoragePart storage, Coordin
     private BrokerChannel? deadLetters;
     private ShareSessionTable? sessions;
 
-    /// <summary>Gets the metrics.</summary>
     public ShareMetrics Metrics => new(shares!, statistics, losses);
 
     /// <summary>Gets the groups whose dead letter topics do not work.</summary>

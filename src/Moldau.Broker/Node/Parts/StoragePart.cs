@@ -17,13 +17,10 @@ internal sealed class StoragePart(NodeContext node, IProgress<RecoveryProgress>?
     /// <summary>Raised when writes to a log directory hang, and when they no longer do.</summary>
     public event Action<LogDirectory>? DirectoryBlocked;
 
-    /// <summary>Gets the events of the logs.</summary>
     public LogEvents Events => field ??= new LogEvents(Partitions, RaftNode.Partition, node.Fatal, node.Logger);
 
-    /// <summary>Gets the identity of the node.</summary>
     public NodeIdentity Identity { get; private set; } = null!;
 
-    /// <summary>Gets the log store.</summary>
     public LogStore Store { get; private set; } = null!;
 
     /// <summary>Gets whether the log directories had the log of a partition at the start.</summary>

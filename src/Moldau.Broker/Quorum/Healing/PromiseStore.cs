@@ -43,7 +43,6 @@ internal sealed class PromiseStore : IDisposable
         isElectionOutdated = isLost || Current.Election != (stored ?? ElectionState.Initial);
     }
 
-    /// <summary>Gets the promises.</summary>
     public Promises Current { get; private set; }
 
     /// <summary>

@@ -7,11 +7,6 @@ namespace Moldau.Broker.Quorum.Membership;
 /// Runs on a new voter until it has caught up with the metadata log. Finds out whether the other voters belong to another cluster than the
 /// one that this node has proposed, and tells the replica which of them do not know this node: it may vote for those.
 /// </summary>
-/// <param name="raft">The replica.</param>
-/// <param name="nodeId">The id of this node.</param>
-/// <param name="inquiry">The connections to the other voters.</param>
-/// <param name="scheduler">Provides the time.</param>
-/// <param name="logger">The log.</param>
 internal sealed class MembershipWatch(RaftNode raft, int nodeId, ClusterInquiry inquiry, IScheduler scheduler, ILogger logger)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);

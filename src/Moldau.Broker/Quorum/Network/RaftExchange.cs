@@ -82,6 +82,5 @@ internal sealed class RequestRefusedException(ErrorCode error)
         }
     )
 {
-    /// <summary>Gets the error.</summary>
     public ErrorCode Error { get; } = error;
 }

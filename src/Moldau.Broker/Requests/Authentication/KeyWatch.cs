@@ -10,7 +10,6 @@ namespace Moldau.Broker.Requests.Authentication;
 /// </summary>
 internal sealed class KeyWatch(SaslAuthenticator authenticator) : BackgroundLoop(authenticator.Scheduler, "keys of access tokens")
 {
-    /// <summary>Returns whether a listener needs keys.</summary>
     public static bool IsNeeded(SaslListenerOptions options) =>
         options.LacksTokenKeys || options.Find(SaslMechanisms.OAuthBearer)?.Tokens is not null;
 

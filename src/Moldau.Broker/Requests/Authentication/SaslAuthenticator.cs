@@ -40,10 +40,8 @@ internal sealed class SaslAuthenticator(SaslListenerOptions options, ScramAccoun
     /// <summary>Gets the number of logins that were refused.</summary>
     public long Refused => Volatile.Read(ref refused);
 
-    /// <summary>Gets the scheduler.</summary>
     public IScheduler Scheduler => scheduler;
 
-    /// <inheritdoc/>
     public IAuthentication Begin(IConnection connection) => new SaslAuthentication(this, connection);
 
     /// <summary>Begins an exchange.</summary>

@@ -14,7 +14,6 @@ internal sealed class ScramExchange : ISaslServer
     private readonly ScramServer server;
     private (string Name, bool IsToken, ScramCredential Credential)? used;
 
-    /// <summary>Initializes an exchange.</summary>
     public ScramExchange(ScramAccountFinder accounts, ScramMechanism mechanism, string nonce)
     {
         (this.accounts, this.mechanism) = (accounts, mechanism);
@@ -27,7 +26,6 @@ internal sealed class ScramExchange : ISaslServer
     /// <summary>Gets whether the node has caught up with the metadata.</summary>
     public bool CanCheck => accounts.AreCertain;
 
-    /// <inheritdoc/>
     public SaslReply Evaluate(ReadOnlySpan<byte> token) => server.Evaluate(token);
 
     /// <summary>Returns whether the client could log in again with the same credential.</summary>

@@ -127,7 +127,6 @@ internal sealed class ClientConnection : IResponseOwner
         set => field = ClientNames.Cut(value);
     } = UnknownSoftware;
 
-    /// <summary>Gets whether the client has named its software.</summary>
     public bool HasSoftwareName => SoftwareName != UnknownSoftware;
 
     /// <summary>Gets or sets whether a ConsumerGroupHeartbeat has been accepted on this connection.</summary>

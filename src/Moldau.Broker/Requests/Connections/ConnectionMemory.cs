@@ -12,7 +12,6 @@ internal sealed class ConnectionMemory(RequestMemory memory)
     /// <summary>Gets whether the connection waits for other requests to return memory.</summary>
     public bool IsWaiting => isWaiting;
 
-    /// <summary>Gets whether memory is taken.</summary>
     public bool IsTaken => taken > 0;
 
     /// <summary>

@@ -28,7 +28,6 @@ internal sealed record ServerParts(
     /// <summary>Gets the function that begins to verify the claim of a connection; null: no client counts as a node.</summary>
     public Func<NodeClaim, ListenerEndpoint, NodeVerification>? VerifyNode { get; init; }
 
-    /// <summary>Gets the quota of the node's clients.</summary>
     public IClientQuota Quota { get; init; } = UnlimitedQuota.Instance;
 
     /// <summary>Gets the limits on how many connections an address opens per second; null: none.</summary>
@@ -65,7 +64,6 @@ internal sealed record ServerParts(
     /// <summary>Gets the log of connections that were refused.</summary>
     public RefusedClients RefusedClients { get; } = new(Logger, Scheduler.Time);
 
-    /// <summary>Gets the memory budget of the node.</summary>
     public MemoryBudget Budget { get; init; } = new();
 
     /// <summary>Gets what closes connections for the sake of memory.</summary>

@@ -20,7 +20,6 @@ internal sealed partial class ConnectionAccounting(ClientConnection connection, 
     /// <summary>Gets the counts; null until the client has logged in and sent a request.</summary>
     public ConnectionUsage? Usage { get; private set; }
 
-    /// <summary>Counts a request.</summary>
     public void Count(RequestContext context)
     {
         bool isKnown = changes > Limits.ClientIdChanges || (context.ClientId == clientId && connection.SoftwareName == software);

@@ -20,7 +20,6 @@ internal static class EarlyRequests
     /// <summary>Interval at which such a request checks whether the authorizer is ready.</summary>
     private static readonly TimeSpan AuthorizerCheck = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Returns whether a request has to wait.</summary>
     public static bool MustWait(RequestContext context) =>
         context.Access is { IsRestricted: true } access && !access.Authorizer.IsReadyFor(access) && NeedsRules(context.Handler.Key);
 

@@ -7,7 +7,6 @@ namespace Moldau.Broker.Requests.Pipeline;
 /// <summary>Adds the missing permission to the responses of requests that are refused as a whole, where they have a field for it.</summary>
 internal static class RefusalMessage
 {
-    /// <summary>Sets the message for an error of the response.</summary>
     public static void AddTo(IResponse response, ErrorCode error)
     {
         string? message = AccessErrors.MessageOf(error, response.Key);

@@ -32,7 +32,6 @@ internal sealed class BlockCache(
     private int loading;
     private bool isClosed;
 
-    /// <summary>Gets the folder.</summary>
     public CacheFolder Folder => folder;
 
     /// <summary>Gets the space that the cache may take now.</summary>

@@ -48,22 +48,16 @@ internal sealed class CachedBlock(BlockCache cache, SegmentMap map, int start, i
     /// <summary>Gets or sets the place in the order of use; null once the block is evicted.</summary>
     public LinkedListNode<CachedBlock>? Node { get; set; }
 
-    /// <inheritdoc/>
     public SafeFileHandle? Handle => File!.Content.Handle;
 
-    /// <inheritdoc/>
     public int Read(long position, Span<byte> target) => File!.Content.Read(position, target);
 
-    /// <inheritdoc/>
     public int ReadCached(long position, Span<byte> target) => File!.Content.ReadCached(position, target);
 
-    /// <inheritdoc/>
     public Task RunRead(Action read) => cache.Folder.RunAsync(read);
 
-    /// <inheritdoc/>
     public void ReadFailed(IOException failure) => cache.Drop(this, failure);
 
-    /// <inheritdoc/>
     public void Release() => cache.Release(this);
 }
 

@@ -51,7 +51,6 @@ internal sealed class ColdReads : IAsyncDisposable
         downloader.Start(() => SweepAsync(scheduler), static _ => { });
     }
 
-    /// <summary>Gets the folder of the cache.</summary>
     public CacheFolder Folder => blocks.Folder;
 
     /// <summary>Gets how often a read has found its block in the cache.</summary>

@@ -23,7 +23,6 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
     /// <summary>Gets the token that is cancelled at the stop.</summary>
     public CancellationToken Stopping => stop.Token;
 
-    /// <summary>Gets the number of downloads that are running.</summary>
     public int Running => turns.Used;
 
     /// <summary>Gets the number of reads that wait for a download.</summary>

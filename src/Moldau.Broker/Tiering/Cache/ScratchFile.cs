@@ -40,7 +40,6 @@ internal sealed class ScratchFile(IFile file, string folder, Func<bool> hasSpace
         return region;
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync() =>
         await RunAsync(() =>
         {

@@ -9,7 +9,6 @@ internal sealed class RemoteLogPoller(RemoteLogLeader broker, RemoteLogRetries r
 {
     private volatile IReadOnlyList<RemoteLogShard> shards = [];
 
-    /// <summary>Gets the broker.</summary>
     public RemoteLogLeader Broker => broker;
 
     /// <summary>Sets the shards of the next fetches.</summary>

@@ -29,7 +29,6 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
 
     private readonly LogUploader logs = new(store, options, scheduler);
 
-    /// <summary>Gets the options.</summary>
     public SegmentObjectOptions Options => options;
 
     /// <summary>Returns whether a failure means that an object is damaged or missing, and not that the store has failed.</summary>
@@ -112,7 +111,6 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
             return true;
         });
 
-    /// <summary>Reads the manifest.</summary>
     public Task<SegmentManifest> ReadManifestAsync(RemoteSegment segment, CancellationToken cancellation) =>
         GuardAsync("read the manifest of", segment, async path =>
         {

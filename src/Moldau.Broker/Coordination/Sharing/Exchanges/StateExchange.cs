@@ -51,7 +51,6 @@ internal abstract class StateExchange<TRequest, TResponse>(ApiKey key, short max
 
     protected abstract void AddTopic(TResponse message, IGrouping<Uuid, (int Partition, ShareStateAnswer Answer)> topic);
 
-    /// <summary>Returns the answers of a response.</summary>
     protected abstract IEnumerable<(Uuid TopicId, int Partition, ShareStateAnswer Answer)> Read(TResponse message);
 }
 

@@ -34,7 +34,6 @@ internal sealed class LagMetrics(GroupLagCalculator lags)
             : [.. lags.Latest.SelectMany(static group => group.Partitions, static (group, lag) => (LabelsOf(group, lag), lag))]
     );
 
-    /// <summary>Returns the metrics.</summary>
     public IEnumerable<MetricFamily> Create() =>
         [
             OfPartition("offset", "{record}", "Committed offset of a group.", static lag => lag.Offset),

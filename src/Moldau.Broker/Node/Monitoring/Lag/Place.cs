@@ -12,13 +12,10 @@ namespace Moldau.Broker.Node.Monitoring.Lag;
 /// <param name="offset">The offset of the next record for the group.</param>
 internal sealed class Place(string group, Uuid topicId, TopicPartition partition, PartitionRegistration registration, long offset)
 {
-    /// <summary>Gets the group.</summary>
     public string Group => group;
 
-    /// <summary>Gets the id of the topic.</summary>
     public Uuid TopicId => topicId;
 
-    /// <summary>Gets the partition.</summary>
     public TopicPartition Partition => partition;
 
     /// <summary>Gets the partition in the metadata.</summary>

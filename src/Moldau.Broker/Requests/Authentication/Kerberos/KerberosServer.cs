@@ -22,7 +22,6 @@ internal sealed class KerberosServer(PrincipalRules rules) : ISaslServer, IDispo
     private bool isEstablished,
         hasOffered;
 
-    /// <inheritdoc/>
     public SaslReply Evaluate(ReadOnlySpan<byte> token)
     {
         if (hasOffered)

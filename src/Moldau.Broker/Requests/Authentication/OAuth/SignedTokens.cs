@@ -23,7 +23,6 @@ internal sealed class SignedTokens(SaslTokenOptions options, TimeProvider time, 
     /// <summary>Gets the rules.</summary>
     public SaslTokenOptions Options { get; } = options;
 
-    /// <summary>Validates a token.</summary>
     public TokenVerdict Validate(string token)
     {
         if (!handler.CanReadToken(token))
