@@ -1,5 +1,7 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Recovery.Tails;
+using Moldau.Broker.Replication;
 using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -329,6 +331,51 @@ public sealed class TailRecoveryTests
             ("moldau.journal.bytes", "0")
         );
 
+    [Fact]
+    public void A_broker_that_hangs_after_its_probe_does_not_keep_another_of_its_rank_from_being_asked() =>
+        Run(async () =>
+        {
+            await CreateAndWriteAsync(1, records: 3, 1, 2, 3);
+            await OnBrokerAsync(async node =>
+            {
+                // An empty log stands in for that of broker 1 before it registers.
+                LogStore store = await LogStore.OpenAsync(new() { Directories = ["/empty"] }, Disk, node.Scheduler, NullLogger.Instance);
+                PartitionLog log = store.Create(new("t", 0), cluster.Replica(1, "t")!.TopicId, LogConfig.Default);
+                TailSource[] sources = [new(2, () => ReaderOf(2), node.Scheduler), new(3, () => ReaderOf(3), node.Scheduler)];
+                await Task.WhenAll(sources.Select(source => ReachAsync(source, node)));
+                cluster.Machines[1].Pause();
+
+                var comparison = new TailComparison(node, sources, new TailLimits(node, isDamaged: false));
+                Assert.Empty(await comparison.RunAsync([new LogTail(log, Registration(0), [2, 3])], CancellationToken.None));
+                Assert.Equal(["00", "01", "02"], ValuesOf(log));
+            });
+        });
+
+    [Fact]
+    public void A_probe_that_fails_after_another_was_answered_does_not_count_against_the_broker() =>
+        Run(() =>
+            OnBrokerAsync(async node =>
+            {
+                // Broker 3 stands in for a connection attempt that hangs.
+                cluster.Machines[2].Pause();
+                int connections = 0;
+                var source = new TailSource(2, () => ReaderOf(connections++ == 0 ? 3 : 2), node.Scheduler);
+                await ReachAsync(source, node);
+                Assert.Equal(2, connections);
+
+                cluster.Kill(3);
+                await node.Scheduler.Delay(TimeSpan.FromSeconds(5));
+
+                Assert.Null(source.Problem);
+            })
+        );
+
+    private static async Task ReachAsync(TailSource source, TailServices node)
+    {
+        for (; !source.HasAnswered; await node.Scheduler.Delay(TimeSpan.FromMilliseconds(100)))
+            source.Probe(static () => { });
+    }
+
     private static string SegmentOf(int partition) => $"/data/t-{partition}/00000000000000000000.log";
 
     private void Run(Func<Task> scenario, params (string Key, string Value)[] settings) =>
@@ -354,6 +401,14 @@ public sealed class TailRecoveryTests
                 .. settings,
             ]
         );
+
+    private Task OnBrokerAsync(Func<TailServices, Task> work)
+    {
+        var node = cluster.Node(1).Context;
+        return node.Scheduler.Start("test", () => work(new(node.Options, node.DynamicConfig, node.Metadata, node.Scheduler, node.Logger)));
+    }
+
+    private ReplicaReader ReaderOf(int broker) => new(cluster.Node(1).Part<ReplicationPart>().ConnectTo((BrokerId)broker));
 
     private async Task CreateAndWriteAsync(int count, int records, params int[] replicas)
     {

@@ -3,6 +3,8 @@ using Moldau.Protocol;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
+using Moldau.Storage.Repairs;
 using Moldau.Storage.Tests.Cleaning;
 
 namespace Moldau.Storage.Tests.Moves;
@@ -39,6 +41,32 @@ public sealed class LogMoveTests
                 Assert.Equal(MoveOutcome.Failed, move.Outcome);
                 Assert.Empty(store.Failures);
                 Assert.Equal("/one", log.Directory.Path);
+                return Task.CompletedTask;
+            }
+        );
+
+    [Fact]
+    public async Task A_move_starts_over_when_a_repair_replaces_a_whole_segment_that_it_has_copied() =>
+        await Play(
+            (store, log, _) =>
+            {
+                LogMove move = store.Logs.BeginMove(log, Two(store));
+                Assert.True(move.Step(300) > 0);
+                using (SegmentRepair repair = SegmentRepair.Begin(log, 0, isWhole: true)!)
+                {
+                    // The cleaner of the other replica has removed the first record.
+                    Assert.True(repair.Add(GapBatch.Create(0, 1, log.LatestEpoch), long.MaxValue));
+                    Assert.True(repair.Add(LogReading.Bytes(log.Read((Offset)1, 1000, log.LogEndOffset, true)), long.MaxValue));
+                    Assert.True(repair.Commit());
+                }
+
+                Finish(move);
+
+                Assert.Equal(MoveOutcome.Moved, move.Outcome);
+                Assert.Equal(
+                    Enumerable.Range(1, 19),
+                    LogReading.Consume(log, log.LogEndOffset).Select(static record => (int)record.Offset)
+                );
                 return Task.CompletedTask;
             }
         );
