@@ -9,12 +9,12 @@ namespace Moldau.Storage;
 public interface ILogListener
 {
     /// <summary>Called when records were appended and <see cref="PartitionLog.LogEndOffset"/> has risen.</summary>
-    void Appended(PartitionLog log);
+    void Appended(PartitionLog log) { }
 
     /// <summary>
     /// Called when a requested flush is done and <see cref="PartitionLog.FlushedOffset"/> has risen, by this flush or an earlier one.
     /// </summary>
-    void Flushed(PartitionLog log);
+    void Flushed(PartitionLog log) { }
 
     /// <summary>Called when <see cref="LogDirectory.CanStoreRecords"/> has changed.</summary>
     void RoomChanged(LogDirectory directory) { }
@@ -35,5 +35,5 @@ public interface ILogListener
     void FileDamaged(DamagedFile file) { }
 
     /// <summary>Called once when a log directory goes offline. From then on its logs return KAFKA_STORAGE_ERROR.</summary>
-    void Failed(LogDirectory directory, Exception cause);
+    void Failed(LogDirectory directory, Exception cause) { }
 }

@@ -1,5 +1,3 @@
-using Moldau.Protocol;
-
 namespace Moldau.Storage;
 
 /// <summary>

@@ -282,4 +282,12 @@ internal static partial class LogMessages
         "The log of {Partition} is missing, or shorter than when the node stopped. The node registers as one that may have lost records, and copies them from other replicas if there are any"
     )]
     public static partial void LogVanished(ILogger logger, TopicPartition partition);
+
+    [LoggerMessage(
+        9110,
+        LogLevel.Error,
+        "{Partition}: the compaction has run out of memory {Times} times, and is postponed until the next pass of the scrubber "
+            + "or the next start. Give the node more memory"
+    )]
+    public static partial void CompactionPostponed(ILogger logger, TopicPartition partition, int times);
 }

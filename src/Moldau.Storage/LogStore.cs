@@ -9,7 +9,6 @@ using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
-using Moldau.Storage.Recovery;
 using Moldau.Storage.Scrubbing;
 
 namespace Moldau.Storage;
@@ -28,8 +27,6 @@ public sealed class LogStore
     private readonly ConcurrentDictionary<TopicPartition, LogDirectory> interrupted = new();
     private readonly ConcurrentDictionary<TopicPartition, bool> offline = new();
     private readonly ConcurrentQueue<DamagedFile> unreported = new();
-    private readonly LogCleaner cleaner;
-    private CleanerOptions cleanerOptions;
     private ILogListener listener = NoListener;
     private long producerExpirationMs;
     private List<LogDirectory> directories = [];
@@ -49,8 +46,7 @@ public sealed class LogStore
         Handles.ReadFailed = ReadFailed;
         retrying.ReclaimDescriptors = Handles.CloseIdle;
         retrying.ReclaimSpace = ReclaimSpace;
-        cleaner = new LogCleaner(this);
-        cleanerOptions = options.Cleaner;
+        LogCleaner = new LogCleaner(this);
         Scrubber = new Scrubber(this);
         Vanished = new VanishedLogs(this);
         NewProducers = new Producers.NewProducers(options.Memory.State.Producers, scheduler.Time);
@@ -131,19 +127,15 @@ public sealed class LogStore
     /// <summary>Gets or sets how compacted logs are cleaned. A change applies at once and restarts cleanings in progress.</summary>
     public CleanerOptions Cleaner
     {
-        get => cleanerOptions;
-        set
-        {
-            cleanerOptions = value;
-            cleaner.Configure(value);
-        }
+        get => LogCleaner.Options;
+        set => LogCleaner.Configure(value);
     }
 
     /// <summary>Gets the scrubber, which reads all segments in the background to find damage.</summary>
     public Scrubber Scrubber { get; }
 
     /// <summary>Gets the damaged logs that are not compacted until the next scrub.</summary>
-    public IEnumerable<PartitionLog> Uncleanable => cleaner.Uncleanable;
+    public IEnumerable<PartitionLog> Uncleanable => LogCleaner.Logs.Uncleanable;
 
     /// <summary>Gets the producers that logs have forgotten because they had too many.</summary>
     public Producers.ForgottenProducers ForgottenProducers { get; } = new();
@@ -174,7 +166,7 @@ public sealed class LogStore
 
     internal Producers.NewProducers NewProducers { get; }
 
-    internal LogCleaner LogCleaner => cleaner;
+    internal LogCleaner LogCleaner { get; }
 
     internal LogStoreOptions Options { get; }
 
@@ -241,7 +233,7 @@ public sealed class LogStore
         directories.ForEach(static directory => directory.Space.Measure());
         directories.ForEach(static directory => directory.Housekeeping.Start());
         directories.ForEach(static directory => directory.EarlyFlushes.Start());
-        cleaner.Start();
+        LogCleaner.Start();
         Scrubber.Start();
     }
 
@@ -323,7 +315,9 @@ public sealed class LogStore
         LogDirectory directory = hasPreference ? wanted! : Choose(directoryId);
         if (directory.IsBlocked)
             throw new DiskException(DiskFailure.InUse, directory.Path, $"{directory.Path}: the disk does not answer");
-        return directory.Watch.Watch(() => Create(partition, topicId, config, directory));
+        PartitionLog log = null!;
+        directory.Watch.WatchCreation(() => log = Create(partition, topicId, config, directory));
+        return log;
     }
 
     private PartitionLog Create(TopicPartition partition, Uuid topicId, LogConfig config, LogDirectory directory)
@@ -358,8 +352,7 @@ public sealed class LogStore
         }
         catch (IOException broken) when (broken is not FolderTakenException)
         {
-            if (!directory.StaysOnlineAfter(broken))
-                directory.Fail(broken);
+            directory.FailUnlessShortage(broken);
             throw;
         }
     }
@@ -401,8 +394,7 @@ public sealed class LogStore
         {
             // The next attempt must not take it for a log that does not exist.
             Untouched.Add(found);
-            if (!found.Directory.StaysOnlineAfter(broken))
-                found.Directory.Fail(broken);
+            found.Directory.FailUnlessShortage(broken);
             throw;
         }
     }
@@ -487,7 +479,7 @@ public sealed class LogStore
     {
         await Task.WhenAll(directories.Select(static directory => directory.EarlyFlushes.StopAsync()));
         await Scrubber.StopAsync();
-        await cleaner.StopAsync();
+        await LogCleaner.StopAsync();
         await Task.WhenAll(directories.Select(static directory => directory.Housekeeping.StopAsync()));
         // The watch changes nothing, so nobody waits for its end.
         directories.ForEach(static directory => directory.Watch.StopAsync());
@@ -560,11 +552,8 @@ public sealed class LogStore
     // As GuardedReads handles the failures of other reads.
     private void ReadFailed(string path, IOException failure)
     {
-        if (failure is not DiskException)
-            return;
-        LogDirectory? directory = DirectoryOf(path);
-        if (directory?.StaysOnlineAfter(failure) == false)
-            directory.Fail(failure);
+        if (failure is DiskException)
+            DirectoryOf(path)?.FailUnlessShortage(failure);
     }
 
     private bool ReclaimSpace(string path)
@@ -604,12 +593,5 @@ public sealed class LogStore
         return BinaryPrimitives.ReadUInt128BigEndian(random);
     }
 
-    private sealed class SilentListener : ILogListener
-    {
-        public void Appended(PartitionLog log) { }
-
-        public void Flushed(PartitionLog log) { }
-
-        public void Failed(LogDirectory directory, Exception cause) { }
-    }
+    private sealed class SilentListener : ILogListener;
 }

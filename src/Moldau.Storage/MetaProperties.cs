@@ -69,7 +69,8 @@ public sealed record MetaProperties(string ClusterId, BrokerId NodeId, Uuid? Dir
     /// <summary>Writes the file, atomically and durably. Blocking: flushes.</summary>
     public void Write(IFileSystem files, string directory)
     {
-        MetaPropertiesCopy.Remove(files, directory);
+        // First, because the copy counts where the two differ.
+        AtomicFile.Remove(files, directory, MetaPropertiesCopy.Name);
         AtomicFile.Write(files, directory, FileName, Format());
     }
 

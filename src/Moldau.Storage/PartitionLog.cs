@@ -99,16 +99,7 @@ public sealed class PartitionLog
     public IReadOnlyList<EpochStart> Epochs => log.Epochs.Entries;
 
     /// <summary>Gets the size of all segments.</summary>
-    public long SizeInBytes
-    {
-        get
-        {
-            long bytes = 0;
-            foreach (LogSegment segment in log.Segments)
-                bytes += segment.Size;
-            return bytes;
-        }
-    }
+    public long SizeInBytes => log.SizeInBytes;
 
     /// <summary>Gets the size of the segments with records that have not been compacted, without the active one.</summary>
     public long UncompactedBytes
@@ -233,8 +224,7 @@ public sealed class PartitionLog
         log.Damage.Undecided is { } undecided && from < undecided.To ? Math.Max(from, undecided.From) : long.MaxValue;
 
     /// <summary>Validates the segment with an offset, and adds what it finds to <see cref="Damage"/>. Blocking.</summary>
-    public void Inspect(Offset offset) =>
-        GuardedReads.Run(this, state => SegmentInspection.Run(state, state.Segments[LogState.Floor(state.Segments, offset)]), false);
+    public void Inspect(Offset offset) => GuardedReads.Run(this, state => SegmentInspection.Run(state, state.SegmentAt(offset)), false);
 
     /// <summary>Returns the bytes of batches between two offsets, for fetches with a minimum size.</summary>
     public long BytesBetween(Offset from, Offset to) => GuardedReads.Run(this, state => LogReader.BytesBetween(state, from, to), 0);
@@ -244,14 +234,8 @@ public sealed class PartitionLog
         GuardedReads.Run<IReadOnlyList<AbortedTransaction>>(this, state => LogReader.Aborted(state, from, upperBound), []);
 
     /// <summary>
-    /// Returns the aborted transactions within a read result; null if that has to wait for the disk and may not. With an error, no
-    /// read_committed consumer may get the records.
-    /// </summary>
-    public IReadOnlyList<AbortedTransaction>? AbortedTransactions(Offset from, in LogReadResult read, bool mayWait, out ErrorCode error) =>
-        AbortedTransactions(from, (Offset)long.MaxValue, read, mayWait, out error);
-
-    /// <summary>
-    /// Returns the aborted transactions within a part of a read result; null if that has to wait for the disk and may not.
+    /// Returns the aborted transactions within a part of a read result; null if that has to wait for the disk and may not. With an error,
+    /// no read_committed consumer may get the records.
     /// </summary>
     public IReadOnlyList<AbortedTransaction>? AbortedTransactions(
         Offset from,
@@ -272,10 +256,6 @@ public sealed class PartitionLog
             out error
         );
     }
-
-    /// <summary>Returns the aborted transactions within a read result.</summary>
-    public IReadOnlyList<AbortedTransaction> AbortedTransactions(Offset from, in LogReadResult read) =>
-        AbortedTransactions(from, read, mayWait: true, out _)!;
 
     /// <summary>Gets the start offset, without a timestamp (ListOffsets -2).</summary>
     public TimestampedOffset EarliestOffset => new(-1, LogStartOffset, log.Epochs.EpochAt(log.LogStartOffset));
@@ -416,8 +396,7 @@ public sealed class PartitionLog
         }
         catch (IOException broken)
         {
-            if (!log.Directory.StaysOnlineAfter(broken))
-                log.Directory.Fail(broken);
+            log.Directory.FailUnlessShortage(broken);
             return ErrorCode.KafkaStorageError;
         }
     }
@@ -616,6 +595,14 @@ public sealed class PartitionLog
             throw new LogUnavailableException(log.Partition, broken);
         }
     }
+
+    /// <inheritdoc cref="Unlocked{T}"/>
+    internal void Unlocked(Action work) =>
+        Unlocked(() =>
+        {
+            work();
+            return true;
+        });
 
     /// <summary>Runs a change with the lock held, after an action that may block.</summary>
     /// <exception cref="LogUnavailableException">The log is closed or its directory is offline, maybe because the change

@@ -1,5 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Storage.Indexes;
 using Record = Moldau.Protocol.Batches.Record;
 
 namespace Moldau.Storage.Tests;
@@ -7,6 +8,14 @@ namespace Moldau.Storage.Tests;
 /// <summary>Reads a log as a consumer does: in successive fetches, ignoring records below the requested offset.</summary>
 internal static class LogReading
 {
+    /// <summary>Returns the aborted transactions within a read result.</summary>
+    public static IReadOnlyList<AbortedTransaction> AbortedTransactions(this PartitionLog log, Offset from, in LogReadResult read) =>
+        log.AbortedTransactions(from, (Offset)long.MaxValue, read, mayWait: true, out _)!;
+
+    /// <summary>Returns all entries of an index.</summary>
+    public static T[] All<T>(this SortedIndex<T> index)
+        where T : struct => [.. Enumerable.Range(0, index.File.Count).Select(slot => index.Entry(index.File.Read(), slot))];
+
     /// <summary>
     /// Returns all records that a consumer gets, without control records and, with <paramref name="committed"/>, without those of aborted
     /// transactions.

@@ -1,5 +1,4 @@
 using Moldau.Protocol;
-using Moldau.Storage;
 using Moldau.Storage.Integrity;
 
 namespace Moldau.Broker.Recovery;

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Moldau.Broker.Recovery.Sources;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -9,7 +10,7 @@ internal abstract class RepairLoop(string name, RepairSources sources, ISchedule
     : BackgroundLoop(scheduler, name, memory)
 {
     private readonly Lock gate = new();
-    private readonly Queue<Acceptance> acceptances = new();
+    private readonly ConcurrentQueue<Acceptance> acceptances = new();
 
     protected RepairSources Sources => sources;
 
@@ -49,19 +50,12 @@ internal abstract class RepairLoop(string name, RepairSources sources, ISchedule
     /// <summary>Carries out the orders that wait. One that is interrupted stays the next.</summary>
     protected async Task AcceptAllAsync(Func<TopicPartition, AcceptedGap, Task> attempt)
     {
-        while (NextAcceptance() is { } next)
+        while (acceptances.TryPeek(out Acceptance? next))
         {
             await attempt(next.Partition, next.Gap);
             next.Done.SetResult();
-            lock (gate)
-                acceptances.Dequeue();
+            acceptances.TryDequeue(out _);
         }
-    }
-
-    private Acceptance? NextAcceptance()
-    {
-        lock (gate)
-            return acceptances.TryPeek(out Acceptance? next) ? next : null;
     }
 
     private sealed record Acceptance(TopicPartition Partition, AcceptedGap Gap, TaskCompletionSource Done);

@@ -38,6 +38,15 @@ public static class AtomicFile
         files.FlushDirectory(directory);
     }
 
+    /// <summary>Removes a file durably, if it exists. Blocking: flushes.</summary>
+    public static void Remove(IFileSystem files, string directory, string name)
+    {
+        if (!files.FileExists(Path.Join(directory, name)))
+            return;
+        files.DeleteFile(Path.Join(directory, name));
+        files.FlushDirectory(directory);
+    }
+
     /// <summary>Returns the text of a file, or null if it is absent.</summary>
     /// <exception cref="CheckpointException">The file is larger than <paramref name="bytesMax"/>.</exception>
     public static string? Read(IFileSystem files, string directory, string name, int bytesMax)
@@ -60,16 +69,7 @@ public static class AtomicFile
         if (length > bytesMax)
             throw new CheckpointException(path, $"{length} bytes, more than the limit of {bytesMax}");
         byte[] bytes = new byte[length];
-        int read = 0;
-        while (read < bytes.Length)
-        {
-            int count = file.Read(read, bytes.AsSpan(read));
-            if (count == 0)
-                throw new CheckpointException(path, "file ends early");
-            read += count;
-        }
-
-        return bytes;
+        return file.ReadFully(0, bytes) == length ? bytes : throw new CheckpointException(path, "file ends early");
     }
 }
 

@@ -65,13 +65,7 @@ internal sealed record BrokerEpochFile(long BrokerEpoch, IReadOnlyList<Uuid> Run
     }
 
     /// <summary>Removes the file durably. Blocking: flushes.</summary>
-    public static void Remove(IFileSystem files, string directory)
-    {
-        if (!files.FileExists(Path.Join(directory, Name)))
-            return;
-        files.DeleteFile(Path.Join(directory, Name));
-        files.FlushDirectory(directory);
-    }
+    public static void Remove(IFileSystem files, string directory) => AtomicFile.Remove(files, directory, Name);
 
     private static string Text(IReadOnlyList<Uuid> ids) => string.Join(',', ids.Select(static id => $"\"{id}\""));
 

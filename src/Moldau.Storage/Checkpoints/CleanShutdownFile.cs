@@ -18,9 +18,6 @@ internal static class CleanShutdownFile
     /// <summary>Returns whether the marker exists.</summary>
     public static bool Exists(IFileSystem files, string directory) => files.FileExists(Path.Join(directory, Name));
 
-    /// <summary>Returns the broker epoch in the marker, or -1 if it cannot be parsed.</summary>
-    public static long ReadBrokerEpoch(IFileSystem files, string directory) => TryRead(files, directory, out long epoch) ? epoch : -1;
-
     /// <summary>Reads the broker epoch in the marker: -1 in the empty one of old versions of Kafka. Returns false if it is damaged.</summary>
     public static bool TryRead(IFileSystem files, string directory, out long brokerEpoch)
     {

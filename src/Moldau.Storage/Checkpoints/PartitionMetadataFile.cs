@@ -46,19 +46,8 @@ internal static class PartitionMetadataFile
             id = null;
         foreach (string line in text.Split('\n'))
         {
-            int colon = line.IndexOf(':', StringComparison.Ordinal);
-            if (colon < 0)
-                continue;
-            string value = line[(colon + 1)..].Trim();
-            switch (line[..colon].Trim())
-            {
-                case "version":
-                    version = value;
-                    break;
-                case "topic_id":
-                    id = value;
-                    break;
-            }
+            if (line.Split(':', 2, StringSplitOptions.TrimEntries) is [var key, var value])
+                (version, id) = (key == "version" ? value : version, key == "topic_id" ? value : id);
         }
 
         if (version != "0" || !Uuid.TryParse(id, out Uuid topicId))

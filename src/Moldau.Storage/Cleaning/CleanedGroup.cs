@@ -17,29 +17,17 @@ internal readonly record struct SegmentCapacity(int Bytes, int Offsets)
 
 /// <summary>
 /// Writes the cleaned segments of a group, usually one. Another one is started if a batch does not fit, since a batch can become larger
-/// when it is compressed again.
+/// when it is compressed again. They have <c>.cleaned</c> names, and nothing else uses them until they are swapped in.
 /// </summary>
-internal sealed class CleanedGroup : IDisposable
+internal sealed class CleanedGroup(LogState log, long firstOffset, SegmentCapacity room, long nowMs) : IDisposable
 {
-    private readonly LogState log;
-    private readonly SegmentCapacity room;
-    private readonly long nowMs;
     private readonly PooledBuffer output = new();
-    private readonly List<CleanedSegment> segments = [];
+    private readonly List<LogSegment> segments = [Create(log, firstOffset, nowMs)];
     private readonly List<AbortedTransaction> aborted = [];
     private int placed;
 
-    /// <summary>Creates the first segment.</summary>
-    public CleanedGroup(LogState log, long baseOffset, SegmentCapacity room, long nowMs)
-    {
-        this.log = log;
-        this.room = room;
-        this.nowMs = nowMs;
-        segments.Add(new CleanedSegment(log, baseOffset, nowMs));
-    }
-
     /// <summary>Gets the segments in offset order.</summary>
-    public LogSegment[] Segments => [.. segments.Select(static segment => segment.Segment)];
+    public LogSegment[] Segments => [.. segments];
 
     /// <summary>Gets the buffer that filtered batches are appended to. Call <see cref="Place"/> after each batch.</summary>
     public PooledBuffer Output => output;
@@ -58,7 +46,7 @@ internal sealed class CleanedGroup : IDisposable
             if (!Fits(batch))
             {
                 written = Write();
-                segments.Add(new CleanedSegment(log, baseOffset, nowMs));
+                segments.Add(Create(log, baseOffset, nowMs));
             }
 
             placed = output.Length;
@@ -67,7 +55,7 @@ internal sealed class CleanedGroup : IDisposable
         // Readers search the index of the segment that they read and of later ones, so the entry must not be in a segment before the
         // marker.
         foreach (AbortedTransaction transaction in aborted)
-            segments[^1].Segment.Transactions.Append(transaction);
+            segments[^1].Transactions.Append(transaction);
         aborted.Clear();
         return written;
     }
@@ -78,7 +66,7 @@ internal sealed class CleanedGroup : IDisposable
         int written = placed;
         if (written == 0)
             return 0;
-        segments[^1].Write(output.Span[..written]);
+        segments[^1].Append(output.Span[..written], log.Config.IndexIntervalBytes);
         int rest = output.Length - written;
         output.Span[written..].CopyTo(output.Span);
         output.Truncate(rest);
@@ -92,22 +80,50 @@ internal sealed class CleanedGroup : IDisposable
     public void Finish(LogSegment last)
     {
         Write();
-        foreach (CleanedSegment segment in segments)
-            segment.Finish(last);
+        foreach (LogSegment segment in segments)
+        {
+            segment.FinishIndexes();
+            // Pages may have left the cache during the pass, and have come back from the disk for a later write.
+            segment.Verified.Forget(segment.Size);
+            segment.Log.Flush();
+            segment.FlushIndexes();
+            segment.FlushedSize = segment.Size;
+            segment.IndexesUnflushed = false;
+            log.Files.SetLastModified(segment.Log.Path, log.Files.LastModified(last.Log.Path));
+        }
     }
 
     /// <summary>Deletes the segments.</summary>
-    public void Discard() => segments.ForEach(static segment => segment.Discard());
+    public void Discard()
+    {
+        Retire();
+        segments.ForEach(segment => RemoveFiles(log, segment));
+    }
 
     /// <summary>Closes the files.</summary>
-    public void Retire() => segments.ForEach(static segment => segment.Segment.Log.Retire());
+    public void Retire() => segments.ForEach(static segment => segment.Log.Retire());
 
     public void Dispose() => output.Dispose();
+
+    // Files of an abandoned cleaning are replaced.
+    private static LogSegment Create(LogState log, long baseOffset, long nowMs)
+    {
+        var segment = new LogSegment(log.Directory.Handles, log.Folder, baseOffset, nowMs, SegmentNames.Cleaned);
+        RemoveFiles(log, segment);
+        segment.Create();
+        return segment;
+    }
+
+    private static void RemoveFiles(LogState log, LogSegment segment) =>
+        Array.ForEach(
+            [segment.Log.Path, segment.Offsets.File.Path, segment.Times.File.Path, segment.Transactions.Path],
+            log.Files.DeleteFile
+        );
 
     // A segment accepts its first batch whatever its size.
     private bool Fits(in RecordBatchHeader batch)
     {
-        LogSegment current = segments[^1].Segment;
+        LogSegment current = segments[^1];
         bool isEmpty = current.Size == 0 && placed == 0;
         bool reaches = batch.LastOffset - current.BaseOffset <= room.Offsets;
         return isEmpty ? reaches || batch.BaseOffset == current.BaseOffset : reaches && (long)current.Size + output.Length <= room.Bytes;

@@ -79,10 +79,8 @@ internal sealed class CleanedTransactions
         }
     }
 
-    private sealed class Ongoing(AbortedTransaction entry)
+    private sealed record Ongoing(AbortedTransaction Entry)
     {
-        public AbortedTransaction Entry { get; } = entry;
-
         public bool HasBatches { get; set; }
     }
 }

@@ -1,26 +1,13 @@
+using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
-using Moldau.Storage.Indexes;
 using Moldau.Storage.Logs;
-using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Cleaning;
-
-/// <summary>Contains the statistics of a cleaning.</summary>
-internal sealed record CleaningReport(
-    long From,
-    long To,
-    long BytesRead,
-    long BytesWritten,
-    long RecordsRead,
-    long RecordsKept,
-    long RecordsWithoutKey,
-    long KeptForReplicas
-);
 
 /// <summary>
 /// Cleans one log: collects the keys of its dirty part, then rewrites the segments up to there, a group at a time, without overridden
@@ -36,12 +23,13 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
         legacyHorizonMs;
     private SegmentSwap? swap;
     private bool fitsWhole = true;
+    private BatchFilter? filtered;
 
-    /// <summary>Cleans the log. The end in the report is the next dirty offset.</summary>
+    /// <summary>Cleans the log. Returns the next dirty offset.</summary>
     /// <exception cref="CleaningAbandonedException">The log changed or is no longer compacted, a resource is missing, or the cleaner
     /// stops.</exception>
     /// <exception cref="IOException">The disk failed, or the log is damaged.</exception>
-    public async Task<CleaningReport> RunAsync()
+    public async Task<long> RunAsync()
     {
         try
         {
@@ -61,7 +49,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
                 NowMs = now,
                 DeleteRetentionMs = log.Config.DeleteRetentionMs,
             };
-            using var filter = new BatchFilter(rules);
+            using BatchFilter filter = filtered = new BatchFilter(rules);
             foreach (
                 LogSegment[] group in SegmentGroups.Of(
                     covered,
@@ -71,27 +59,39 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
                 )
             )
                 await CleanGroupAsync(group, rules, filter);
-            return new CleaningReport(
-                section.FirstDirty,
-                end,
-                bytesRead,
-                bytesWritten,
-                filter.RecordsRead,
-                filter.RecordsKept,
-                filter.RecordsWithoutKey,
-                filter.KeptForReplicas
-            );
+            return end;
         }
         catch (IOException failure) when (IsOutdated(failure))
         {
             // The log was deleted or moved, or retention or a truncation removed what was to be read.
             throw new CleaningAbandonedException(log.Partition);
         }
-        catch (DiskException missing) when (swap is not { IsCommitted: true } && log.Directory.StaysOnlineAfter(missing))
+        catch (DiskException missing) when (IsShortage(missing))
         {
             // The log stays unchanged until space or descriptors are available.
             throw new CleaningAbandonedException(log.Partition);
         }
+    }
+
+    /// <summary>Logs a cleaning that has ended at an offset. Returns the number of tombstones and markers kept for replicas.</summary>
+    public long Report(long end)
+    {
+        (ILogger logger, BatchFilter filter) = (log.Directory.Logger, filtered!);
+        LogMessages.Cleaned(
+            logger,
+            log.Partition,
+            section.FirstDirty,
+            end,
+            bytesRead,
+            bytesWritten,
+            filter.RecordsRead,
+            filter.RecordsKept
+        );
+        if (filter.RecordsWithoutKey > 0)
+            LogMessages.RecordsWithoutKey(logger, log.Partition, filter.RecordsWithoutKey);
+        if (filter.KeptForReplicas > 0)
+            LogMessages.KeptForReplicas(logger, log.Partition, filter.KeptForReplicas);
+        return filter.KeptForReplicas;
     }
 
     // As in Kafka, also if compaction is turned off: the topic keeps the history that is left.
@@ -133,16 +133,9 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
 
     private async Task CollectKeysAsync()
     {
-        KeyScan? scan = null;
-        try
-        {
-            await worker.RunBlocking(() => scan = new KeyScan(log, segments, section, worker.Keys, worker.BufferBytes));
-            await StepsAsync((int bytesMax, ref long bytes) => scan!.Step(bytesMax, ref bytes));
-        }
-        finally
-        {
-            scan?.Dispose();
-        }
+        await worker.RunBlocking(worker.Keys.Clear);
+        using var scan = new KeyScan(log, segments, section, worker.Keys, worker.BufferBytes);
+        await StepsAsync(scan.Step);
     }
 
     private async Task CleanGroupAsync(LogSegment[] group, CleaningRules rules, BatchFilter filter)
@@ -174,15 +167,9 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             swapped = true;
         }
         // An interrupted swap has taken the directory offline. Only a start can tell which of the files count.
-        catch (Exception failure) when (EndsBeforeSwap(failure) && !log.Closed && !log.Directory.IsOffline)
+        catch (Exception failure) when ((EndsBeforeSwap(failure) && !log.Closed && !log.Directory.IsOffline) || IsShortage(failure))
         {
             // With these files left, the next start would take the completed swap of a later cleaning for an unfinished one.
-            if (target is not null)
-                await worker.RunBlocking(target.Discard);
-            throw;
-        }
-        catch (DiskException missing) when (swap is not { IsCommitted: true } && log.Directory.StaysOnlineAfter(missing))
-        {
             if (target is not null)
                 await worker.RunBlocking(target.Discard);
             throw;
@@ -197,6 +184,8 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
 
     private static bool EndsBeforeSwap(Exception failure) =>
         failure is CleaningAbandonedException or OutOfMemoryException || (failure is IOException broken && LogCleaner.IsDamage(broken));
+
+    private bool IsShortage(Exception failure) => swap is not { IsCommitted: true } && log.Directory.StaysOnlineAfter(failure);
 
     private async Task CleanInto(CleanedGroup target, LogSegment segment, CleaningRules rules, BatchFilter filter)
     {

@@ -62,9 +62,7 @@ internal sealed class DirtyLogs(LogStore store)
     public void Return(PartitionLog log)
     {
         lock (gate)
-        {
             taken.Remove(log);
-        }
 
         foreach (PartitionLog gone in uncleanable.Keys.Where(static log => log.State.Closed))
             uncleanable.TryRemove(gone, out _);
@@ -116,8 +114,8 @@ internal sealed class DirtyLogs(LogStore store)
                 return null;
             if (LogCleaner.IsDamage(broken))
                 Exclude(log, broken);
-            else if (!state.Directory.StaysOnlineAfter(broken))
-                state.Directory.Fail(broken);
+            else
+                state.Directory.FailUnlessShortage(broken);
             return null;
         }
     }

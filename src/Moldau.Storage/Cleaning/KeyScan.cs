@@ -12,29 +12,12 @@ namespace Moldau.Storage.Cleaning;
 /// Fills the key map from the dirty part of a log, the first pass of a cleaning. Records of aborted transactions override nothing and are
 /// skipped. If the map is full the scan ends, and the cleaning covers only the scanned part.
 /// </summary>
-internal sealed class KeyScan : IDisposable
+internal sealed class KeyScan(LogState log, LogSegment[] segments, DirtySection section, KeyOffsets map, int bufferBytes) : IDisposable
 {
-    private readonly LogState log;
-    private readonly LogSegment[] segments;
-    private readonly DirtySection section;
-    private readonly KeyOffsets map;
-    private readonly int bufferBytes;
     private readonly CleanedTransactions transactions = new();
     private readonly PooledBuffer decompressed = new();
     private SegmentBatches? batches;
-    private int index;
-
-    /// <summary>Initializes a scan of the dirty part.</summary>
-    public KeyScan(LogState log, LogSegment[] segments, in DirtySection section, KeyOffsets map, int bufferBytes)
-    {
-        this.log = log;
-        this.segments = segments;
-        this.section = section;
-        this.map = map;
-        this.bufferBytes = bufferBytes;
-        index = LogState.Floor(segments, section.FirstDirty);
-        map.Clear();
-    }
+    private int index = LogState.Floor(segments, section.FirstDirty);
 
     /// <summary>Reads until a count has reached a number of bytes, or up to a batch that is large when decompressed.</summary>
     /// <returns>False at the end.</returns>

@@ -25,8 +25,8 @@ internal sealed class LogCleaner(LogStore store)
     private (PartitionLog? Log, int Times) outOfMemory;
     private bool running;
 
-    /// <summary>Gets the damaged logs that are excluded until the next start.</summary>
-    public IEnumerable<PartitionLog> Uncleanable => dirty.Uncleanable;
+    /// <summary>Gets the current options.</summary>
+    public CleanerOptions Options => options;
 
     /// <summary>Gets the logs that are being cleaned. A repair takes its log from there, since it uses the same file names.</summary>
     public DirtyLogs Logs => dirty;
@@ -126,10 +126,11 @@ internal sealed class LogCleaner(LogStore store)
     {
         try
         {
-            CleaningReport report = await new CleaningPass(state, section, worker, () => log.HasReplicaOutOfSync).RunAsync();
-            await worker.RunBlocking(() => SaveProgress(state, report.To, section.Truncations));
-            Report(log, report);
-            if (worker.HasLessMemory && report.To < section.FirstUncleanable)
+            var pass = new CleaningPass(state, section, worker, () => log.HasReplicaOutOfSync);
+            long end = await pass.RunAsync();
+            await worker.RunBlocking(() => SaveProgress(state, end, section.Truncations));
+            log.KeptForReplicas = pass.Report(end);
+            if (worker.HasLessMemory && end < section.FirstUncleanable)
                 memory.Cleaner.ReportShortage();
         }
         catch (CleaningAbandonedException)
@@ -168,7 +169,7 @@ internal sealed class LogCleaner(LogStore store)
             outOfMemory = default;
         }
 
-        MemoryMessages.CompactionPostponed(store.Logger, log.Partition, OutOfMemoryAttempts);
+        LogMessages.CompactionPostponed(store.Logger, log.Partition, OutOfMemoryAttempts);
         dirty.Postpone(log);
     }
 
@@ -192,41 +193,13 @@ internal sealed class LogCleaner(LogStore store)
         }
     }
 
-    private void Report(PartitionLog log, CleaningReport report)
-    {
-        LogMessages.Cleaned(
-            store.Logger,
-            log.Partition,
-            report.From,
-            report.To,
-            report.BytesRead,
-            report.BytesWritten,
-            report.RecordsRead,
-            report.RecordsKept
-        );
-        if (report.RecordsWithoutKey > 0)
-            LogMessages.RecordsWithoutKey(store.Logger, log.Partition, report.RecordsWithoutKey);
-        log.KeptForReplicas = report.KeptForReplicas;
-        if (report.KeptForReplicas > 0)
-            LogMessages.KeptForReplicas(store.Logger, log.Partition, report.KeptForReplicas);
-    }
-
     // Applies retention to compacted logs: segments below the log start and, with `compact,delete`, old segments.
     private void Retain()
     {
         foreach (PartitionLog log in store.LogsWhere(MayRetain))
         {
-            if (log.Directory.IsOffline)
-                continue;
-            try
-            {
-                Directories.Housekeeping.Retain(log, store.Logger, Now());
-            }
-            catch (IOException broken)
-            {
-                if (!log.Directory.StaysOnlineAfter(broken))
-                    log.Directory.Fail(broken);
-            }
+            if (!log.Directory.IsOffline)
+                log.Directory.Attempt(() => Directories.Housekeeping.Retain(log, store.Logger, Now()));
         }
     }
 

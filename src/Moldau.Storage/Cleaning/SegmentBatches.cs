@@ -1,5 +1,4 @@
 using Moldau.Protocol;
-using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
@@ -10,24 +9,13 @@ namespace Moldau.Storage.Cleaning;
 /// Reads the batches of a segment one after another while it is inspected, through one buffer that grows for larger batches. The file stays
 /// open until the reader is disposed.
 /// </summary>
-internal sealed class SegmentBatches : IDisposable
+internal sealed class SegmentBatches(LogState log, LogSegment segment, int bufferBytes) : IDisposable
 {
-    private readonly LogSegment segment;
-    private readonly SegmentInspection inspection;
-    private readonly OpenFile file;
-    private byte[] buffer;
+    private readonly SegmentInspection inspection = new(log, segment);
+    private byte[] buffer = ReclaimablePool.Rent(bufferBytes);
     private int bufferStart,
         bufferLength;
     private bool isRepeated;
-
-    /// <summary>Initializes a reader before the first batch.</summary>
-    public SegmentBatches(LogState log, LogSegment segment, int bufferBytes)
-    {
-        this.segment = segment;
-        inspection = new SegmentInspection(log, segment);
-        file = inspection.File;
-        buffer = ReclaimablePool.Rent(bufferBytes);
-    }
 
     /// <summary>Gets the current batch. Valid until the next call.</summary>
     public ReadOnlyMemory<byte> Current { get; private set; }
@@ -75,7 +63,7 @@ internal sealed class SegmentBatches : IDisposable
             }
 
             (bufferStart, bufferLength) = (position, Math.Min(buffer.Length, inspection.Extent.SizeBytes - position));
-            new FileRegion(file, position, bufferLength).ReadInto(buffer.AsSpan(0, bufferLength));
+            new FileRegion(inspection.File, position, bufferLength).ReadInto(buffer.AsSpan(0, bufferLength));
         }
 
         return buffer.AsMemory(position - bufferStart, end - position);

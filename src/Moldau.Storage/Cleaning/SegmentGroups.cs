@@ -20,18 +20,17 @@ internal static class SegmentGroups
         while (first < segments.Length)
         {
             int next = first + 1;
-            Sizes sum = Sizes.Of(segments[first]);
+            (long Log, long Offsets, long Times) sum = Add(default, segments[first]);
             while (next < segments.Length)
             {
-                Sizes with = sum + Sizes.Of(segments[next]);
-                if (with.Log > bytesMax || with.Offsets > indexBytesMax || with.Times > indexBytesMax)
+                sum = Add(sum, segments[next]);
+                if (sum.Log > bytesMax || sum.Offsets > indexBytesMax || sum.Times > indexBytesMax)
                     break;
                 // The exact last offset would need a read. An empty segment may follow at any distance, or a log would keep an empty
                 // segment every 2^31 offsets.
                 long last = (next + 1 < segments.Length ? segments[next + 1].BaseOffset : end) - 1;
                 if (segments[next].Size > 0 && last - segments[first].BaseOffset > int.MaxValue)
                     break;
-                sum = with;
                 next++;
             }
 
@@ -42,16 +41,10 @@ internal static class SegmentGroups
         return groups;
     }
 
-    private readonly record struct Sizes(long Log, long Offsets, long Times)
-    {
-        public static Sizes operator +(Sizes left, Sizes right) =>
-            new(left.Log + right.Log, left.Offsets + right.Offsets, left.Times + right.Times);
-
-        public static Sizes Of(LogSegment segment) =>
-            new(
-                segment.Size,
-                (long)segment.Offsets.File.Count * Indexes.OffsetIndex.EntryBytes,
-                (long)segment.Times.File.Count * Indexes.TimeIndex.EntryBytes
-            );
-    }
+    private static (long Log, long Offsets, long Times) Add((long Log, long Offsets, long Times) sizes, LogSegment segment) =>
+        (
+            sizes.Log + segment.Size,
+            sizes.Offsets + (long)segment.Offsets.File.Count * Indexes.OffsetIndex.EntryBytes,
+            sizes.Times + (long)segment.Times.File.Count * Indexes.TimeIndex.EntryBytes
+        );
 }

@@ -57,23 +57,15 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
     }
 
     /// <summary>Runs the creation of a log, which may hang too.</summary>
-    public T Watch<T>(Func<T> creation) => Watch(creation, creations);
+    public void WatchCreation(Action creation) => Watch(creation, creations);
 
     /// <summary>
     /// Runs flushes that an append waits for on its own thread. After <see cref="HangingTime"/> they block the directory, so that a
     /// fetcher that waits here is replaced, and its partitions in other directories go on.
     /// </summary>
-    public void WatchFlushes(Action flushes) =>
-        Watch(
-            () =>
-            {
-                flushes();
-                return true;
-            },
-            awaitedFlushes
-        );
+    public void WatchFlushes(Action flushes) => Watch(flushes, awaitedFlushes);
 
-    private T Watch<T>(Func<T> operation, List<long> running)
+    private void Watch(Action operation, List<long> running)
     {
         long begun = directory.UptimeMs;
         lock (gate)
@@ -81,7 +73,7 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
         Changing();
         try
         {
-            return operation();
+            operation();
         }
         finally
         {

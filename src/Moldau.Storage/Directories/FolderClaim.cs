@@ -26,17 +26,8 @@ internal static class FolderClaim
         return files.ListDirectories(directory.Path).Contains(name) && BelongsTo(files, folder, topicId) && !HasRecords(files, folder);
     }
 
-    private static bool BelongsTo(IFileSystem files, string folder, Uuid topicId)
-    {
-        try
-        {
-            return PartitionMetadataFile.Read(files, folder) is not { } owner || owner == topicId;
-        }
-        catch (CheckpointException)
-        {
-            return false;
-        }
-    }
+    private static bool BelongsTo(IFileSystem files, string folder, Uuid topicId) =>
+        (PartitionMetadataFile.Read(files, folder, out CheckpointException? damage) ?? topicId) == topicId && damage is null;
 
     private static bool HasRecords(IFileSystem files, string folder) =>
         files

@@ -17,11 +17,7 @@ internal static class FolderNames
     /// <summary>
     /// Returns the folder name of a deleted log. A long topic name is truncated, since file systems allow 255 characters.
     /// </summary>
-    public static string Deleted(TopicPartition partition, UInt128 unique)
-    {
-        string tail = string.Create(CultureInfo.InvariantCulture, $"-{partition.Partition}.{unique:x32}{DeleteSuffix}");
-        return partition.Topic[..Math.Min(partition.Topic.Length, NameCharsMax - tail.Length)] + tail;
-    }
+    public static string Deleted(TopicPartition partition, UInt128 unique) => Removed(partition, unique, DeleteSuffix);
 
     /// <summary>The suffix of the folder of a log that is being moved to this directory.</summary>
     public const string FutureSuffix = "-future";
@@ -43,11 +39,7 @@ internal static class FolderNames
     }
 
     /// <summary>Returns the folder name of a stray log.</summary>
-    public static string Stray(TopicPartition partition, UInt128 unique)
-    {
-        string tail = string.Create(CultureInfo.InvariantCulture, $"-{partition.Partition}.{unique:x32}{StraySuffix}");
-        return partition.Topic[..Math.Min(partition.Topic.Length, NameCharsMax - tail.Length)] + tail;
-    }
+    public static string Stray(TopicPartition partition, UInt128 unique) => Removed(partition, unique, StraySuffix);
 
     /// <summary>Parses the folder name of a log that is being moved to this directory.</summary>
     public static bool TryParseFuture(string name, out TopicPartition partition)
@@ -69,5 +61,11 @@ internal static class FolderNames
             return false;
         partition = new TopicPartition(name[..dash], number);
         return true;
+    }
+
+    private static string Removed(TopicPartition partition, UInt128 unique, string suffix)
+    {
+        string tail = string.Create(CultureInfo.InvariantCulture, $"-{partition.Partition}.{unique:x32}{suffix}");
+        return partition.Topic[..Math.Min(partition.Topic.Length, NameCharsMax - tail.Length)] + tail;
     }
 }

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol.Transport;
-using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
 
 namespace Moldau.Storage.Directories;
@@ -191,7 +190,7 @@ internal sealed class Housekeeping : BackgroundLoop
         foreach (PartitionLog log in LogsHere().TakeWhile(_ => !directory.IsOffline && !IsStopped))
         {
             // Separate failure handling for each log: one that lacks space for a new segment must not keep the others from freeing some.
-            Guarded(() => Retain(log, store.Logger, Now()));
+            Guarded(() => Retain(log, store.Logger, directory.NowMs));
             // Each log that loses a segment takes two flushes, and the urgent jobs do not wait for thousands of them.
             if (directory.UptimeMs - pausedMs < Limits.LowVolumeCheckMs || directory.IsOffline)
                 continue;
@@ -226,14 +225,14 @@ internal sealed class Housekeeping : BackgroundLoop
         {
             using HeldLog held = log.Hold();
             if (!held.State.Closed)
-                held.State.Producers.Expire(new Producers.ProducerExpiry(held.State, Now()));
+                held.State.Producers.Expire(new Producers.ProducerExpiry(held.State, directory.NowMs));
             held.State.CountProducers();
         }
     }
 
     private void FlushOverdue()
     {
-        long now = Now();
+        long now = directory.NowMs;
         foreach (PartitionLog log in LogsHere())
         {
             LogState state = log.State;
@@ -253,22 +252,14 @@ internal sealed class Housekeeping : BackgroundLoop
 
     private IEnumerable<PartitionLog> LogsHere() => store.Logs.Where(log => log.Directory == directory);
 
-    private long Now() => store.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
-
     private static long AddDelay(long now, long delayMs) => delayMs > long.MaxValue - now ? long.MaxValue : now + delayMs;
 
     // As in Kafka, a job without an interval runs once.
     private static long Next(long now, long intervalMs) => intervalMs <= 0 ? long.MaxValue : AddDelay(now, intervalMs);
 
     /// <summary>Represents periodic work. It also runs early when <see cref="AlsoWhen"/> holds.</summary>
-    private sealed class Job(long intervalMs, Action work, Func<bool>? alsoWhen = null)
+    private sealed record Job(long IntervalMs, Action Work, Func<bool>? AlsoWhen = null)
     {
-        public long IntervalMs => intervalMs;
-
-        public Action Work => work;
-
-        public Func<bool>? AlsoWhen => alsoWhen;
-
         public Func<bool>? OnlyWhen { get; init; }
 
         /// <summary>Gets the delay of the first run; null for the interval.</summary>

@@ -64,11 +64,7 @@ internal sealed class InterruptedMoves(LogStore store)
         }
 
         // The copy was never closed, so all of it is recovered. Entries of its name are those of an earlier log.
-        Try(copy, () =>
-        {
-            copy.Directory.ForgetCheckpoints(copy.Partition);
-            return true;
-        });
+        copy.Directory.RunOrFail(() => copy.Directory.ForgetCheckpoints(copy.Partition));
         if (Promote(copy) is not { } log)
             return;
         LogMessages.IncompleteCopyPromoted(store.Logger, log.Partition, log.Folder);
@@ -162,81 +158,55 @@ internal sealed class InterruptedMoves(LogStore store)
                 .All(name => name == SegmentNames.File(0, SegmentNames.Log) && store.Files.FileLength(Path.Join(log.Folder, name)) == 0)
         );
 
-    private Uuid IdOf(FoundLog log)
-    {
-        Uuid id = Uuid.Zero;
+    private Uuid IdOf(FoundLog log) =>
         Try(log, () =>
-        {
-            id = ManifestFile.TopicIdIn(store.Files.ListFiles(log.Folder))
-                ?? PartitionMetadataFile.Read(store.Files, log.Folder, out _)
-                ?? Uuid.Zero;
-            return true;
-        });
-        return id;
+            ManifestFile.TopicIdIn(store.Files.ListFiles(log.Folder)) ?? PartitionMetadataFile.Read(store.Files, log.Folder, out _)
+        ) ?? Uuid.Zero;
+
+    private bool TrySetAside(FoundLog log)
+    {
+        if (log.Directory.IsOffline || TryRename(log, FolderNames.Stray(log.Partition, store.Unique())) is not { } aside)
+            return false;
+        if (log.IsFuture)
+            LogMessages.CopyPutAside(store.Logger, log.Partition, aside);
+        else
+            LogMessages.PutAside(store.Logger, log.Partition, aside);
+        return true;
     }
 
-    private bool TrySetAside(FoundLog log) => Try(log, () =>
-        {
-            string aside = Path.Join(log.Directory.Path, FolderNames.Stray(log.Partition, store.Unique()));
-            store.Files.Rename(log.Folder, aside);
-            store.Files.FlushDirectory(log.Directory.Path);
-            if (log.IsFuture)
-                LogMessages.CopyPutAside(store.Logger, log.Partition, aside);
-            else
-                LogMessages.PutAside(store.Logger, log.Partition, aside);
-            return true;
-        });
+    private bool IsMarked(FoundLog log) => Try(log, () => MarkerFile.MoveComplete.Exists(store.Files, log.Folder));
 
-    private bool IsMarked(FoundLog log) => Try(log, () => MoveCompleteFile.Exists(store.Files, log.Folder));
-
-    private DateTimeOffset MarkedAt(FoundLog log)
-    {
-        DateTimeOffset at = default;
-        Try(log, () =>
-        {
-            at = MoveCompleteFile.WrittenAt(store.Files, log.Folder);
-            return true;
-        });
-        return at;
-    }
+    private DateTimeOffset MarkedAt(FoundLog log) =>
+        Try(log, () => store.Files.LastModified(Path.Join(log.Folder, MarkerFile.MoveComplete.Name)));
 
     // The mark is removed when the log is opened.
-    private FoundLog? Promote(FoundLog copy)
-    {
-        string folder = Path.Join(copy.Directory.Path, copy.Partition.ToString());
-        bool done = Try(copy, () =>
-        {
-            store.Files.Rename(copy.Folder, folder);
-            store.Files.FlushDirectory(copy.Directory.Path);
-            return true;
-        });
-        return done ? copy with { Folder = folder } : null;
-    }
+    private FoundLog? Promote(FoundLog copy) =>
+        TryRename(copy, copy.Partition.ToString()) is { } folder ? copy with { Folder = folder } : null;
 
     // Made durable before the log is written again: otherwise a power cut could bring back a copy that is marked as complete and is out of
     // date.
-    private bool TryDiscard(FoundLog copy) => Try(copy, () =>
+    private bool TryDiscard(FoundLog copy)
+    {
+        if (copy.Directory.IsOffline || TryRename(copy, FolderNames.Deleted(copy.Partition, store.Unique())) is not { } deleted)
+            return false;
+        copy.Directory.DeleteLater(deleted, store.Options.DefaultConfig.FileDeleteDelayMs, isFolder: true);
+        LogMessages.CopyDiscarded(store.Logger, copy.Folder);
+        return true;
+    }
+
+    // Renames a folder durably, and returns its new path.
+    private string? TryRename(FoundLog log, string name) => Try(log, () =>
         {
-            string deleted = Path.Join(copy.Directory.Path, FolderNames.Deleted(copy.Partition, store.Unique()));
-            store.Files.Rename(copy.Folder, deleted);
-            store.Files.FlushDirectory(copy.Directory.Path);
-            copy.Directory.DeleteLater(deleted, store.Options.DefaultConfig.FileDeleteDelayMs, isFolder: true);
-            LogMessages.CopyDiscarded(store.Logger, copy.Folder);
-            return true;
+            string folder = Path.Join(log.Directory.Path, name);
+            store.Files.Rename(log.Folder, folder);
+            store.Files.FlushDirectory(log.Directory.Path);
+            return folder;
         });
 
-    private static bool Try(FoundLog log, Func<bool> work)
+    // Returns the default value if the directory is offline, or fails.
+    private static T? Try<T>(FoundLog log, Func<T> work)
     {
-        if (log.Directory.IsOffline)
-            return false;
-        try
-        {
-            return work();
-        }
-        catch (IOException broken)
-        {
-            log.Directory.Fail(broken);
-            return false;
-        }
+        T? result = default;
+        return log.Directory.RunOrFail(() => result = work()) ? result : default;
     }
 }

@@ -95,7 +95,7 @@ internal sealed class LastRun
             }
 
             if (directory.HasLostJournal)
-                LostJournalFile.Remove(directory.Files, directory.Path);
+                MarkerFile.LostJournal.Remove(directory.Files, directory.Path);
             directory.HasLostJournal = false;
             if (!directory.Files.FileExists(Path.Join(directory.Path, OffsetCheckpointFile.HighWatermark)))
                 OffsetCheckpoints.WriteHighWatermarks(directory, store);

@@ -6,7 +6,6 @@ using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
-using Moldau.Storage.Logs;
 
 namespace Moldau.Storage;
 
@@ -272,7 +271,15 @@ public sealed class LogDirectory
             return;
         // The listener informs the operator. This message helps to find the cause.
         LogMessages.DirectoryFailed(Logger, cause, Path);
-        FailedFlushFile.Write(Files, Path);
+        try
+        {
+            MarkerFile.FailedFlush.Write(Files, Path);
+        }
+        catch (IOException)
+        {
+            // A disk that refuses the marker will not let a node start either.
+        }
+
         Listener.Failed(this, cause);
     }
 
@@ -311,6 +318,43 @@ public sealed class LogDirectory
         }
     }
 
+    /// <summary>Takes the directory offline, unless it <see cref="StaysOnlineAfter"/> the failure.</summary>
+    internal void FailUnlessShortage(IOException cause)
+    {
+        if (!StaysOnlineAfter(cause))
+            Fail(cause);
+    }
+
+    /// <summary>Runs work that can be left undone for lack of resources. Any other failure takes the directory offline.</summary>
+    internal void Attempt(Action work)
+    {
+        try
+        {
+            work();
+        }
+        catch (IOException broken)
+        {
+            FailUnlessShortage(broken);
+        }
+    }
+
+    /// <summary>Runs work unless the directory is offline. Any failure takes it offline. Returns whether the work was done.</summary>
+    internal bool RunOrFail(Action work)
+    {
+        if (IsOffline)
+            return false;
+        try
+        {
+            work();
+            return true;
+        }
+        catch (IOException broken)
+        {
+            Fail(broken);
+            return false;
+        }
+    }
+
     /// <summary>Waits before a flush is repeated that lacked space or descriptors, unless the store closes.</summary>
     internal Task PauseAfterShortageAsync(CancellationToken closing) =>
         Scheduler.PauseAsync(TimeSpan.FromMilliseconds(Limits.ShortagePauseMs), closing);
@@ -341,6 +385,22 @@ public sealed class LogDirectory
 
     /// <summary>Runs blocking work on the threads of this directory, so that a device that hangs delays no other.</summary>
     internal Task RunBlocking(Action work) => Scheduler.RunBlockingOn(Path, work);
+
+    /// <summary>
+    /// Runs blocking work for each of some logs on a number of threads. Each takes many logs: scheduling ten thousand of them one by one
+    /// takes longer than opening them.
+    /// </summary>
+    internal Task RunBlocking<T>(T[] logs, int threads, Action<T> work)
+    {
+        int next = -1;
+        return Task.WhenAll([.. logs.Take(threads).Select(_ => RunBlocking(Worker))]);
+
+        void Worker()
+        {
+            for (int i = Interlocked.Increment(ref next); i < logs.Length; i = Interlocked.Increment(ref next))
+                work(logs[i]);
+        }
+    }
 
     /// <summary>Deletes all removed files without their delay. Blocking. Returns whether there were any.</summary>
     internal bool ReclaimSpace() => Deletions.Run(long.MaxValue);
@@ -402,7 +462,7 @@ public sealed class LogDirectory
             foreach ((string name, HashSet<TopicPartition> named) in Checkpointed.ToArray())
             {
                 if (named.Contains(partition))
-                    OffsetCheckpoints.WriteWithout(this, store, name, partition);
+                    OffsetCheckpoints.Write(this, store, name, without: partition);
             }
         }
     }

@@ -56,10 +56,10 @@ internal static class LogRemoval
     }
 
     /// <summary>Gives the folder of a log that is not open another name.</summary>
-    public static void Run(LogStore store, in FoundLog log, string name, bool isStray)
+    public static void Run(LogStore store, FoundLog log, string name, bool isStray)
     {
         string folder = Path.Join(log.Directory.Path, name);
-        try
+        log.Directory.Attempt(() =>
         {
             store.Files.Rename(log.Folder, folder);
             log.Directory.NameRemoved();
@@ -67,11 +67,6 @@ internal static class LogRemoval
                 LogMessages.PutAside(log.Directory.Logger, log.Partition, folder);
             else
                 log.Directory.DeleteLater(folder, store.Options.DefaultConfig.FileDeleteDelayMs, isFolder: true);
-        }
-        catch (IOException broken)
-        {
-            if (!log.Directory.StaysOnlineAfter(broken))
-                log.Directory.Fail(broken);
-        }
+        });
     }
 }

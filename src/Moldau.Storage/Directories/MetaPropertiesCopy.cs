@@ -34,15 +34,6 @@ internal static class MetaPropertiesCopy
     public static void Write(IFileSystem files, string directory, MetaProperties properties) =>
         AtomicFile.Write(files, directory, Name, TextChecksum.Seal(Name, properties.Format()));
 
-    /// <summary>Removes the copy durably before the properties are changed.</summary>
-    public static void Remove(IFileSystem files, string directory)
-    {
-        if (!files.FileExists(Path.Join(directory, Name)))
-            return;
-        files.DeleteFile(Path.Join(directory, Name));
-        files.FlushDirectory(directory);
-    }
-
     /// <summary>Restores either file from the other.</summary>
     public static void Check(LogDirectory directory)
     {

@@ -93,13 +93,6 @@ internal static class OffsetCheckpoints
         WriteAll(directory, store);
     }
 
-    /// <summary>Writes one of the files.</summary>
-    public static void Rewrite(LogDirectory directory, LogStore store, string name) => Write(directory, store, name);
-
-    /// <summary>Writes one of the files without one of the partitions.</summary>
-    public static void WriteWithout(LogDirectory directory, LogStore store, string name, TopicPartition partition) =>
-        Write(directory, store, name, partition);
-
     private static void Save(PartitionLog[] logs)
     {
         long unsaved = logs.Sum(static log => log.State.Recovery.BytesSinceSnapshot);
@@ -127,8 +120,8 @@ internal static class OffsetCheckpoints
         }
     }
 
-    // Returns the logs in the directory.
-    private static List<LogState> Write(LogDirectory directory, LogStore store, string name, TopicPartition? without = null)
+    /// <summary>Writes one of the files, perhaps without one of the partitions. Returns the logs in the directory.</summary>
+    public static List<LogState> Write(LogDirectory directory, LogStore store, string name, TopicPartition? without = null)
     {
         // Concurrent writers would use the same temporary file, and an older offset must not replace a newer one.
         lock (directory.CheckpointGate)

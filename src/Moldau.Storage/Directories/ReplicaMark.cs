@@ -18,15 +18,11 @@ public sealed class ReplicaMark
     public void Remove()
     {
         isSet = false;
-        try
+        directory.Attempt(() =>
         {
             directory.Files.DeleteFile(path);
             directory.Files.FlushDirectory(directory.Path);
-        }
-        catch (IOException broken)
-        {
-            Report(broken);
-        }
+        });
     }
 
     internal void Write()
@@ -38,14 +34,8 @@ public sealed class ReplicaMark
         }
         catch (IOException broken)
         {
-            Report(broken);
+            directory.FailUnlessShortage(broken);
             throw;
         }
-    }
-
-    private void Report(IOException broken)
-    {
-        if (!directory.StaysOnlineAfter(broken))
-            directory.Fail(broken);
     }
 }

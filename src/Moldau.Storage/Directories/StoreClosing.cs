@@ -1,6 +1,5 @@
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Logs;
-using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Directories;
 
@@ -16,26 +15,15 @@ internal static class StoreClosing
         {
             directory.Journal.Close();
             if (clean && !directory.IsOffline)
-                await directory.RunBlocking(() => Mark(store, directory, logs, brokerEpoch));
+                await directory.RunBlocking(() => directory.RunOrFail(() => Mark(store, directory, logs, brokerEpoch)));
             directory.FolderLock?.Dispose();
         }
     }
 
-    private static Task CloseAllAsync(LogDirectory directory, PartitionLog[] logs, bool clean, int? threads)
-    {
-        PartitionLog[] own = [.. logs.Where(log => log.Directory == directory)];
-        int next = -1;
-        var workers = new Task[Math.Min(threads ?? Limits.ConcurrentFlushes, own.Length)];
-        for (int i = 0; i < workers.Length; i++)
-            workers[i] = directory.RunBlocking(Worker);
-        return Task.WhenAll(workers);
-
-        void Worker()
-        {
-            for (int i = Interlocked.Increment(ref next); i < own.Length; i = Interlocked.Increment(ref next))
-                Close(own[i].State, clean);
-        }
-    }
+    private static Task CloseAllAsync(LogDirectory directory, PartitionLog[] logs, bool clean, int? threads) =>
+        directory.RunBlocking(Array.FindAll(logs, log => log.Directory == directory), threads ?? Limits.ConcurrentFlushes, log =>
+            Close(log.State, clean)
+        );
 
     /// <summary>Closes a log. With <paramref name="clean"/> everything is flushed first. Blocking.</summary>
     public static void Close(LogState log, bool clean)
@@ -64,30 +52,18 @@ internal static class StoreClosing
         }
         finally
         {
-            lock (log.Gate)
-            {
-                log.Closed = true;
-                foreach (LogSegment segment in log.Segments)
-                    segment.Log.Retire();
-            }
+            log.Close();
         }
     }
 
     private static void Mark(LogStore store, LogDirectory directory, PartitionLog[] logs, long brokerEpoch)
     {
-        try
-        {
-            directory.FlushNames();
-            directory.Journal.Delete();
-            foreach (PartitionLog log in logs.Where(log => log.Directory == directory))
-                log.State.Mark.Delete(log.State);
-            OffsetCheckpoints.WriteAll(directory, store);
-            if (store.Untouched.AreClean(directory))
-                CleanShutdownFile.Write(store.Files, directory.Path, brokerEpoch);
-        }
-        catch (IOException broken)
-        {
-            directory.Fail(broken);
-        }
+        directory.FlushNames();
+        directory.Journal.Delete();
+        foreach (PartitionLog log in logs.Where(log => log.Directory == directory))
+            log.State.Mark.Delete(log.State);
+        OffsetCheckpoints.WriteAll(directory, store);
+        if (store.Untouched.AreClean(directory))
+            CleanShutdownFile.Write(store.Files, directory.Path, brokerEpoch);
     }
 }

@@ -62,7 +62,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                 directory => directory.LastRegistration is { } own && (own.BrokerEpoch == latest || own.BrokerEpoch < 0),
                 BrokerEpochFile.Remove
             );
-        Remove(static directory => directory.HasFailedBefore, FailedFlushFile.Remove);
+        Remove(static directory => directory.HasFailedBefore, MarkerFile.FailedFlush.Remove);
         KeepProvenEnds(replays);
         foreach (LogDirectory directory in Directories.Where(static directory => !directory.IsOffline))
             LogMessages.DirectoryOpened(
@@ -141,16 +141,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         foreach (JournalReplay replay in replays.Where(static each => !each.Directory.IsOffline))
         {
             LogDirectory directory = replay.Directory;
-            try
-            {
-                if (directory.MayHaveLostRecords && replay.Ends.Count > 0)
-                    OffsetCheckpoints.WriteGuardedRecoveryPoints(directory, store);
-            }
-            catch (IOException broken)
-            {
-                if (!directory.StaysOnlineAfter(broken))
-                    directory.Fail(broken);
-            }
+            if (directory.MayHaveLostRecords && replay.Ends.Count > 0)
+                directory.Attempt(() => OffsetCheckpoints.WriteGuardedRecoveryPoints(directory, store));
         }
 
         Remove(directory => Array.Exists(replays, replay => replay.Directory == directory && replay.HasStoredEnds), ProvenEnds.Remove);
@@ -210,16 +202,12 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     {
         foreach (FoundLog log in closed.Where(static each => each.Directory is { HasFailedBefore: true, IsOffline: false }))
         {
-            try
+            log.Directory.RunOrFail(() =>
             {
                 // Most copies have been discarded or promoted. The others have no recovery point of their own.
                 if (store.Files.DirectoryExists(log.Folder))
                     LogRecovery.RewriteClosed(store.Files, log.Folder, log.IsFuture ? 0 : log.Checkpoints.RecoveryPoint);
-            }
-            catch (IOException broken)
-            {
-                log.Directory.Fail(broken);
-            }
+            });
         }
     }
 
@@ -260,39 +248,18 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         }
     }
 
-    private Task OpenAsync(LogDirectory directory, FoundLog[] own, int usefulThreads)
-    {
-        int next = -1;
-        // Each worker blocks one thread for many logs: scheduling ten thousand logs one by one takes longer than opening them.
-        var workers = new Task[Math.Min(store.Options.ThreadsPerDirectory ?? usefulThreads, own.Length)];
-        for (int i = 0; i < workers.Length; i++)
-            workers[i] = directory.RunBlocking(Worker);
-        return Task.WhenAll(workers);
-
-        void Worker()
+    private Task OpenAsync(LogDirectory directory, FoundLog[] own, int usefulThreads) =>
+        directory.RunBlocking(own, store.Options.ThreadsPerDirectory ?? usefulThreads, log =>
         {
-            for (int i = Interlocked.Increment(ref next); i < own.Length; i = Interlocked.Increment(ref next))
-            {
-                Open(own[i]);
-                store.Memory.State.Producers.Loaded(1);
-                progress?.Report(new RecoveryProgress(Interlocked.Increment(ref opened), work.Count, own[i].Partition));
-            }
-        }
-    }
+            log.Directory.RunOrFail(() => Open(store, log, ConfigOf(log.Partition), Now()));
+            store.Memory.State.Producers.Loaded(1);
+            progress?.Report(new RecoveryProgress(Interlocked.Increment(ref opened), work.Count, log.Partition));
+        });
 
     private void Remove(Func<LogDirectory, bool> rule, Action<IFileSystem, string> remove)
     {
         foreach (LogDirectory directory in Directories.Where(directory => !directory.IsOffline && rule(directory)))
-        {
-            try
-            {
-                remove(store.Files, directory.Path);
-            }
-            catch (IOException broken)
-            {
-                directory.Fail(broken);
-            }
-        }
+            directory.RunOrFail(() => remove(store.Files, directory.Path));
     }
 
     private LogDirectory Prepare(string path, bool hasMetadataOnly = false)
@@ -341,8 +308,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     {
         // The lock file exists, in lower case only.
         directory.IgnoresCase = store.Files.FileExists(Path.Join(directory.Path, ".LOCK"));
-        directory.HasFailedBefore = FailedFlushFile.Exists(store.Files, directory.Path);
-        directory.HasLostJournal = LostJournalFile.Exists(store.Files, directory.Path);
+        directory.HasFailedBefore = MarkerFile.FailedFlush.Exists(store.Files, directory.Path);
+        directory.HasLostJournal = MarkerFile.LostJournal.Exists(store.Files, directory.Path);
         directory.LastRegistration = LastRun.Read(store.Files, directory.Path);
         store.Returned.Load(directory);
         store.Refills.Load(directory);
@@ -438,20 +405,6 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         CleanShutdownFile.Remove(store.Files, directory.Path);
     }
 
-    private void Open(in FoundLog item)
-    {
-        if (item.Directory.IsOffline)
-            return;
-        try
-        {
-            Open(store, item, store.Options.ConfigOf?.Invoke(item.Partition) ?? ConfigOf(item.Partition), Now());
-        }
-        catch (IOException broken)
-        {
-            item.Directory.Fail(broken);
-        }
-    }
-
     /// <summary>Opens a log and adds it to the store. Blocking.</summary>
     public static PartitionLog Open(LogStore store, in FoundLog item, LogConfig config, long nowMs)
     {
@@ -475,7 +428,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     }
 
     private LogConfig ConfigOf(TopicPartition partition) =>
-        partition == WellKnown.ClusterMetadata ? LogConfig.Metadata : store.Options.DefaultConfig;
+        store.Options.ConfigOf?.Invoke(partition)
+        ?? (partition == WellKnown.ClusterMetadata ? LogConfig.Metadata : store.Options.DefaultConfig);
 
     private long Now() => store.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
 }

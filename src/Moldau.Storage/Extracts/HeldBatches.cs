@@ -100,7 +100,7 @@ internal sealed class HeldBatches : IDisposable
         isInspected = true;
         GuardedReads.Run(
             log,
-            state => !state.Closed && SegmentInspection.Run(state, state.Segments[LogState.Floor(state.Segments, bounds.BaseOffset)]),
+            state => !state.Closed && SegmentInspection.Run(state, state.SegmentAt(bounds.BaseOffset)),
             false,
             out ErrorCode error
         );

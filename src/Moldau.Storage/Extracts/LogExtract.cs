@@ -1,7 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
-using Moldau.Storage.Producers;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
@@ -105,15 +104,7 @@ public sealed class LogExtract : IDisposable
     {
         using HeldLog held = log.HoldSegments();
         LogState state = held.State;
-        byte[] open = log.Unlocked(() =>
-        {
-            var producers = new ProducerStateTable();
-            long known;
-            lock (state.Gate)
-                known = ProducerReplay.LoadSnapshot(state, producers, offset, state.Directory.NowMs);
-            ProducerReplay.ReplayTo(state, producers, known, offset);
-            return BatchRun.OpenTransactionsOf(producers);
-        });
+        byte[] open = log.Unlocked(() => BatchRun.OpenTransactionsOf(ProducerReplay.StateAt(state, offset, state.Directory.NowMs)));
         RequireProducers(state, offset);
         return open;
     }

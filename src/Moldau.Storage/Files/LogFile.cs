@@ -187,7 +187,7 @@ internal sealed class LogFile(FileHandleCache cache, string path)
 }
 
 /// <summary>Represents an open log file with a reference count. Fetch responses send regions of it.</summary>
-internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFile
+internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFile, IDisposable
 {
     private int holds;
     private bool used = true;
@@ -261,6 +261,9 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
                 file.Dispose();
         }
     }
+
+    /// <summary>Gives the reference back, as <see cref="Release"/> does.</summary>
+    void IDisposable.Dispose() => Release();
 
     /// <summary>Adds a reference. The caller holds the lock.</summary>
     internal void Hold()

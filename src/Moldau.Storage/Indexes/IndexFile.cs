@@ -168,33 +168,21 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
     }
 
     /// <summary>Represents the entries in the file and those in memory. Entries are added only after those that a view contains.</summary>
-    internal sealed class View
+    internal sealed class View(int inFile, bool exists, int generation, byte[]? pending = null, int count = 0)
     {
         public static readonly View Unknown = new(0, exists: false, generation: 0),
             Absent = new(0, exists: false, generation: 0);
 
-        private readonly byte[] pending;
+        private readonly byte[] pending = pending ?? [];
 
-        public View(int inFile, bool exists, int generation)
-            : this(inFile, exists, generation, [], 0) { }
+        public int InFile => inFile;
 
-        private View(int inFile, bool exists, int generation, byte[] pending, int count)
-        {
-            InFile = inFile;
-            Exists = exists;
-            Generation = generation;
-            this.pending = pending;
-            Pending = count;
-        }
-
-        public int InFile { get; }
-
-        public bool Exists { get; }
+        public bool Exists => exists;
 
         /// <summary>Gets the number of truncations of the file.</summary>
-        public int Generation { get; }
+        public int Generation => generation;
 
-        public int Pending { get; }
+        public int Pending => count;
 
         public int Count => InFile + Pending;
 
@@ -215,16 +203,12 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
         }
 
         // Copied, since later entries overwrite the removed ones, which an older view may still read.
-        public View Keep(int count) => new(InFile, Exists, Generation, pending.ToArray(), count);
+        public View Keep(int entries) => new(InFile, Exists, Generation, pending.ToArray(), entries);
     }
 
     /// <summary>Reads the entries of a view.</summary>
     internal readonly ref struct Reader(IndexFile index, View view, bool mayWait)
     {
-        private readonly IndexFile index = index;
-        private readonly View view = view;
-        private readonly bool mayWait = mayWait;
-
         public int Count => view.Count;
 
         /// <summary>Returns the bytes of an entry. Valid until the next call.</summary>

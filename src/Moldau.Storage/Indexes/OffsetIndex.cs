@@ -12,21 +12,12 @@ internal readonly record struct OffsetPosition(long Offset, int Position);
 /// entry has the last offset of the batch at its position.
 /// </summary>
 internal sealed class OffsetIndex(IFileSystem files, IndexPageCache pieces, string path, long baseOffset)
+    : SortedIndex<OffsetPosition>(new(files, pieces, path, EntryBytes))
 {
     public const int EntryBytes = 8;
 
-    /// <summary>Gets the file.</summary>
-    public IndexFile File { get; } = new(files, pieces, path, EntryBytes);
-
-    /// <summary>Gets the last entry, or the start of the segment.</summary>
-    public OffsetPosition Last
-    {
-        get
-        {
-            IndexFile.Reader reader = File.Read();
-            return reader.Count == 0 ? new OffsetPosition(baseOffset, 0) : Entry(reader, reader.Count - 1);
-        }
-    }
+    /// <inheritdoc/>
+    protected override OffsetPosition Start => new(baseOffset, 0);
 
     /// <summary>Returns whether another entry would exceed <c>segment.index.bytes</c>.</summary>
     public bool IsFull(int bytesMax) => File.Count >= bytesMax / EntryBytes;
@@ -57,42 +48,36 @@ internal sealed class OffsetIndex(IFileSystem files, IndexPageCache pieces, stri
     public OffsetPosition Lookup(long target, bool mayWait = true)
     {
         IndexFile.Reader reader = File.Read(mayWait);
-        int slot = LastAtMost(reader, target, static (in OffsetPosition entry) => entry.Offset);
-        return slot < 0 ? new OffsetPosition(baseOffset, 0) : Entry(reader, slot);
+        return LastOf(reader, CountUpTo(reader, reader.Count, target));
     }
 
     /// <summary>Returns the first entry at or after a position, or null.</summary>
     public OffsetPosition? AtOrAfter(long position, bool mayWait = true)
     {
         IndexFile.Reader reader = File.Read(mayWait);
-        int slot = LastAtMost(reader, position - 1, static (in OffsetPosition entry) => entry.Position) + 1;
+        int slot = CountWhile(reader, reader.Count, position, static (entry, limit) => entry.Position < limit);
         return slot >= reader.Count ? null : Entry(reader, slot);
     }
 
     /// <summary>Removes entries at or above an offset.</summary>
     public void TruncateTo(long target)
     {
-        File.Truncate(LastAtMost(File.Read(), target - 1, static (in OffsetPosition entry) => entry.Offset) + 1);
+        IndexFile.Reader reader = File.Read();
+        File.Truncate(CountUpTo(reader, reader.Count, target - 1));
     }
 
-    /// <summary>
-    /// Removes entries after a position, and zeros at the end, which Kafka preallocates. Returns the last remaining entry.
-    /// </summary>
-    public OffsetPosition TruncateAfter(int position)
+    /// <summary>Removes entries after a position, and zeros at the end, which Kafka preallocates.</summary>
+    public void TruncateAfter(int position)
     {
         IndexFile.Reader reader = File.Read();
-        int keep = LastAtMost(reader, position, static (in OffsetPosition entry) => entry.Position, CountBeforeZeros(reader)) + 1;
-        OffsetPosition last = keep == 0 ? new OffsetPosition(baseOffset, 0) : Entry(reader, keep - 1);
-        File.Truncate(keep);
-        return last;
+        File.Truncate(CountWhile(reader, CountBeforeZeros(reader), position, static (entry, limit) => entry.Position <= limit));
     }
 
     /// <summary>Returns the last entry at or below an offset in a file that may end with zeros.</summary>
     public OffsetPosition LookupBeforeZeros(long target)
     {
         IndexFile.Reader reader = File.Read();
-        int slot = LastAtMost(reader, target, static (in OffsetPosition entry) => entry.Offset, CountBeforeZeros(reader));
-        return slot < 0 ? new OffsetPosition(baseOffset, 0) : Entry(reader, slot);
+        return LastOf(reader, CountUpTo(reader, CountBeforeZeros(reader), target));
     }
 
     /// <summary>Returns whether the first and last entry are possible in a segment of a given size.</summary>
@@ -113,55 +98,21 @@ internal sealed class OffsetIndex(IFileSystem files, IndexPageCache pieces, stri
             && (reader.Count == 1 || (last.Position > 0 && last.Offset > first.Offset));
     }
 
-    /// <summary>Returns all entries, for tests and tools.</summary>
-    public OffsetPosition[] All()
-    {
-        IndexFile.Reader reader = File.Read();
-        var all = new OffsetPosition[reader.Count];
-        for (int i = 0; i < all.Length; i++)
-            all[i] = Entry(reader, i);
-        return all;
-    }
-
-    private delegate long Key(in OffsetPosition entry);
-
     // Only the first entry can have position 0, so zeros at the end are not entries.
     private int CountBeforeZeros(IndexFile.Reader reader)
     {
-        int low = 1,
-            high = reader.Count;
-        if (high <= 1)
-            return high;
-        while (low < high)
-        {
-            int middle = (low + high) >>> 1;
-            if (Entry(reader, middle).Position == 0)
-                high = middle;
-            else
-                low = middle + 1;
-        }
-
+        if (reader.Count <= 1)
+            return reader.Count;
+        int count = CountWhile(reader, reader.Count, 0, static (entry, zero) => entry.Position != zero, low: 1);
         // The first batch is never indexed, so a first entry of zeros is not an entry either.
-        return low == 1 && Entry(reader, 0).Position == 0 ? 0 : low;
+        return count == 1 && Entry(reader, 0).Position == 0 ? 0 : count;
     }
 
-    private int LastAtMost(IndexFile.Reader reader, long target, Key key, int? count = null)
-    {
-        int low = 0,
-            high = count ?? reader.Count;
-        while (low < high)
-        {
-            int middle = (low + high) >>> 1;
-            if (key(Entry(reader, middle)) <= target)
-                low = middle + 1;
-            else
-                high = middle;
-        }
+    private int CountUpTo(IndexFile.Reader reader, int count, long offset) =>
+        CountWhile(reader, count, offset, static (entry, limit) => entry.Offset <= limit);
 
-        return low - 1;
-    }
-
-    private OffsetPosition Entry(IndexFile.Reader reader, int index)
+    /// <inheritdoc/>
+    public override OffsetPosition Entry(IndexFile.Reader reader, int index)
     {
         ReadOnlySpan<byte> entry = reader.Entry(index);
         return new OffsetPosition(baseOffset + BinaryPrimitives.ReadInt32BigEndian(entry), BinaryPrimitives.ReadInt32BigEndian(entry[4..]));

@@ -11,27 +11,18 @@ internal readonly record struct TimestampOffset(long TimestampMs, long Offset);
 /// to the offset has a larger timestamp. Timestamps rise strictly, and offsets do not fall.
 /// </summary>
 internal sealed class TimeIndex(IFileSystem files, IndexPageCache pieces, string path, long baseOffset)
+    : SortedIndex<TimestampOffset>(new(files, pieces, path, EntryBytes))
 {
     public const int EntryBytes = 12;
 
     private IndexFile.View? lastView;
     private TimestampOffset lastEntry;
 
-    /// <summary>Gets the file.</summary>
-    public IndexFile File { get; } = new(files, pieces, path, EntryBytes);
-
-    /// <summary>Gets the last entry; timestamp -1 at the base offset if there is none.</summary>
-    public TimestampOffset Last
-    {
-        get
-        {
-            IndexFile.Reader reader = File.Read();
-            return reader.Count == 0 ? new TimestampOffset(-1, baseOffset) : Entry(reader, reader.Count - 1);
-        }
-    }
+    /// <inheritdoc/>
+    protected override TimestampOffset Start => new(-1, baseOffset);
 
     /// <summary>
-    /// Gets <see cref="Last"/> for appends, which read it once for each change of the index: with hundreds of logs its page does not stay
+    /// Gets the last entry for appends, which read it once for each change of the index: with hundreds of logs its page does not stay
     /// in the cache. Called with the lock of the log held.
     /// </summary>
     public TimestampOffset LastForAppend
@@ -64,27 +55,18 @@ internal sealed class TimeIndex(IFileSystem files, IndexPageCache pieces, string
     public TimestampOffset Lookup(long targetMs)
     {
         IndexFile.Reader reader = File.Read();
-        int slot = LastAtMost(reader, targetMs, byOffset: false);
-        return slot < 0 ? new TimestampOffset(-1, baseOffset) : Entry(reader, slot);
+        return LastOf(reader, CountWhile(reader, reader.Count, targetMs, static (entry, limit) => entry.TimestampMs <= limit));
     }
 
     /// <summary>Returns the last entry below an offset in a file that may end with zeros; timestamp -1 if there is none.</summary>
     public TimestampOffset LastBelow(long target)
     {
         IndexFile.Reader reader = File.Read();
-        int slot = LastAtMost(reader, target - 1, byOffset: true, CountBeforeZeros(reader));
-        return slot < 0 ? new TimestampOffset(-1, baseOffset) : Entry(reader, slot);
+        return LastOf(reader, CountBelow(reader, target));
     }
 
-    /// <summary>Removes entries at or above an offset, and zeros at the end. Returns the last remaining entry.</summary>
-    public TimestampOffset TruncateTo(long target)
-    {
-        IndexFile.Reader reader = File.Read();
-        int keep = LastAtMost(reader, target - 1, byOffset: true, CountBeforeZeros(reader)) + 1;
-        TimestampOffset last = keep == 0 ? new TimestampOffset(-1, baseOffset) : Entry(reader, keep - 1);
-        File.Truncate(keep);
-        return last;
-    }
+    /// <summary>Removes entries at or above an offset, and zeros at the end.</summary>
+    public void TruncateTo(long target) => File.Truncate(CountBelow(File.Read(), target));
 
     /// <summary>Returns whether the first and last entry are possible in a segment that ends before an offset.</summary>
     public bool FitsIn(long endOffset)
@@ -103,50 +85,14 @@ internal sealed class TimeIndex(IFileSystem files, IndexPageCache pieces, string
             && (reader.Count == 1 || last.TimestampMs > first.TimestampMs);
     }
 
-    /// <summary>Returns all entries, for tests and tools.</summary>
-    public TimestampOffset[] All()
+    private int CountBelow(IndexFile.Reader reader, long offset)
     {
-        IndexFile.Reader reader = File.Read();
-        var all = new TimestampOffset[reader.Count];
-        for (int i = 0; i < all.Length; i++)
-            all[i] = Entry(reader, i);
-        return all;
+        int beforeZeros = CountWhile(reader, reader.Count, baseOffset, static (entry, start) => entry != new TimestampOffset(0, start));
+        return CountWhile(reader, beforeZeros, offset, static (entry, limit) => entry.Offset < limit);
     }
 
-    private int CountBeforeZeros(IndexFile.Reader reader)
-    {
-        int low = 0,
-            high = reader.Count;
-        while (low < high)
-        {
-            int middle = (low + high) >>> 1;
-            if (Entry(reader, middle) is { TimestampMs: 0 } entry && entry.Offset == baseOffset)
-                high = middle;
-            else
-                low = middle + 1;
-        }
-
-        return low;
-    }
-
-    private int LastAtMost(IndexFile.Reader reader, long target, bool byOffset, int? count = null)
-    {
-        int low = 0,
-            high = count ?? reader.Count;
-        while (low < high)
-        {
-            int middle = (low + high) >>> 1;
-            TimestampOffset entry = Entry(reader, middle);
-            if ((byOffset ? entry.Offset : entry.TimestampMs) <= target)
-                low = middle + 1;
-            else
-                high = middle;
-        }
-
-        return low - 1;
-    }
-
-    private TimestampOffset Entry(IndexFile.Reader reader, int index)
+    /// <inheritdoc/>
+    public override TimestampOffset Entry(IndexFile.Reader reader, int index)
     {
         ReadOnlySpan<byte> entry = reader.Entry(index);
         return new TimestampOffset(

@@ -18,14 +18,17 @@ public readonly record struct AbortedTransaction(ProducerId ProducerId, long Fir
     /// <summary>Reads an entry of a transaction index. Returns false if it is damaged or of an unknown version.</summary>
     public static bool TryRead(ReadOnlySpan<byte> entry, out AbortedTransaction aborted)
     {
-        aborted = new AbortedTransaction(
+        aborted = Read(entry);
+        return BinaryPrimitives.ReadInt16BigEndian(entry) == 0 && aborted.FirstOffset < aborted.LastOffset;
+    }
+
+    internal static AbortedTransaction Read(ReadOnlySpan<byte> entry) =>
+        new(
             (ProducerId)BinaryPrimitives.ReadInt64BigEndian(entry[2..]),
             BinaryPrimitives.ReadInt64BigEndian(entry[10..]),
             BinaryPrimitives.ReadInt64BigEndian(entry[18..]),
             BinaryPrimitives.ReadInt64BigEndian(entry[26..])
         );
-        return BinaryPrimitives.ReadInt16BigEndian(entry) == 0 && aborted.FirstOffset < aborted.LastOffset;
-    }
 }
 
 /// <summary>
@@ -79,6 +82,20 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
         }
 
         return all[low..];
+    }
+
+    /// <summary>Reads the entries unless they are known. Returns false if the file is damaged.</summary>
+    public bool TryLoad()
+    {
+        try
+        {
+            _ = Entries;
+            return true;
+        }
+        catch (IndexException)
+        {
+            return false;
+        }
     }
 
     /// <summary>Records that the folder has no such file, so that nobody has to look for it. Before the index is in use.</summary>
@@ -276,14 +293,8 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
 
     private void Fill(IFile file, long position, Span<byte> window)
     {
-        while (window.Length > 0)
-        {
-            int read = file.Read(position, window);
-            if (read == 0)
-                throw new IndexException(path, $"the file ends at byte {position}");
-            position += read;
-            window = window[read..];
-        }
+        if (file.ReadFully(position, window) is var read && read < window.Length)
+            throw new IndexException(path, $"the file ends at byte {position + read}");
     }
 
     // Replaced as a whole. Appends use the rest of the array, which earlier readers do not see.

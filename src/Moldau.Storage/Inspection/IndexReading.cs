@@ -57,12 +57,7 @@ public static class IndexReading
             files,
             path,
             TransactionIndex.EntryBytes,
-            static entry => new AbortedTransaction(
-                (Protocol.ProducerId)BinaryPrimitives.ReadInt64BigEndian(entry[2..]),
-                BinaryPrimitives.ReadInt64BigEndian(entry[10..]),
-                BinaryPrimitives.ReadInt64BigEndian(entry[18..]),
-                BinaryPrimitives.ReadInt64BigEndian(entry[26..])
-            ),
+            AbortedTransaction.Read,
             static (in AbortedTransaction entry, in AbortedTransaction before) =>
                 entry.LastOffset > before.LastOffset && entry.FirstOffset < entry.LastOffset
         );

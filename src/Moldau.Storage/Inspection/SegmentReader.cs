@@ -38,9 +38,6 @@ public sealed class SegmentReader : IDisposable
     /// <summary>Gets the damage of the current batch or, at the end, of the data after the last batch; null if there is none.</summary>
     public FileDamage? Damage { get; private set; }
 
-    /// <summary>Gets the number of bytes after the last batch.</summary>
-    public long TailBytes { get; private set; }
-
     /// <summary>Moves to the next batch.</summary>
     public bool MoveNext()
     {
@@ -53,7 +50,6 @@ public sealed class SegmentReader : IDisposable
         BatchScan found = RecordBatch.Probe(head, available, out int claimed);
         if (found != BatchScan.Batch)
         {
-            TailBytes = available;
             Damage = found switch
             {
                 BatchScan.End => null,
@@ -71,7 +67,7 @@ public sealed class SegmentReader : IDisposable
 
         size = claimed;
         var header = new RecordBatchHeader(head);
-        Current = new InspectedBatch(position, header);
+        Current = new InspectedBatch(position, head.ToArray());
         if (header.LastOffset < header.BaseOffset)
             Damage = new FileDamage(
                 path,
@@ -118,7 +114,8 @@ public sealed class SegmentReader : IDisposable
             Damage ??= new FileDamage(
                 path,
                 position,
-                $"the records of the batch at offset {Current!.BaseOffset} cannot be read after the first {records.Count}: {broken.Message}"
+                $"the records of the batch at offset {Current!.Header.BaseOffset.Value} cannot be read "
+                    + $"after the first {records.Count}: {broken.Message}"
             );
         }
 
@@ -133,12 +130,11 @@ public sealed class SegmentReader : IDisposable
 
     private void Verify(InspectedBatch batch)
     {
-        batch.IsCrcRight =
-            batch.Magic < 2
-                ? RecordBatch.IsValid(ReadBatch().Span)
-                : batch.Crc == Checksum(position + RecordBatchLayout.Attributes, position + size);
+        batch.IsCrcRight = batch.Header.IsLegacy
+            ? RecordBatch.IsValid(ReadBatch().Span)
+            : batch.Header.Crc == Checksum(position + RecordBatchLayout.Attributes, position + size);
         if (batch.IsCrcRight == false)
-            Damage ??= new FileDamage(path, position, $"the checksum of the batch at offset {batch.BaseOffset} is wrong");
+            Damage ??= new FileDamage(path, position, $"the checksum of the batch at offset {batch.Header.BaseOffset.Value} is wrong");
     }
 
     private uint Checksum(long from, long to)
@@ -157,38 +153,20 @@ public sealed class SegmentReader : IDisposable
     private ReadOnlyMemory<byte> ReadBatch()
     {
         byte[] bytes = new byte[size];
-        for (int read = 0; read < size; )
-        {
-            int count = file.Read(position + read, bytes.AsSpan(read));
-            if (count == 0)
-                throw new EndOfStreamException($"{path}: the file became shorter while it was read");
-            read += count;
-        }
-
-        return bytes;
+        return file.ReadFully(position, bytes) == size ? bytes : throw Shortened();
     }
 
     private ReadOnlySpan<byte> Window(long at, int bytes)
     {
         if (at < windowStart || at + bytes > windowStart + windowLength)
-            Fill(at, bytes);
+        {
+            (windowStart, windowLength) = (at, file.ReadFully(at, window.AsSpan(0, (int)Math.Min(Limits.ScanWindowBytes, Length - at))));
+            if (windowLength < bytes)
+                throw Shortened();
+        }
+
         return window.AsSpan((int)(at - windowStart), bytes);
     }
 
-    private void Fill(long at, int bytes)
-    {
-        windowStart = at;
-        windowLength = 0;
-        int wanted = (int)Math.Min(Limits.ScanWindowBytes, Length - at);
-        while (windowLength < wanted)
-        {
-            int count = file.Read(at + windowLength, window.AsSpan(windowLength, wanted - windowLength));
-            if (count == 0)
-                break;
-            windowLength += count;
-        }
-
-        if (windowLength < bytes)
-            throw new EndOfStreamException($"{path}: the file became shorter while it was read");
-    }
+    private EndOfStreamException Shortened() => new($"{path}: the file became shorter while it was read");
 }

@@ -1,20 +1,17 @@
-using System.Buffers.Binary;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Moldau.Protocol;
-using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
+using Moldau.Storage.Producers;
 
 namespace Moldau.Storage.Inspection;
 
 /// <summary>Reads the small files of a log directory. Damaged files cause a <see cref="CheckpointException"/>.</summary>
 public static class SmallFiles
 {
-    private const int SnapshotEntriesAt = 6;
-
     /// <summary>Returns the offsets in a checkpoint file by partition; empty if the file is absent or empty.</summary>
     public static IReadOnlyDictionary<TopicPartition, long> Offsets(IFileSystem files, string path) =>
         OffsetCheckpointFile.Read(files, Folder(path), Path.GetFileName(path));
@@ -26,32 +23,18 @@ public static class SmallFiles
     public static Uuid? TopicId(IFileSystem files, string path) => PartitionMetadataFile.Read(files, Folder(path));
 
     /// <summary>Returns the broker epoch in a <c>.kafka_cleanshutdown</c>; -1 if it has none.</summary>
-    public static long CleanShutdown(IFileSystem files, string path) => CleanShutdownFile.ReadBrokerEpoch(files, Folder(path));
+    public static long CleanShutdown(IFileSystem files, string path) =>
+        CleanShutdownFile.TryRead(files, Folder(path), out long epoch) ? epoch : -1;
 
     /// <summary>Returns the producers in a <c>.snapshot</c>.</summary>
     public static ProducerSnapshot Producers(IFileSystem files, string path)
     {
-        byte[] bytes;
-        using (IFile file = files.Open(path, FileOpen.Read))
-            bytes = AtomicFile.ReadAll(file, path, Limits.SnapshotBytesMax);
-        if (bytes.Length < SnapshotEntriesAt)
-            throw new CheckpointException(path, $"{bytes.Length} bytes are too few for a producer snapshot");
-        short version = BinaryPrimitives.ReadInt16BigEndian(bytes);
-        var snapshot = new ProducerSnapshot();
-        if (!((IMessage)snapshot).Schema.Versions.Contains(version))
-            throw new CheckpointException(path, $"version {version} is not known");
-        if (BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(2)) != Crc32C.Compute(bytes.AsSpan(SnapshotEntriesAt)))
-            throw new CheckpointException(path, "the checksum is wrong");
-        try
-        {
-            var reader = new WireReader(bytes.AsMemory(2));
-            snapshot.Read(ref reader, version);
-            return reader.Remaining == 0 ? snapshot : throw new CheckpointException(path, $"{reader.Remaining} bytes after its end");
-        }
-        catch (WireFormatException broken)
-        {
-            throw new CheckpointException(path, broken.Message);
-        }
+        using IFile file = files.Open(path, FileOpen.Read);
+        ProducerSnapshot? snapshot = ProducerSnapshotFile.Parse(
+            AtomicFile.ReadAll(file, path, Limits.SnapshotBytesMax),
+            out string? problem
+        );
+        return problem is null ? snapshot! : throw new CheckpointException(path, problem);
     }
 
     /// <summary>Returns the quorum state in a <c>quorum-state</c>, as Kafka's JSON.</summary>

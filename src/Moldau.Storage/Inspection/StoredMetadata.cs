@@ -48,7 +48,7 @@ public static class StoredMetadata
         {
             if (reader.Damage is not null)
                 return false;
-            if (reader.Current!.IsControl || reader.Current.LastOffset < from)
+            if (reader.Current!.Header.IsControl || reader.Current.Header.LastOffset.Value < from)
                 continue;
             foreach (InspectedRecord record in reader.ReadRecords())
             {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Storage.Files;
 using Moldau.Storage.Recovery;
 
 namespace Moldau.Storage.Integrity;
@@ -112,16 +113,8 @@ internal sealed class BatchReader(IRegionFile file, int size, int windowBytes) :
     {
         (windowStart, windowLength) = (position, 0);
         int wanted = Math.Min(windowBytes, Size - position);
-        while (windowLength < wanted)
-        {
-            int read = file.Read(position + windowLength, window.AsSpan(windowLength, wanted - windowLength));
-            if (read == 0)
-            {
-                Size = position + windowLength;
-                return;
-            }
-
-            windowLength += read;
-        }
+        windowLength = file.ReadFully(position, window.AsSpan(0, wanted));
+        if (windowLength < wanted)
+            Size = position + windowLength;
     }
 }

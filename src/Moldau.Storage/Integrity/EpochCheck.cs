@@ -55,7 +55,7 @@ internal static class EpochCheck
         LogSegment[] damagedSegments = Array.FindAll(log.Segments, segment => !Read(log, segment, built, contradictions));
         // No checksum covers the epoch of a batch either. One that stands alone against the table is the damaged part.
         if (problem is null && contradictions is [var lone] && log.Epochs.EpochAt(lone).Value >= 0)
-            SegmentInspection.Run(log, log.Segments[LogState.Floor(log.Segments, lone)]);
+            SegmentInspection.Run(log, log.SegmentAt(lone));
         else if (problem is not null || contradictions.Count > 0)
         {
             // A crash may bring back records whose epochs were removed with them.
@@ -80,7 +80,7 @@ internal static class EpochCheck
     {
         if (!log.Recovery.HasNewEpoch || log.Epochs.Entries is not [.., var latest] entries || latest.Epoch.Value <= current.Value)
             return;
-        LogSegment segment = log.Segments[LogState.Floor(log.Segments, latest.StartOffset)];
+        LogSegment segment = log.SegmentAt(latest.StartOffset);
         LeaderEpoch before = entries is [.., var previous, _] ? previous.Epoch : current;
         if (
             before.Value > current.Value
@@ -153,10 +153,10 @@ internal static class EpochCheck
 
     private static bool AgreesAt(LogState log, long offset)
     {
-        LogSegment segment = log.Segments[LogState.Floor(log.Segments, offset)];
+        LogSegment segment = log.SegmentAt(offset);
         if (offset < log.LocalStartOffset || offset >= log.End.Offset || segment.Size == 0)
             return true;
-        OpenFile file = segment.Log.Acquire();
+        using OpenFile file = segment.Log.Acquire();
         try
         {
             int position = Math.Clamp(segment.Offsets.Lookup(offset).Position, 0, segment.Size);
@@ -173,10 +173,6 @@ internal static class EpochCheck
         {
             // The segment or its index is damaged, and tells nothing about the table.
             return true;
-        }
-        finally
-        {
-            file.Release();
         }
     }
 
@@ -213,29 +209,22 @@ internal static class EpochCheck
         bool isIntact = true;
         if (segment.Size == 0)
             return true;
-        OpenFile file = segment.Log.Acquire();
-        try
+        using OpenFile file = segment.Log.Acquire();
+        using var batches = new SegmentValidator(file, new SegmentBounds(segment.BaseOffset, log.NextOffsetOf(segment), segment.Size));
+        while (batches.MoveNext())
         {
-            using var batches = new SegmentValidator(file, new SegmentBounds(segment.BaseOffset, log.NextOffsetOf(segment), segment.Size));
-            while (batches.MoveNext())
-            {
-                isIntact &= batches.Damage is null;
-                if (batches.Damage is { Kind: DamageKind.Checksum } damage && damage.From >= log.LocalStartOffset)
-                    KeepEpoch(file, damage, built);
-                if (batches.Damage is not null || batches.Header.IsLegacy || batches.NextOffset <= log.LocalStartOffset)
-                    continue;
-                long offset = Math.Max(batches.Header.BaseOffset, log.LocalStartOffset);
-                if (contradictions.Count < 2 && Contradicts(log, batches.Header))
-                    contradictions.AddRange(Enumerable.Repeat(offset, IsSplit(log, batches.Header) ? 2 : 1));
-                built.AssignFromLog(batches.Header.LeaderEpoch, offset);
-                built.AssignFromLog(batches.Header.LeaderEpoch, batches.Header.LastOffset);
-            }
+            isIntact &= batches.Damage is null;
+            if (batches.Damage is { Kind: DamageKind.Checksum } damage && damage.From >= log.LocalStartOffset)
+                KeepEpoch(file, damage, built);
+            if (batches.Damage is not null || batches.Header.IsLegacy || batches.NextOffset <= log.LocalStartOffset)
+                continue;
+            long offset = Math.Max(batches.Header.BaseOffset, log.LocalStartOffset);
+            if (contradictions.Count < 2 && Contradicts(log, batches.Header))
+                contradictions.AddRange(Enumerable.Repeat(offset, IsSplit(log, batches.Header) ? 2 : 1));
+            built.AssignFromLog(batches.Header.LeaderEpoch, offset);
+            built.AssignFromLog(batches.Header.LeaderEpoch, batches.Header.LastOffset);
+        }
 
-            return isIntact;
-        }
-        finally
-        {
-            file.Release();
-        }
+        return isIntact;
     }
 }

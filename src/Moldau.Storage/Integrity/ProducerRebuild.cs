@@ -22,7 +22,7 @@ internal static class ProducerRebuild
             if (log.Closed || log.Damage.Unapplied is not { } missed)
                 return;
             long from = Math.Clamp(missed.From, log.Segments[0].BaseOffset, log.End.Offset);
-            long first = log.Segments[LogState.Floor(log.Segments, from)].BaseOffset;
+            long first = log.SegmentAt(from).BaseOffset;
             if (log.Damage.Ranges.FirstOrDefault(range => range.To > Math.Max(first, range.From)) is not { } damage)
                 Run(log, first, missed);
             else if (Math.Max(from, Math.Min(damage.From, missed.To)) is var intactEnd && intactEnd != log.Damage.DecidedWith)
@@ -33,7 +33,7 @@ internal static class ProducerRebuild
     // Batches that a repair has brought back are served before the rest is there, unless the indexes lack one of their aborts.
     private static long FirstUndecided(LogState log, long from, long intactEnd)
     {
-        ProducerStateTable producers = StateAt(log, from);
+        ProducerStateTable producers = ProducerReplay.StateAt(log, from, log.Directory.NowMs);
         long before = producers.FirstInTransaction?.TransactionStart ?? from;
         foreach (LogSegment segment in log.Segments[LogState.Floor(log.Segments, from)..])
         {
@@ -45,19 +45,9 @@ internal static class ProducerRebuild
         return producers.FirstInTransaction?.TransactionStart ?? intactEnd;
     }
 
-    private static ProducerStateTable StateAt(LogState log, long offset)
-    {
-        var producers = new ProducerStateTable();
-        long known;
-        lock (log.Gate)
-            known = ProducerReplay.LoadSnapshot(log, producers, offset, log.Directory.NowMs);
-        ProducerReplay.ReplayTo(log, producers, known, offset);
-        return producers;
-    }
-
     private static void Run(LogState log, long first, OffsetRange missed)
     {
-        ProducerStateTable producers = StateAt(log, first);
+        ProducerStateTable producers = ProducerReplay.StateAt(log, first, log.Directory.NowMs);
         bool isWhole = true;
         for (int i = LogState.Floor(log.Segments, first); ; i++)
         {

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Moldau.Protocol;
-using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Integrity;

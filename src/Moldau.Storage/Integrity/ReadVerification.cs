@@ -28,27 +28,20 @@ internal static class ReadVerification
         if (!mayWait && end - position > Limits.VerifiedWindowBytes)
             throw new ColdReadException();
         SegmentBounds bounds = SegmentInspection.BoundsOf(log, segment);
-        OpenFile file = segment.Log.Acquire();
-        try
-        {
-            int window = Math.Clamp(end - position, Limits.WalkWindowBytes, Limits.VerifiedWindowBytes);
-            using var validator = new SegmentValidator(mayWait ? file : new CachedOnly(file), bounds, position, offset, window);
-            while (validator.EndPosition < end && validator.MoveToIntact(end))
-                log.Damage.HasTransactions |= validator.Header.IsTransactional;
+        using OpenFile file = segment.Log.Acquire();
+        int window = Math.Clamp(end - position, Limits.WalkWindowBytes, Limits.VerifiedWindowBytes);
+        using var validator = new SegmentValidator(mayWait ? file : new CachedOnly(file), bounds, position, offset, window);
+        while (validator.EndPosition < end && validator.MoveToIntact(end))
+            log.Damage.HasTransactions |= validator.Header.IsTransactional;
 
-            if (validator.HasStopped)
-                return false;
-            bool hasGap = validator.EndPosition == bounds.Size && validator.NextOffset < bounds.NextOffset && !segment.Verified.HasEnd;
-            if (hasGap && mayWait && SegmentInspection.FindGap(log, segment, bounds, validator.NextOffset) is not null)
-                return false;
-            segment.Verified.IsEndSeen |= segment != log.Active && validator.NextOffset == bounds.NextOffset;
-            segment.Verified.Add(position, validator.EndPosition, isToEnd: hasGap && mayWait);
-            return true;
-        }
-        finally
-        {
-            file.Release();
-        }
+        if (validator.HasStopped)
+            return false;
+        bool hasGap = validator.EndPosition == bounds.Size && validator.NextOffset < bounds.NextOffset && !segment.Verified.HasEnd;
+        if (hasGap && mayWait && SegmentInspection.FindGap(log, segment, bounds, validator.NextOffset) is not null)
+            return false;
+        segment.Verified.IsEndSeen |= segment != log.Active && validator.NextOffset == bounds.NextOffset;
+        segment.Verified.Add(position, validator.EndPosition, isToEnd: hasGap && mayWait);
+        return true;
     }
 
     private sealed class CachedOnly(IRegionFile file) : IRegionFile

@@ -1,6 +1,5 @@
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
-using Moldau.Storage.Segments;
 using Moldau.Storage.Tiers;
 
 namespace Moldau.Storage.Integrity;

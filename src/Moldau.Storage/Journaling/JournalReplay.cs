@@ -117,7 +117,7 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
 
         directory.MayHaveLostRecords = directory.HasLostJournal = HasStoredEnds = true;
         ForgetRegistration();
-        LostJournalFile.Write(directory.Files, directory.Path);
+        MarkerFile.LostJournal.Write(directory.Files, directory.Path);
         ProvenEnds.Write(directory.Files, directory.Path, Ends);
     }
 

@@ -110,6 +110,9 @@ internal sealed class LogState
 
     public LogSegment Active => segments[^1];
 
+    /// <summary>Gets the size of all segments.</summary>
+    public long SizeInBytes => segments.Sum(static segment => (long)segment.Size);
+
     public EpochTable Epochs { get; set; } = new([]);
 
     public ProducerStateTable Producers
@@ -235,6 +238,24 @@ internal sealed class LogState
         }
 
         return Math.Max(0, low - 1);
+    }
+
+    /// <summary>Returns the segment with an offset; the first one for an earlier offset.</summary>
+    public LogSegment SegmentAt(long offset)
+    {
+        LogSegment[] all = segments;
+        return all[Floor(all, offset)];
+    }
+
+    /// <summary>Marks the log as closed, and closes its files.</summary>
+    public void Close()
+    {
+        lock (Gate)
+        {
+            Closed = true;
+            foreach (LogSegment segment in segments)
+                segment.Log.Retire();
+        }
     }
 
     /// <summary>Returns the base offset of the segment after one, or the log end.</summary>

@@ -116,7 +116,7 @@ internal static class Adoption
             if (!mayWait)
                 throw new ColdReadException();
             long last = segments[i + 1].BaseOffset - 1;
-            if (!Has(segment, last) && !MayBeCompacted(log, last))
+            if (segment.FindIfIntact(last) is null && !MayBeCompacted(log, last))
                 SegmentInspection.Run(log, segment);
             segment.Verified.IsEndSeen = true;
         }
@@ -152,35 +152,16 @@ internal static class Adoption
     {
         if (segment.Size == 0 || segment.Damage.Length > 0)
             return false;
-        OpenFile file = segment.Log.Acquire();
-        try
-        {
-            // Validated, so that a damaged header is no evidence.
-            using var batches = new SegmentValidator(file, SegmentInspection.PlainBoundsOf(log, segment));
-            var walk = new BatchWalker(file, 0, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            bool hasGap = false;
-            for (long next = segment.BaseOffset; !hasGap && walk.MoveNext(); next = walk.Header.LastOffset + 1)
-                hasGap = walk.Header.BaseOffset > next || (walk.Header.Count <= walk.Header.LastOffsetDelta && !GapBatch.Is(walk.Header));
-            while (hasGap && batches.EndPosition <= walk.Position && batches.MoveNext())
-                hasGap = batches.Damage is null;
-            return hasGap;
-        }
-        finally
-        {
-            file.Release();
-        }
-    }
-
-    private static bool Has(LogSegment segment, long offset)
-    {
-        try
-        {
-            return segment.Find(offset, out _);
-        }
-        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit))
-        {
-            return false;
-        }
+        using OpenFile file = segment.Log.Acquire();
+        // Validated, so that a damaged header is no evidence.
+        using var batches = new SegmentValidator(file, SegmentInspection.PlainBoundsOf(log, segment));
+        var walk = new BatchWalker(file, 0, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
+        bool hasGap = false;
+        for (long next = segment.BaseOffset; !hasGap && walk.MoveNext(); next = walk.Header.LastOffset + 1)
+            hasGap = walk.Header.BaseOffset > next || (walk.Header.Count <= walk.Header.LastOffsetDelta && !GapBatch.Is(walk.Header));
+        while (hasGap && batches.EndPosition <= walk.Position && batches.MoveNext())
+            hasGap = batches.Damage is null;
+        return hasGap;
     }
 
     // After a clean stop the epochs begin with the log. After a crash they may be older than the last retention.

@@ -118,14 +118,7 @@ internal static class ManifestCheck
             return false;
         if (segment is not { IsUnconfirmed: true, Size: > 0, Checksum.EndOffset: var end } || segment.BaseOffset >= log.CleanedTo)
             return true;
-        try
-        {
-            return segment.Find(end - 1, out BatchPlace last) && (last.LastOffset + 1, last.End) == (end, segment.Size);
-        }
-        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit))
-        {
-            return false;
-        }
+        return segment.FindIfIntact(end - 1) is { } last && (last.LastOffset + 1, last.End) == (end, segment.Size);
     }
 
     /// <summary>Records the log as it was opened, and removes what that replaces. Called when its damage is known.</summary>

@@ -95,7 +95,7 @@ internal sealed class ManifestKeeper(LogState log)
     /// </summary>
     public void EndAt(long offset)
     {
-        end = Math.Min(end, log.Segments[LogState.Floor(log.Segments, offset)].BaseOffset);
+        end = Math.Min(end, log.SegmentAt(offset).BaseOffset);
         // A log that starts over, wherever that is, is truncated at 0.
         if (offset == 0 || offset < Math.Max(first, log.Segments[0].BaseOffset))
             Clear();

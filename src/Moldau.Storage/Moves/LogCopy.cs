@@ -2,12 +2,9 @@ using System.Buffers;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Checkpoints;
-using Moldau.Storage.Files;
-using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
-using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage;
@@ -17,36 +14,13 @@ namespace Moldau.Storage;
 /// beginning, so that transactions that started earlier are recognised. It starts again if the log was truncated, or has lost segments that
 /// were not copied yet. Owned by the move.
 /// </summary>
-internal sealed class LogCopy
+internal sealed class LogCopy(PartitionLog log, LogDirectory target, string folder)
 {
-    private readonly PartitionLog log;
-    private readonly LogDirectory target;
-    private readonly string folder;
     private int revision = -1;
     private long bytesUnflushed;
 
-    public LogCopy(PartitionLog log, LogDirectory target, string folder)
-    {
-        this.log = log;
-        this.target = target;
-        this.folder = folder;
-        State = new LogState(target, log.Partition, log.TopicId, folder, log.Config);
-    }
-
     /// <summary>Gets the state of the copy. It has no segments before the first step.</summary>
-    public LogState State { get; }
-
-    /// <summary>Gets the size of the copy.</summary>
-    public long SizeInBytes
-    {
-        get
-        {
-            long bytes = 0;
-            foreach (LogSegment segment in State.Segments)
-                bytes += segment.Size;
-            return bytes;
-        }
-    }
+    public LogState State { get; } = new(target, log.Partition, log.TopicId, folder, log.Config);
 
     /// <summary>Gets or sets whether the copy is durable and marked as complete.</summary>
     public bool IsComplete { get; set; }
@@ -78,21 +52,11 @@ internal sealed class LogCopy
             Begin(source);
         if (revision != source.Revision || source.Segments[0].BaseOffset > State.End.Offset)
             StartOver(source);
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(bytesMax);
-        try
-        {
-            int bytes = Read(source, ref buffer, bytesMax);
-            if (bytes > 0)
-                bytes = Append(buffer.AsMemory(0, bytes));
-            bytesUnflushed += bytes;
-            if (bytesUnflushed >= Limits.MoveFlushBytes)
-                Flush();
-            return bytes;
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
+        int bytes = CopyNext(source, bytesMax);
+        bytesUnflushed += bytes;
+        if (bytesUnflushed >= Limits.MoveFlushBytes)
+            Flush();
+        return bytes;
     }
 
     /// <summary>Makes the copy durable. Blocking.</summary>
@@ -102,24 +66,13 @@ internal sealed class LogCopy
         bytesUnflushed = 0;
     }
 
-    /// <summary>Closes the files.</summary>
-    public void Close()
-    {
-        lock (State.Gate)
-        {
-            State.Closed = true;
-            foreach (LogSegment segment in State.Segments)
-                segment.Log.Retire();
-        }
-    }
-
     /// <summary>
     /// Closes the files and keeps the copy for the next start, with its offsets in the checkpoint files. <see cref="OutdatedCopies"/>
     /// discards it if the log stays in use.
     /// </summary>
     public void KeepForNextStart()
     {
-        Close();
+        State.Close();
         lock (target.CheckpointGate)
             IsKept = true;
         target.Housekeeping.Wake();
@@ -128,7 +81,7 @@ internal sealed class LogCopy
     /// <summary>Deletes the copy, with the delay of a deleted log.</summary>
     public void Discard(string name)
     {
-        Close();
+        State.Close();
         if (State.Segments.Length > 0 && !target.IsOffline && !TryDelete(Path.Join(target.Path, name)))
             return;
         lock (target.CheckpointGate)
@@ -198,24 +151,21 @@ internal sealed class LogCopy
             LogRoll.Snapshot(State);
     }
 
-    // Reads complete batches, or a single one if it exceeds the maximum.
-    private int Read(LogState source, ref byte[] buffer, int bytesMax)
+    // Copies complete batches, or a single one if it exceeds the maximum.
+    private int CopyNext(LogState source, int bytesMax)
     {
         var read = new SegmentRead(State.End.Offset, bytesMax, long.MaxValue, AtLeastOneBatch: true, MayWait: true);
         if (FromSource(() => ReadConfirmed(source, read)) is not { } region)
             return 0;
         try
         {
-            if (region.Length > buffer.Length)
+            using IMemoryOwner<byte> buffer = MemoryPool<byte>.Shared.Rent(region.Length);
+            Memory<byte> batches = FromSource(() =>
             {
-                byte[] larger = ArrayPool<byte>.Shared.Rent(region.Length);
-                ArrayPool<byte>.Shared.Return(buffer);
-                buffer = larger;
-            }
-
-            byte[] into = buffer;
-            FromSource(() => region.ReadInto(into.AsSpan(0, region.Length)));
-            return region.Length;
+                region.ReadInto(buffer.Memory.Span[..region.Length]);
+                return buffer.Memory[..region.Length];
+            });
+            return batches.IsEmpty ? 0 : Append(batches);
         }
         finally
         {
@@ -256,13 +206,6 @@ internal sealed class LogCopy
             throw log.State.Closed ? new LogUnavailableException(log.Partition, broken) : new SourceFailedException(broken);
         }
     }
-
-    private void FromSource(Action read) =>
-        FromSource(() =>
-        {
-            read();
-            return true;
-        });
 }
 
 /// <summary>The exception for a log that cannot be read or renamed in its old directory.</summary>

@@ -1,9 +1,6 @@
 using Moldau.Protocol;
-using Moldau.Protocol.Batches;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
-using Moldau.Storage.Indexes;
-using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage;
 
@@ -18,8 +15,6 @@ public sealed class LogMove
     private readonly Lock gate = new();
     private readonly LogStore store;
     private readonly LogCopy copy;
-    private bool isHeld,
-        isAnnounced;
 
     internal LogMove(LogStore store, PartitionLog log, LogDirectory target, string folder)
     {
@@ -44,15 +39,15 @@ public sealed class LogMove
     /// </summary>
     public bool IsHeld
     {
-        get => Volatile.Read(ref isHeld);
-        set => Volatile.Write(ref isHeld, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>Gets or sets whether the controller was told of the new directory.</summary>
     public bool IsAnnounced
     {
-        get => Volatile.Read(ref isAnnounced);
-        set => Volatile.Write(ref isAnnounced, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>Gets whether the last step has copied everything, and the move is held.</summary>
@@ -62,7 +57,7 @@ public sealed class LogMove
     public long OffsetLag => Math.Max(0, Log.LogEndOffset - copy.State.End.Offset);
 
     /// <summary>Gets the size of the copy.</summary>
-    public long SizeInBytes => copy.SizeInBytes;
+    public long SizeInBytes => copy.State.SizeInBytes;
 
     /// <summary>
     /// Copies the next batches, or completes the move if everything is copied. Appends wait for the final flushes, so that the copy misses
@@ -82,21 +77,12 @@ public sealed class LogMove
                 CheckTarget(bytesMax);
                 int bytes = copy.Continue(bytesMax);
                 IsWaiting = copy.IsCaughtUp && IsHeld;
-                if (!copy.IsCaughtUp || IsWaiting)
-                    return bytes;
-                if (!LogSwap.Run(store, Log, copy))
-                    return bytes;
-                End(MoveOutcome.Moved);
+                if (copy.IsCaughtUp && !IsWaiting && LogSwap.Run(store, Log, copy))
+                    End(MoveOutcome.Moved);
                 return bytes;
             }
             catch (IOException damaged)
-                when (damaged
-                        is DamagedRangeException
-                            or RecordFormatException
-                            or IndexException
-                            or EndOfStreamException
-                            or FolderTakenException
-                )
+                when (damaged is FolderTakenException || (damaged is not FileNotFoundException && Cleaning.LogCleaner.IsDamage(damaged)))
             {
                 // A truncation has removed what was read. The next step starts over.
                 if (copy.IsOutdated)
@@ -145,7 +131,7 @@ public sealed class LogMove
         lock (gate)
         {
             Outcome = MoveOutcome.Cancelled;
-            copy.Close();
+            copy.State.Close();
         }
     }
 

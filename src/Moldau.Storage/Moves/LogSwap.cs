@@ -1,6 +1,6 @@
 using Moldau.Protocol;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
-using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
@@ -76,9 +76,7 @@ internal static class LogSwap
             copy.IsComplete = true;
             Rename(store, source, target);
             log.ContinueIn(target);
-            source.Closed = true;
-            foreach (LogSegment segment in source.Segments)
-                segment.Log.Retire();
+            source.Close();
         }
 
         return true;
@@ -107,7 +105,7 @@ internal static class LogSwap
         Invariant.That(target.Flush.InPlace.Offset == target.End.Offset);
         target.TransactionChecksums.Save();
         OffsetCheckpoints.WriteIncoming(target.Directory, store, copy);
-        MoveCompleteFile.Write(target.Files, target.Folder);
+        MarkerFile.MoveComplete.WriteDurably(target.Files, target.Folder);
     }
 
     private static void Rename(LogStore store, LogState source, LogState target)
@@ -141,19 +139,14 @@ internal static class LogSwap
     // removes a mark that is left.
     private static void RemoveMark(LogState target)
     {
-        try
+        target.Directory.Attempt(() =>
         {
             lock (target.Gate)
             {
                 target.Flush.HasNewNames = true;
-                MoveCompleteFile.Remove(target.Files, target.Folder);
+                MarkerFile.MoveComplete.Remove(target.Files, target.Folder);
             }
-        }
-        catch (IOException broken)
-        {
-            if (!target.Directory.StaysOnlineAfter(broken))
-                target.Directory.Fail(broken);
-        }
+        });
     }
 
     private static void RenameAway(LogState source, string left)

@@ -1,7 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
-using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
@@ -120,29 +119,22 @@ internal static class EarlierBatches
     {
         List<ProducedBatch> found = [];
         isWhole = true;
-        OpenFile file = segment.Log.Acquire();
-        try
+        using OpenFile file = segment.Log.Acquire();
+        using var walk = new SegmentValidator(file, SegmentInspection.BoundsOf(log, segment), position, segment.BaseOffset);
+        while (walk.NextOffset < before && walk.MoveNext())
         {
-            using var walk = new SegmentValidator(file, SegmentInspection.BoundsOf(log, segment), position, segment.BaseOffset);
-            while (walk.NextOffset < before && walk.MoveNext())
+            if (walk.Damage is not null)
             {
-                if (walk.Damage is not null)
-                {
-                    found.Clear();
-                    isWhole = false;
-                    continue;
-                }
-
-                RecordBatchHeader header = walk.Header;
-                if (header.IsLegacy || header.IsControl || header.ProducerId != producer.Id || header.ProducerEpoch != producer.Epoch)
-                    continue;
-                if (header.BaseOffset < before)
-                    found.Add(new ProducedBatch(header.LastSequence, header.LastOffset, header.LastOffsetDelta, header.MaxTimestamp));
+                found.Clear();
+                isWhole = false;
+                continue;
             }
-        }
-        finally
-        {
-            file.Release();
+
+            RecordBatchHeader header = walk.Header;
+            if (header.IsLegacy || header.IsControl || header.ProducerId != producer.Id || header.ProducerEpoch != producer.Epoch)
+                continue;
+            if (header.BaseOffset < before)
+                found.Add(new ProducedBatch(header.LastSequence, header.LastOffset, header.LastOffsetDelta, header.MaxTimestamp));
         }
 
         // Lost records need not have left any bytes.

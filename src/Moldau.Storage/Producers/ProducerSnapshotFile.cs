@@ -41,39 +41,37 @@ internal static class ProducerSnapshotFile
     /// <summary>Reads a snapshot. Returns null if the file is damaged, as a crash during the write leaves it.</summary>
     public static List<ProducerState>? Read(IFileSystem files, string path)
     {
-        byte[] bytes;
-        using (IFile file = files.Open(path, FileOpen.Read))
-        {
-            if (file.Length > Limits.SnapshotBytesMax)
-                return null;
-            bytes = AtomicFile.ReadAll(file, path, Limits.SnapshotBytesMax);
-        }
-
-        return Decode(bytes);
+        using IFile file = files.Open(path, FileOpen.Read);
+        return file.Length > Limits.SnapshotBytesMax ? null : Decode(AtomicFile.ReadAll(file, path, Limits.SnapshotBytesMax));
     }
 
     /// <summary>Returns the producers in the content of a snapshot file; null if it is damaged.</summary>
-    public static List<ProducerState>? Decode(byte[] bytes)
+    public static List<ProducerState>? Decode(byte[] bytes) =>
+        Parse(bytes, out _) is { } snapshot ? [.. snapshot.ProducerEntries.Select(Decode)] : null;
+
+    /// <summary>Returns the content of a snapshot file; null if it is damaged. Bytes after its end are a problem, but no damage.</summary>
+    public static ProducerSnapshot? Parse(byte[] bytes, out string? problem)
     {
-        if (bytes.Length < EntriesAt || BinaryPrimitives.ReadInt16BigEndian(bytes) != Version)
+        problem =
+            bytes.Length < EntriesAt ? $"{bytes.Length} bytes are too few for a producer snapshot"
+            : BinaryPrimitives.ReadInt16BigEndian(bytes) is not Version and var version ? $"version {version} is not known"
+            : BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(CrcAt)) != Crc32C.Compute(bytes.AsSpan(EntriesAt)) ? "the checksum is wrong"
+            : null;
+        if (problem is not null)
             return null;
-        if (BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(CrcAt)) != Crc32C.Compute(bytes.AsSpan(EntriesAt)))
-            return null;
-        var snapshot = new ProducerSnapshot();
         try
         {
+            var snapshot = new ProducerSnapshot();
             var reader = new WireReader(bytes.AsMemory(CrcAt));
             snapshot.Read(ref reader, Version);
+            problem = reader.Remaining == 0 ? null : $"{reader.Remaining} bytes after its end";
+            return snapshot;
         }
-        catch (WireFormatException)
+        catch (WireFormatException broken)
         {
+            problem = broken.Message;
             return null;
         }
-
-        var producers = new List<ProducerState>(snapshot.ProducerEntries.Count);
-        foreach (ProducerSnapshot.ProducerEntry entry in snapshot.ProducerEntries)
-            producers.Add(Decode(entry));
-        return producers;
     }
 
     private static void Encode(ProducerState producer, ProducerSnapshot.ProducerEntry entry)

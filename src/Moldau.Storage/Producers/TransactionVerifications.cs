@@ -94,14 +94,8 @@ internal sealed class TransactionVerifications
             pending.Remove(producer);
     }
 
-    private sealed class Verification(VerificationGuard guard, bool hasOwnEpoch, long begunMs)
+    private sealed record Verification(VerificationGuard Guard, bool HasOwnEpoch, long BegunMs)
     {
-        public VerificationGuard Guard { get; } = guard;
-
-        public bool HasOwnEpoch { get; } = hasOwnEpoch;
-
-        public long BegunMs { get; } = begunMs;
-
         public short Epoch { get; set; } = -1;
 
         public int LowestSequence { get; set; }

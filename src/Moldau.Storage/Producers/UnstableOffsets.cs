@@ -69,13 +69,6 @@ internal sealed class UnstableOffsets
             unreplicated.Remove(first);
     }
 
-    /// <summary>Removes all transactions.</summary>
-    public void Clear()
-    {
-        ongoing.Clear();
-        unreplicated.Clear();
-    }
-
     private static long First(SortedDictionary<long, long> transactions)
     {
         foreach ((long first, _) in transactions)

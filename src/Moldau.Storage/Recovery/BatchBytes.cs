@@ -1,19 +1,11 @@
 using Moldau.Protocol;
+using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Recovery;
 
 /// <summary>Represents a complete batch that was read from a log file into a pooled buffer.</summary>
-internal readonly struct BatchBytes : IDisposable
+internal readonly struct BatchBytes(byte[] buffer, int length) : IDisposable
 {
-    private readonly byte[] buffer;
-    private readonly int length;
-
-    private BatchBytes(byte[] buffer, int length)
-    {
-        this.buffer = buffer;
-        this.length = length;
-    }
-
     public ReadOnlyMemory<byte> Memory => buffer.AsMemory(0, length);
 
     /// <summary>Reads a batch. The size is known to be within the file.</summary>
@@ -21,15 +13,8 @@ internal readonly struct BatchBytes : IDisposable
     {
         Invariant.That(size <= Limits.BatchBytesMax);
         byte[] buffer = ReclaimablePool.Rent(size);
-        int read = 0;
-        while (read < size)
-        {
-            int count = file.Read(position + read, buffer.AsSpan(read, size - read));
-            if (count == 0)
-                throw new EndOfStreamException($"the log file ends {size - read} bytes before the end of a batch");
-            read += count;
-        }
-
+        if (size - file.ReadFully(position, buffer.AsSpan(0, size)) is > 0 and var missing)
+            throw new EndOfStreamException($"the log file ends {missing} bytes before the end of a batch");
         return new BatchBytes(buffer, size);
     }
 

@@ -40,20 +40,11 @@ internal static class CleanOpening
         if (active.Size == 0)
             return true;
         OffsetPosition last = active.Offsets.Last;
-        OpenFile file = active.Log.Acquire();
-        try
-        {
-            var walk = new BatchWalker(file, last.Position, active.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            while (walk.MoveNext())
-            {
-                next = walk.Header.LastOffset + 1;
-            }
+        using OpenFile file = active.Log.Acquire();
+        var walk = new BatchWalker(file, last.Position, active.Size, stackalloc byte[Limits.WalkWindowBytes]);
+        while (walk.MoveNext())
+            next = walk.Header.LastOffset + 1;
 
-            return walk.State == BatchScan.End;
-        }
-        finally
-        {
-            file.Release();
-        }
+        return walk.State == BatchScan.End;
     }
 }

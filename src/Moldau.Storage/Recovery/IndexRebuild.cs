@@ -4,7 +4,6 @@ using Moldau.Storage.Indexes;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
-using Moldau.Storage.Producers;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Recovery;
@@ -31,13 +30,13 @@ internal static class IndexRebuild
     {
         DamagedRange[] known = segment.Damage;
         int rebuilds = segment.IndexRebuilds;
-        Exclusively(log, () =>
+        lock (GateOf(log))
         {
             if (segment.Damage != known || segment.IndexRebuilds != rebuilds || SegmentInspection.Run(log, segment))
                 return;
             if (misfit is IndexException or FileNotFoundException)
                 Replace(log, segment, new FileDamage(segment.Offsets.File.Path, null, Misfit));
-        });
+        }
     }
 
     /// <summary>
@@ -128,14 +127,14 @@ internal static class IndexRebuild
     public static void Heal(LogState log, LogSegment segment, FileDamage? damage)
     {
         int rebuilds = segment.IndexRebuilds;
-        Exclusively(log, () =>
+        lock (GateOf(log))
         {
             if (segment.IndexRebuilds != rebuilds)
                 return;
             // First, because the old indexes may be the only evidence of records that are missing.
             SegmentInspection.Run(log, segment);
             Replace(log, segment, damage);
-        });
+        }
     }
 
     // Indexes that do not fit a damaged segment are not damaged themselves.
@@ -149,11 +148,7 @@ internal static class IndexRebuild
             log.Directory.Report(new DamagedFile(damage!.Path, damage.Problem, true, Remedy));
     }
 
-    private static void Exclusively(LogState log, Action work)
-    {
-        lock (log.Gate.IsHeldByCurrentThread ? log.Gate : log.IndexGate)
-            work();
-    }
+    private static Lock GateOf(LogState log) => log.Gate.IsHeldByCurrentThread ? log.Gate : log.IndexGate;
 
     private static void Replace(LogState log, LogSegment segment)
     {
@@ -219,22 +214,15 @@ internal static class IndexRebuild
     {
         if (segment.Size == 0)
             return true;
-        OpenFile file = segment.Log.Acquire();
-        try
+        using OpenFile file = segment.Log.Acquire();
+        var walk = new BatchWalker(file, 0, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
+        long last = segment.BaseOffset - 1;
+        while (walk.MoveNext() && walk.Header.LastOffset > last && segment.Reaches(walk.Header.LastOffset))
         {
-            var walk = new BatchWalker(file, 0, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            long last = segment.BaseOffset - 1;
-            while (walk.MoveNext() && walk.Header.LastOffset > last && segment.Reaches(walk.Header.LastOffset))
-            {
-                last = walk.Header.LastOffset;
-                indexes.Index(walk.Header, walk.Position, indexIntervalBytes);
-            }
+            last = walk.Header.LastOffset;
+            indexes.Index(walk.Header, walk.Position, indexIntervalBytes);
+        }
 
-            return walk.State == BatchScan.End;
-        }
-        finally
-        {
-            file.Release();
-        }
+        return walk.State == BatchScan.End;
     }
 }

@@ -1,4 +1,5 @@
-using Moldau.Storage.Files;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Inspection;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Manifests;
@@ -18,25 +19,16 @@ internal static class LeftoverFiles
     /// Resolves the files before the segments are opened. Returns the names in the folder in ordinal order. Those of log files, their indexes
     /// and snapshots are current; others may have been deleted.
     /// </summary>
-    public static IReadOnlyList<string> Clear(LogState log, IReadOnlyList<string> names, in LogCheckpoints checkpoints, long nowMs)
+    public static IReadOnlyList<string> Clear(LogState log, IReadOnlyList<string> names, in LogCheckpoints checkpoints)
     {
-        bool swaps = false,
-            strays = false;
-        foreach (string name in names)
-        {
-            if (name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal))
-                log.Recovery.RemovedFiles.Add(name);
-            if (IsStray(name))
-                strays = true;
-            else if (
-                name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal) || name.EndsWith(SegmentNames.Cleaned, StringComparison.Ordinal)
-            )
-                swaps = true;
-        }
+        // The mark of a journal is named like the file of a cleaning.
+        bool swaps = names.Any(static name => !IsStray(name) && (IsSwap(name) || IsCleaned(name))),
+            strays = names.Any(IsStray);
+        log.Recovery.RemovedFiles.AddRange(names.Where(IsDeleted));
 
-        if (names.Contains(MoveCompleteFile.Name))
+        if (names.Contains(MarkerFile.MoveComplete.Name))
         {
-            MoveCompleteFile.Remove(log.Files, log.Folder);
+            MarkerFile.MoveComplete.Remove(log.Files, log.Folder);
             log.Flush.HasNewNames = true;
         }
 
@@ -46,7 +38,7 @@ internal static class LeftoverFiles
             RemoveWhere(log, names, name => IsStray(name) && name != kept);
         if (swaps)
         {
-            FinishCleaning(log, names, nowMs);
+            FinishCleaning(log, names);
             names = log.Files.ListFiles(log.Folder);
         }
 
@@ -61,13 +53,19 @@ internal static class LeftoverFiles
     private static bool IsStray(string name) =>
         name.EndsWith(SegmentNames.Temporary, StringComparison.Ordinal) || JournalMark.HasName(name);
 
-    private static void FinishCleaning(LogState log, IReadOnlyList<string> names, long nowMs)
+    private static bool IsSwap(string name) => name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal);
+
+    private static bool IsCleaned(string name) => name.EndsWith(SegmentNames.Cleaned, StringComparison.Ordinal);
+
+    private static bool IsDeleted(string name) => name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal);
+
+    private static void FinishCleaning(LogState log, IReadOnlyList<string> names)
     {
         RemoveUnfinished(log, names);
-        string[] swaps = [.. log.Files.ListFiles(log.Folder).Where(name => name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal))];
+        string[] swaps = [.. log.Files.ListFiles(log.Folder).Where(IsSwap)];
         if (swaps.Length == 0)
             return;
-        (long first, long end) = Range(log, swaps, nowMs);
+        (long first, long end) = Range(log, swaps);
         // A swap that was given up for lack of resources may have left its names after all.
         if (log.Damage.Opening!.Recorded.Segments.Any(segment => segment.BaseOffset >= first && segment.BaseOffset < end))
         {
@@ -76,11 +74,7 @@ internal static class LeftoverFiles
         }
 
         RemoveWhere(log, names, name =>
-            !name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal)
-            && !name.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal)
-            && SegmentNames.TryParse(name, out long offset, out _)
-            && offset >= first
-            && offset < end
+            !IsSwap(name) && !IsDeleted(name) && SegmentNames.TryParse(name, out long offset, out _) && offset >= first && offset < end
         );
         foreach (string name in swaps)
             log.Files.Rename(Path.Join(log.Folder, name), Path.Join(log.Folder, name[..^SegmentNames.Swap.Length]));
@@ -91,40 +85,24 @@ internal static class LeftoverFiles
     // start would take those that a crash has left for complete.
     private static void RemoveUnfinished(LogState log, IReadOnlyList<string> names)
     {
-        long unfinished = long.MaxValue;
-        foreach (string name in names)
+        if (names.Where(IsCleaned).Min(DataFileNames.BaseOffset) is { } unfinished)
         {
-            if (name.EndsWith(SegmentNames.Cleaned, StringComparison.Ordinal) && SegmentNames.TryParse(name, out long offset, out _))
-                unfinished = Math.Min(unfinished, offset);
-        }
-
-        // An earlier start may have removed them without a flush.
-        if (unfinished < long.MaxValue)
-        {
-            RemoveWhere(log, names, IsVoidSwap);
+            RemoveWhere(log, names, name => IsSwap(name) && DataFileNames.BaseOffset(name) >= unfinished);
+            // An earlier start may have removed them without a flush.
             log.Files.FlushDirectory(log.Folder);
         }
 
-        RemoveWhere(log, names, static name => name.EndsWith(SegmentNames.Cleaned, StringComparison.Ordinal));
-
-        bool IsVoidSwap(string name) =>
-            name.EndsWith(SegmentNames.Swap, StringComparison.Ordinal)
-            && SegmentNames.TryParse(name, out long offset, out _)
-            && offset >= unfinished;
+        RemoveWhere(log, names, IsCleaned);
     }
 
     // Returns the range of offsets that the swapped segments replace.
-    private static (long First, long End) Range(LogState log, string[] swaps, long nowMs)
+    private static (long First, long End) Range(LogState log, string[] swaps)
     {
         long first = long.MaxValue,
             end = long.MinValue;
-        foreach (string name in swaps)
+        foreach (long offset in SegmentNames.OffsetsIn(swaps, SegmentNames.Log + SegmentNames.Swap))
         {
-            if (
-                !SegmentNames.TryParse(name, out long offset, out ReadOnlySpan<char> suffix)
-                || !suffix.SequenceEqual(SegmentNames.Log + SegmentNames.Swap)
-            )
-                continue;
+            string name = SegmentNames.File(offset, SegmentNames.Log + SegmentNames.Swap);
             first = Math.Min(first, offset);
             // At least one offset, even for an empty segment, so that the files of the old ones are deleted.
             end = Math.Max(end, Math.Max(Adoption.NextOffset(log, name, offset), offset + 1));
@@ -139,11 +117,7 @@ internal static class LeftoverFiles
         RemoveWhere(log, names, name =>
             SegmentNames.TryParse(name, out long offset, out ReadOnlySpan<char> suffix)
             && !logs.Contains(offset)
-            && (
-                suffix.SequenceEqual(SegmentNames.OffsetIndex)
-                || suffix.SequenceEqual(SegmentNames.TimeIndex)
-                || suffix.SequenceEqual(SegmentNames.TransactionIndex)
-            )
+            && suffix is SegmentNames.OffsetIndex or SegmentNames.TimeIndex or SegmentNames.TransactionIndex
         );
     }
 

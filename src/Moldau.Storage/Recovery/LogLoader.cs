@@ -60,7 +60,7 @@ internal static class LogLoader
         long storedEnd = checkpoints.ProvenEnd;
         long provenByFolder = Math.Max(damage.Recorded.End, checkpoints.IsForeign ? 0 : damage.RememberedEnd);
         checkpoints = checkpoints with { ProvenEnd = Math.Max(storedEnd, provenByFolder), CleanedTo = log.CleanedTo };
-        names = LeftoverFiles.Clear(log, names, checkpoints, nowMs);
+        names = LeftoverFiles.Clear(log, names, checkpoints);
         bool complete = OpenSegments(log, names, checkpoints, nowMs);
         TopicIdCheck.Open(log, names);
         if (log.Segments.Length == 0)

@@ -1,8 +1,5 @@
 using Moldau.Protocol;
-using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
-using Moldau.Storage.Indexes;
-using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Manifests;
 using Moldau.Storage.Segments;
@@ -23,14 +20,16 @@ internal static class LogRecovery
         // The segment of the last durable batch. If it ends at the recovery point it was still active then, and its indexes may not be
         // durable.
         int first = LogState.Floor(segments, recoveryPoint - 1);
-        // The snapshot at the first segment has the transactions that began in the tier, and was durable before their records left.
-        DropSnapshotsAfter(log, log.Config.IsTiered ? Math.Max(recoveryPoint, segments[0].BaseOffset) : recoveryPoint);
+        // Snapshots above the recovery point may be incomplete, or cover lost batches. The one at the first segment has the transactions
+        // that began in the tier, and was durable before their records left.
+        long trusted = log.Config.IsTiered ? Math.Max(recoveryPoint, segments[0].BaseOffset) : recoveryPoint;
+        StraySnapshots.Delete(log, offset => offset > trusted);
         RecoveryStart start = RecoveryStart.Find(log, segments[first], recoveryPoint);
-        long replayed = ProducerReplay.LoadSnapshot(log, Math.Max(recoveryPoint, start.Offset), nowMs);
+        long replayed = ProducerReplay.LoadSnapshot(log, log.Producers, Math.Max(recoveryPoint, start.Offset), nowMs);
         long indexed = Adoption.IndexedEnd(segments[first]);
         PrepareIndexes(log, segments[first], start);
         if (replayed < start.Offset)
-            ProducerReplay.ReplayTo(log, replayed, start.Offset);
+            ProducerReplay.ReplayTo(log, log.Producers, replayed, start.Offset);
 
         var recovery = new SegmentRecovery(log, checkpoints, start.Offset);
         int last = first;
@@ -61,11 +60,9 @@ internal static class LogRecovery
     /// </summary>
     public static void RewriteClosed(IFileSystem files, string folder, long recoveryPoint)
     {
-        foreach (string name in files.ListFiles(folder).OrderDescending(StringComparer.Ordinal))
+        foreach (long offset in SegmentNames.OffsetsIn(files.ListFiles(folder), SegmentNames.Log).OrderDescending())
         {
-            if (!SegmentNames.TryParse(name, out long offset, out ReadOnlySpan<char> suffix) || !suffix.SequenceEqual(SegmentNames.Log))
-                continue;
-            string path = Path.Join(folder, name);
+            string path = Path.Join(folder, SegmentNames.File(offset, SegmentNames.Log));
             DateTimeOffset modified = files.LastModified(path);
             using (IFile file = files.Open(path, FileOpen.ReadWrite))
             {
@@ -93,18 +90,6 @@ internal static class LogRecovery
         else if (gap == CrashGap.Unflushed)
             LogMessages.SegmentsNotContiguous(log.Directory.Logger, log.Partition, end, next);
         return gap != CrashGap.Unflushed;
-    }
-
-    // Snapshots above the recovery point may be incomplete, or cover lost batches.
-    private static void DropSnapshotsAfter(LogState log, long recoveryPoint)
-    {
-        for (int i = log.Recovery.Snapshots.Count - 1; i >= 0; i--)
-        {
-            if (log.Recovery.Snapshots[i] <= recoveryPoint)
-                continue;
-            log.Files.DeleteFile(log.Recovery.SnapshotPath(log.Recovery.Snapshots[i]));
-            log.Recovery.RemoveSnapshot(log.Recovery.Snapshots[i]);
-        }
     }
 
     private static void PrepareIndexes(LogState log, LogSegment segment, in RecoveryStart start)
@@ -157,7 +142,7 @@ internal static class LogRecovery
 
     private static LogMark MarkAt(LogState log, long offset)
     {
-        LogSegment segment = log.Segments[LogState.Floor(log.Segments, offset)];
+        LogSegment segment = log.SegmentAt(offset);
         return new LogMark(offset, segment.BaseOffset, segment.CutPosition(offset));
     }
 }

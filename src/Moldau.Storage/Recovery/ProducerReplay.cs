@@ -16,13 +16,16 @@ internal static class ProducerReplay
     public static void Rebuild(LogState log, long nowMs) => log.Producers = StateAt(log, log.End.Offset, nowMs);
 
     /// <summary>
-    /// Returns the producer state at an offset up to the log end, where a batch begins. Called with the lock held, or before the log is in
-    /// use.
+    /// Returns the producer state at an offset up to the log end, where a batch begins. Takes the lock only to load the snapshot, so that
+    /// appends go on.
     /// </summary>
     public static ProducerStateTable StateAt(LogState log, long offset, long nowMs)
     {
         var producers = new ProducerStateTable();
-        ReplayTo(log, producers, LoadSnapshot(log, producers, offset, nowMs), offset);
+        long known;
+        lock (log.Gate)
+            known = LoadSnapshot(log, producers, offset, nowMs);
+        ReplayTo(log, producers, known, offset);
         return producers;
     }
 
@@ -30,9 +33,6 @@ internal static class ProducerReplay
     /// Loads the latest snapshot at or below an offset, above the log start and not before its local part. Damaged snapshots are deleted.
     /// Returns the offset from which batches have to be applied.
     /// </summary>
-    public static long LoadSnapshot(LogState log, long atMost, long nowMs) => LoadSnapshot(log, log.Producers, atMost, nowMs);
-
-    /// <summary>Loads a snapshot as the other overload does, into a producer state.</summary>
     public static long LoadSnapshot(LogState log, ProducerStateTable into, long atMost, long nowMs)
     {
         into.Clear(log.LocalStartOffset);
@@ -57,18 +57,13 @@ internal static class ProducerReplay
         return log.LocalStartOffset;
     }
 
-    /// <summary>Applies the batches of a range of offsets.</summary>
-    public static void ReplayTo(LogState log, long from, long to) => ReplayTo(log, log.Producers, from, to);
-
     /// <summary>Applies the batches of a range of offsets to a producer state.</summary>
     public static void ReplayTo(LogState log, ProducerStateTable producers, long from, long to)
     {
         producers.EndOffset = Math.Max(producers.EndOffset, from);
         LogSegment[] segments = log.Segments;
         for (int i = LogState.Floor(segments, from); i < segments.Length && segments[i].BaseOffset < to; i++)
-        {
             Replay(log, producers, segments[i], to, aborted: null);
-        }
 
         producers.EndOffset = to;
     }
@@ -110,7 +105,7 @@ internal static class ProducerReplay
         List<DamagedRange> met = [];
         if (segment.Size == 0)
             return met;
-        OpenFile file = segment.Log.Acquire();
+        using OpenFile file = segment.Log.Acquire();
         try
         {
             (int position, long offset) = Begin(segment, from);
@@ -131,26 +126,15 @@ internal static class ProducerReplay
         {
             // A control batch with a correct checksum that is no marker: readers get an error, and the state up to it is used.
         }
-        finally
-        {
-            file.Release();
-        }
 
         return met;
     }
 
     // Returns the batch that begins with an offset. Otherwise index or log may be damaged, and the whole segment is read.
-    private static (int Position, long Offset) Begin(LogSegment segment, long from)
-    {
-        try
-        {
-            if (from > segment.BaseOffset && segment.Find(from, out BatchPlace first) && first.BaseOffset == from)
-                return (first.Position, from);
-        }
-        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit)) { }
-
-        return (0, segment.BaseOffset);
-    }
+    private static (int Position, long Offset) Begin(LogSegment segment, long from) =>
+        from > segment.BaseOffset && segment.FindIfIntact(from) is { } first && first.BaseOffset == from
+            ? (first.Position, from)
+            : (0, segment.BaseOffset);
 
     /// <summary>Reads the marker in a control batch.</summary>
     public static TransactionMarker? Marker(IRegionFile file, in RecordBatchHeader header, int position, int size)

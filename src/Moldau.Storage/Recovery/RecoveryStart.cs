@@ -26,19 +26,12 @@ internal readonly record struct RecoveryStart(int Position, long Offset, Timesta
         OffsetPosition entry = segment.Offsets.LookupBeforeZeros(recoveryPoint);
         if (entry.Position <= 0 || entry.Position >= segment.Size)
             return whole;
-        OpenFile file = segment.Log.Acquire();
-        try
-        {
-            var bounds = new SegmentBounds(segment.BaseOffset, long.MaxValue, segment.Size);
-            using var scanner = new SegmentValidator(file, bounds, entry.Position, segment.BaseOffset, Limits.VerifiedWindowBytes);
-            if (!scanner.MoveToIntact(segment.Size) || scanner.Header.LastOffset != entry.Offset)
-                return whole;
-            return WithTimes(log, segment, file, entry.Position, scanner.Header.BaseOffset) ?? whole;
-        }
-        finally
-        {
-            file.Release();
-        }
+        using OpenFile file = segment.Log.Acquire();
+        var bounds = new SegmentBounds(segment.BaseOffset, long.MaxValue, segment.Size);
+        using var scanner = new SegmentValidator(file, bounds, entry.Position, segment.BaseOffset, Limits.VerifiedWindowBytes);
+        if (!scanner.MoveToIntact(segment.Size) || scanner.Header.LastOffset != entry.Offset)
+            return whole;
+        return WithTimes(log, segment, file, entry.Position, scanner.Header.BaseOffset) ?? whole;
     }
 
     // A power cut may have kept the offset index and lost the time index, so missing entries are replaced by reading headers. An entry is

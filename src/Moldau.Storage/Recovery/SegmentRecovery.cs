@@ -37,28 +37,21 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
         NextOffset = Math.Max(NextOffset, segment.BaseOffset);
         if (segment.BaseOffset == log.Producers.EndOffset)
             LogRoll.Snapshot(log);
-        OpenFile file = segment.Log.Acquire();
-        try
+        using OpenFile file = segment.Log.Acquire();
+        int size = segment.Size;
+        (int valid, bool isSplit) = Scan(segment, file, position);
+        if (valid < size)
         {
-            int size = segment.Size;
-            (int valid, bool isSplit) = Scan(segment, file, position);
-            if (valid < size)
-            {
-                file.File.SetLength(valid);
-                log.Flush.IsCut = true;
-            }
+            file.File.SetLength(valid);
+            log.Flush.IsCut = true;
+        }
 
-            // See FailedFlushFile: only pages that are written again reach the disk with the next flush.
-            if (log.Directory.HasFailedBefore)
-                FileCopy.Run(new FileRegion(file, position, valid - position), file.File, position);
-            segment.Opened(valid, durable: false);
-            segment.Verified.Restart(position);
-            return valid == size || isSplit;
-        }
-        finally
-        {
-            file.Release();
-        }
+        // See MarkerFile.FailedFlush: only pages that are written again reach the disk with the next flush.
+        if (log.Directory.HasFailedBefore)
+            FileCopy.Run(new FileRegion(file, position, valid - position), file.File, position);
+        segment.Opened(valid, durable: false);
+        segment.Verified.Restart(position);
+        return valid == size || isSplit;
     }
 
     /// <summary>Records that the offsets up to <paramref name="to"/> are missing at the end of a segment.</summary>

@@ -1,4 +1,4 @@
-using System.Buffers;
+using Moldau.Protocol;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
@@ -44,26 +44,11 @@ internal static class SegmentSplit
 
     private static void Copy(IFileSystem files, LogSegment segment, int from, string path)
     {
-        byte[] window = ArrayPool<byte>.Shared.Rent(Limits.ScanWindowBytes);
-        OpenFile source = segment.Log.Acquire();
-        try
-        {
-            using IFile target = files.Open(path, FileOpen.CreateEmpty);
-            for (int at = from; at < segment.Size; )
-            {
-                int read = source.Read(at, window.AsSpan(0, Math.Min(window.Length, segment.Size - at)));
-                if (read == 0)
-                    throw new EndOfStreamException($"{segment.Log.Path} ends at byte {at}, but had {segment.Size} bytes before");
-                target.Write(at - from, window.AsSpan(0, read));
-                at += read;
-            }
-
-            target.Flush();
-        }
-        finally
-        {
-            source.Release();
-            ArrayPool<byte>.Shared.Return(window);
-        }
+        using OpenFile source = segment.Log.Acquire();
+        using IFile target = files.Open(path, FileOpen.CreateEmpty);
+        int end = from + FileCopy.Run(new FileRegion(source, from, segment.Size - from), target, 0);
+        if (end < segment.Size)
+            throw new EndOfStreamException($"{segment.Log.Path} ends at byte {end}, but had {segment.Size} bytes before");
+        target.Flush();
     }
 }

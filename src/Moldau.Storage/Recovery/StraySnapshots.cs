@@ -1,5 +1,4 @@
 using Moldau.Storage.Logs;
-using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Recovery;
 
@@ -12,22 +11,17 @@ internal static class StraySnapshots
     /// <summary>Removes snapshots that a later one replaces. Called with the lock held.</summary>
     public static void Clear(LogState log, long usableUpTo = long.MaxValue)
     {
-        long newest = -1;
-        foreach (long offset in log.Recovery.Snapshots)
-        {
-            if (offset <= usableUpTo)
-                newest = Math.Max(newest, offset);
-        }
+        long newest = log.Recovery.Snapshots.LastOrDefault(offset => offset <= usableUpTo, -1);
+        Delete(log, offset => offset < newest && log.SegmentAt(offset).BaseOffset != offset);
+    }
 
-        for (int i = log.Recovery.Snapshots.Count - 1; i >= 0; i--)
+    /// <summary>Deletes the snapshots that match a rule at once, the newest first. Called with the lock held.</summary>
+    public static void Delete(LogState log, Func<long, bool> rule)
+    {
+        foreach (long offset in log.Recovery.Snapshots.Where(rule).Reverse())
         {
-            long offset = log.Recovery.Snapshots[i];
-            if (offset >= newest || offset > usableUpTo || IsSegment(log, offset))
-                continue;
             log.Files.DeleteFile(log.Recovery.SnapshotPath(offset));
             log.Recovery.RemoveSnapshot(offset);
         }
     }
-
-    private static bool IsSegment(LogState log, long offset) => log.Segments[LogState.Floor(log.Segments, offset)].BaseOffset == offset;
 }

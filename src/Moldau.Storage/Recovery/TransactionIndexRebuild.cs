@@ -21,7 +21,7 @@ internal sealed class TransactionIndexRebuild(LogState log)
     /// </summary>
     public void Ensure(LogSegment segment, bool isMissing)
     {
-        if (!isMissing && IsReadable(segment.Transactions))
+        if (!isMissing && segment.Transactions.TryLoad())
             return;
         ReplayTo(segment.BaseOffset);
         AbortedTransaction[] aborted = AbortedIn(segment, segment == log.Active ? long.MaxValue : log.NextOffsetOf(segment));
@@ -54,19 +54,6 @@ internal sealed class TransactionIndexRebuild(LogState log)
             log.Directory.Report(new DamagedFile(path, "aborted transactions are wrong or missing", true, IndexRebuild.Remedy));
         else
             LogMessages.IndexRebuilt(log.Directory.Logger, log.Partition, segment.BaseOffset);
-    }
-
-    private static bool IsReadable(TransactionIndex index)
-    {
-        try
-        {
-            _ = index.Entries;
-            return true;
-        }
-        catch (IndexException)
-        {
-            return false;
-        }
     }
 
     private void ReplayTo(long offset)

@@ -56,11 +56,7 @@ public static class LogRepairs
     {
         using HeldLog held = log.HoldSegments();
         LogState state = held.State;
-        log.Unlocked(() =>
-        {
-            ProducerRebuild.Settle(state);
-            return true;
-        });
+        log.Unlocked(() => ProducerRebuild.Settle(state));
         log.Locked(_ => state.Damage.Truncated());
     }
 

@@ -22,17 +22,10 @@ public sealed class SegmentHead
     {
         (this.log, this.segment, this.damage) = (log, segment, damage);
         mayBeCompacted = log.State.Config.Compact || log.State.CleanedTo >= 0;
-        OpenFile file = segment.Log.Acquire();
-        try
-        {
-            var walk = new BatchWalker(file, 0, (int)Math.Min(damage.Position, file.File.Length), stackalloc byte[Limits.WalkWindowBytes]);
-            while (walk.MoveNext() && walk.Position < Limits.BlockBytes)
-                headers.Add(new FileRegion(file, walk.Position, Math.Min(walk.Size, RecordBatchLayout.HeaderBytes)).ReadAll());
-        }
-        finally
-        {
-            file.Release();
-        }
+        using OpenFile file = segment.Log.Acquire();
+        var walk = new BatchWalker(file, 0, (int)Math.Min(damage.Position, file.File.Length), stackalloc byte[Limits.WalkWindowBytes]);
+        while (walk.MoveNext() && walk.Position < Limits.BlockBytes)
+            headers.Add(new FileRegion(file, walk.Position, Math.Min(walk.Size, RecordBatchLayout.HeaderBytes)).ReadAll());
     }
 
     /// <summary>Reads the head of the segment with a base offset. Returns null if its damage casts no doubt on it. Blocking.</summary>

@@ -89,7 +89,7 @@ public sealed class SegmentRepair : IDisposable
                 ? new SegmentRepair(log, log.State, found, isWhole)
                 : null
         );
-        repair?.Step(static () => true);
+        repair?.Step(static _ => { });
         return repair;
     }
 
@@ -98,9 +98,8 @@ public sealed class SegmentRepair : IDisposable
     /// <param name="committedEnd">The offset below which the copy is known to be committed.</param>
     /// <param name="standing">What else is known of the copy.</param>
     public bool Add(ReadOnlyMemory<byte> batches, long committedEnd, CopyStanding standing = CopyStanding.Unknown) =>
-        Step(() =>
+        Step(part =>
         {
-            ReplacementPart part = Current!;
             long before = part.NextOffset;
             using var validator = new SegmentValidator(new MemoryFile(batches), new SegmentBounds(0, long.MaxValue, batches.Length));
             while (!part.IsComplete && validator.MoveToIntact(batches.Length))
@@ -110,18 +109,13 @@ public sealed class SegmentRepair : IDisposable
             }
 
             part.IsForeign |= part.NextOffset > before;
-            return part.NextOffset > before;
         });
 
     /// <summary>Takes what is intact among the damaged bytes, or wrong only outside its checksum. Returns false if the next batch is not.</summary>
     public bool Salvage() =>
-        Step(() =>
+        Step(part =>
         {
-            ReplacementPart part = Current!;
-            long before = part.NextOffset;
             while (!part.IsComplete && !IsFull && Salvaged.Take(part.NextOffset, NextOffset) is { } batch && Take(part, batch, -1)) { }
-
-            return part.NextOffset > before;
         });
 
     /// <summary>
@@ -133,15 +127,10 @@ public sealed class SegmentRepair : IDisposable
     public long NextSalvageable() => owner.Unlocked(() => Salvaged.NextAfter(NextOffset));
 
     /// <summary>Leaves the offsets below another damaged.</summary>
-    public void Skip(long to) =>
-        Step(() =>
-        {
-            Current!.Skip(to);
-            return true;
-        });
+    public void Skip(long to) => Step(part => part.Skip(to));
 
     /// <summary>Gives up the records below an offset for good. Their offsets are not used again.</summary>
-    public void GiveUp(long to) => Step(() => FillGap(Current!, Math.Min(to, Current!.Range.To)));
+    public void GiveUp(long to) => Step(part => FillGap(part, Math.Min(to, part.Range.To)));
 
     /// <summary>
     /// Puts what was collected in place, and keeps the damaged bytes in the quarantine. Returns false, without an effect, if nothing was
@@ -155,22 +144,21 @@ public sealed class SegmentRepair : IDisposable
     private SalvagedBatches Salvaged => salvaged ??= SalvageOf(Current!.Range);
 
     private SalvagedBatches SalvageOf(DamagedRange range) =>
-        new(
-            new SegmentBytes(replacement.Segment),
-            range,
-            range.Kind == DamageKind.Epoch ? log.Epochs.EpochAt(range.From) : LeaderEpoch.None,
-            () => Adoption.MayBeCompacted(log, range.From)
+        new(new FileView(ReadSegment), range, range.Kind == DamageKind.Epoch ? log.Epochs.EpochAt(range.From) : LeaderEpoch.None, () =>
+            Adoption.MayBeCompacted(log, range.From)
         );
 
     // Returns true if the work has made progress or the range has ended, which it also does when the log start passes it.
-    private bool Step(Func<bool> work) =>
+    private bool Step(Action<ReplacementPart> work) =>
         owner.Unlocked(() =>
         {
-            int before = index;
-            bool result = work();
+            if (Current is not { } first)
+                return false;
+            long before = first.NextOffset;
+            work(first);
             for (; Current is { } part && (part.IsComplete || part.Range.To <= log.LogStartOffset); index++, salvaged = null)
                 FillGap(part, part.Range.To);
-            return result || index > before;
+            return first.NextOffset > before || Current != first;
         });
 
     // Returns false if the batch does not continue the range.
@@ -277,23 +265,9 @@ public sealed class SegmentRepair : IDisposable
     }
 
     // Keeps the file open only while it reads, since a repair waits for other nodes in between.
-    private sealed class SegmentBytes(LogSegment segment) : IRegionFile
+    private int ReadSegment(long position, Span<byte> target)
     {
-        public Microsoft.Win32.SafeHandles.SafeFileHandle? Handle => null;
-
-        public int Read(long position, Span<byte> target)
-        {
-            OpenFile file = segment.Log.Acquire();
-            try
-            {
-                return file.Read(position, target);
-            }
-            finally
-            {
-                file.Release();
-            }
-        }
-
-        public void Release() { }
+        using OpenFile file = replacement.Segment.Log.Acquire();
+        return file.Read(position, target);
     }
 }

@@ -50,51 +50,37 @@ internal static class SegmentReplacement
 
     private static void Quarantine(LogState log, LogSegment segment, DamagedRange[] ranges)
     {
-        OpenFile file = segment.Log.Acquire();
-        try
+        using OpenFile file = segment.Log.Acquire();
+        foreach (DamagedRange range in ranges)
         {
-            foreach (DamagedRange range in ranges)
-            {
-                int bytes = (int)Math.Max(0, Math.Min(range.EndPosition, file.File.Length) - range.Position);
-                log.Directory.Quarantine.Keep(log.Partition, range.FileName, new FileRegion(file, range.Position, bytes));
-            }
-        }
-        finally
-        {
-            file.Release();
+            int bytes = (int)Math.Max(0, Math.Min(range.EndPosition, file.File.Length) - range.Position);
+            log.Directory.Quarantine.Keep(log.Partition, range.FileName, new FileRegion(file, range.Position, bytes));
         }
     }
 
     private static void Overwrite(Replacement replacement, DamagedRange[] ranges)
     {
         (LogState log, LogSegment segment) = (replacement.Log, replacement.Segment);
-        OpenFile file = segment.Log.Acquire();
-        try
+        using OpenFile file = segment.Log.Acquire();
+        DateTimeOffset modified = log.Files.LastModified(segment.Log.Path);
+        // Another program may have renamed a different file over the one that is open.
+        using IFile named = log.Files.Open(segment.Log.Path, FileOpen.ReadWrite);
+        lock (log.Gate)
         {
-            DateTimeOffset modified = log.Files.LastModified(segment.Log.Path);
-            // Another program may have renamed a different file over the one that is open.
-            using IFile named = log.Files.Open(segment.Log.Path, FileOpen.ReadWrite);
-            lock (log.Gate)
+            // A batch that another replica has compacted may fit, and differ.
+            segment.Checksum = null;
+            foreach (ReplacementPart part in replacement.Parts.Where(static part => part.HasProgress))
             {
-                // A batch that another replica has compacted may fit, and differ.
-                segment.Checksum = null;
-                foreach (ReplacementPart part in replacement.Parts.Where(static part => part.HasProgress))
-                {
-                    FileCopy.Run(replacement.BatchesOf(part), file.File, part.Range.Position);
-                    FileCopy.Run(replacement.BatchesOf(part), named, part.Range.Position);
-                }
-
-                // The age of records without timestamps counts from this time.
-                if (segment != log.Active)
-                    log.Files.SetLastModified(segment.Log.Path, modified);
+                FileCopy.Run(replacement.BatchesOf(part), file.File, part.Range.Position);
+                FileCopy.Run(replacement.BatchesOf(part), named, part.Range.Position);
             }
 
-            named.Flush();
+            // The age of records without timestamps counts from this time.
+            if (segment != log.Active)
+                log.Files.SetLastModified(segment.Log.Path, modified);
         }
-        finally
-        {
-            file.Release();
-        }
+
+        named.Flush();
 
         lock (log.Gate)
         {

@@ -13,19 +13,9 @@ namespace Moldau.Storage.Repairs;
 /// Writes a segment again, from its intact batches and a <see cref="Replacement"/>. Offsets that stay damaged become ranges without bytes.
 /// Blocking. Called with <see cref="LogState.SwapGate"/> held, while the cleaner leaves the log alone.
 /// </summary>
-internal sealed class SegmentRewrite
+internal sealed class SegmentRewrite(LogState log, LogSegment old, Replacement replacement, CleanedGroup target)
 {
-    private readonly Replacement replacement;
-    private readonly LogState log;
-    private readonly LogSegment old;
-    private readonly CleanedGroup target;
-    private readonly Queue<AbortedTransaction> aborted;
-
-    private SegmentRewrite(Replacement replacement, CleanedGroup target)
-    {
-        (this.replacement, this.target, log, old) = (replacement, target, replacement.Log, replacement.Segment);
-        aborted = new Queue<AbortedTransaction>(old.Transactions.Entries);
-    }
+    private readonly Queue<AbortedTransaction> aborted = new(old.Transactions.Entries);
 
     /// <summary>Returns false, without an effect, if the segment has more damage than was known.</summary>
     public static bool Run(Replacement replacement)
@@ -44,7 +34,7 @@ internal sealed class SegmentRewrite
         SegmentSwap? swap = null;
         try
         {
-            if (!new SegmentRewrite(replacement, target).Fill())
+            if (!new SegmentRewrite(log, old, replacement, target).Fill())
             {
                 SegmentInspection.Run(log, old);
                 return false;
@@ -73,26 +63,19 @@ internal sealed class SegmentRewrite
     // Returns false if a part of the segment that was taken for intact is not.
     private bool Fill()
     {
-        OpenFile file = old.Log.Acquire();
-        try
+        using OpenFile file = old.Log.Acquire();
+        (int position, long offset) = (0, old.BaseOffset);
+        foreach (ReplacementPart part in replacement.Parts)
         {
-            (int position, long offset) = (0, old.BaseOffset);
-            foreach (ReplacementPart part in replacement.Parts)
-            {
-                if (!Copy(new FileRegion(file, position, part.Range.Position - position), offset, part.Range.From))
-                    return false;
-                if (part.Bytes > 0 && !Copy(replacement.BatchesOf(part), part.Range.From, part.Range.To))
-                    throw new RecordFormatException(RecordFormatError.Checksum, $"{log.Folder}: the batches for a repair have changed");
-                (position, offset) = (part.Range.EndPosition, part.Range.To);
-            }
-
-            if (!replacement.IsWhole && !Copy(new FileRegion(file, position, old.Size - position), offset, log.NextOffsetOf(old)))
+            if (!Copy(new FileRegion(file, position, part.Range.Position - position), offset, part.Range.From))
                 return false;
+            if (part.Bytes > 0 && !Copy(replacement.BatchesOf(part), part.Range.From, part.Range.To))
+                throw new RecordFormatException(RecordFormatError.Checksum, $"{log.Folder}: the batches for a repair have changed");
+            (position, offset) = (part.Range.EndPosition, part.Range.To);
         }
-        finally
-        {
-            file.Release();
-        }
+
+        if (!replacement.IsWhole && !Copy(new FileRegion(file, position, old.Size - position), offset, log.NextOffsetOf(old)))
+            return false;
 
         KeepAborted(long.MaxValue);
         target.Place();
@@ -103,7 +86,7 @@ internal sealed class SegmentRewrite
 
     private bool Copy(FileRegion region, long from, long to)
     {
-        var source = new RegionFile(region);
+        var source = new FileView((position, bytes) => region.File.Read(region.Position + position, bytes));
         using var batches = new SegmentValidator(source, new SegmentBounds(from, to, region.Length));
         while (batches.MoveToIntact(int.MaxValue))
         {
@@ -155,14 +138,5 @@ internal sealed class SegmentRewrite
         // The other copy may have transactions that this one had forgotten, and the reverse.
         if (replacement.IsWhole)
             log.Damage.Miss(new OffsetRange(old.BaseOffset, log.NextOffsetOf(old)));
-    }
-
-    private sealed class RegionFile(FileRegion region) : IRegionFile
-    {
-        public Microsoft.Win32.SafeHandles.SafeFileHandle? Handle => null;
-
-        public int Read(long position, Span<byte> target) => region.File.Read(region.Position + position, target);
-
-        public void Release() { }
     }
 }

@@ -50,8 +50,7 @@ internal sealed class LogScrub(ScrubPass pass, LogState log)
         long end = log.End.Offset;
         for (int attempt = 0; !log.Closed; )
         {
-            LogSegment[] segments = log.Segments;
-            LogSegment segment = segments[LogState.Floor(segments, from)];
+            LogSegment segment = log.SegmentAt(from);
             using var scrub = new SegmentScrub(pass, log, segment);
             while (scrub.TryStep(out long bytes))
                 yield return bytes;

@@ -1,3 +1,4 @@
+using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Scrubbing;
@@ -47,7 +48,7 @@ internal sealed class ScrubPass(LogStore store, LogDirectory directory, ScrubPos
         ScrubPosition first = Position!;
         PartitionLog[] logs = [.. store.LogsWhere(log => log.Directory == directory)];
         BytesTotal = logs.Sum(static log => log.SizeInBytes);
-        foreach (long bytes in Guarded(DirectoryScrub.Steps(store, directory), null))
+        foreach (long bytes in Guarded(SmallFiles(), null))
             yield return bytes;
         foreach (PartitionLog log in logs.Where(log => !first.IsAfter(log.Partition)))
         {
@@ -63,6 +64,21 @@ internal sealed class ScrubPass(LogStore store, LogDirectory directory, ScrubPos
 
         if (!directory.IsOffline)
             Position = null;
+    }
+
+    private IEnumerable<long> SmallFiles()
+    {
+        MetaPropertiesCopy.Check(directory);
+        CheckpointCheck.Scrub(directory, store);
+        yield return Limits.ScrubFileBytes;
+        // Once for the node: by the directory that it cannot do without.
+        if (directory != (store.Find(WellKnown.ClusterMetadata)?.Directory ?? store.AllDirectories[0]))
+            yield break;
+        foreach (Action check in store.FileChecks)
+        {
+            check();
+            yield return Limits.ScrubFileBytes;
+        }
     }
 
     private IEnumerable<long> Guarded(IEnumerable<long> work, Logs.LogState? log)

@@ -1,4 +1,3 @@
-using Microsoft.Win32.SafeHandles;
 using Moldau.Protocol;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
@@ -12,18 +11,19 @@ internal sealed class SegmentScrub : IDisposable
 {
     private readonly ScrubPass pass;
     private readonly LogSegment segment;
-    private readonly LateFile file;
+    private readonly LogState log;
     private readonly SegmentInspection inspection;
     private readonly IndexScrub indexes;
+    private IFile? opened;
+    private TolerantFile? content;
 
     public SegmentScrub(ScrubPass pass, LogState log, LogSegment segment)
     {
-        (this.pass, this.segment) = (pass, segment);
-        file = new LateFile(log, segment);
+        (this.pass, this.log, this.segment) = (pass, log, segment);
         lock (log.Gate)
         {
             WasActive = segment == log.Active;
-            inspection = new SegmentInspection(log, segment, file);
+            inspection = new SegmentInspection(log, segment, new FileView(Read));
             indexes = new IndexScrub(log, segment);
         }
     }
@@ -68,25 +68,13 @@ internal sealed class SegmentScrub : IDisposable
     public void Dispose()
     {
         inspection.Dispose();
-        file.Dispose();
+        opened?.Dispose();
     }
 
-    // Opened by the first read: the inspection has then replaced a missing file, and taken the size that the file must have.
-    private sealed class LateFile(LogState log, LogSegment segment) : IRegionFile, IDisposable
+    // The first read opens the file: the inspection has then replaced a missing file, and taken the size that the file must have.
+    private int Read(long position, Span<byte> target)
     {
-        private IFile? opened;
-        private TolerantFile? content;
-
-        public SafeFileHandle? Handle => null;
-
-        public int Read(long position, Span<byte> target)
-        {
-            content ??= new TolerantFile(opened = log.Files.OpenUncached(segment.Log.Path), segment.Log.Path, log.Directory.Logger);
-            return content.Read(position, target);
-        }
-
-        public void Release() { }
-
-        public void Dispose() => opened?.Dispose();
+        content ??= new TolerantFile(opened = log.Files.OpenUncached(segment.Log.Path), segment.Log.Path, log.Directory.Logger);
+        return content.Read(position, target);
     }
 }

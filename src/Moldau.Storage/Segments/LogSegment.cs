@@ -201,7 +201,7 @@ internal sealed class LogSegment
         // Before the write: the read of the time index may lack a descriptor, and the append must then have had no effect.
         if (largest is null || bytesSinceIndexEntry + (long)batches.Length > indexIntervalBytes)
             _ = (Largest, Times.LastForAppend);
-        OpenFile file = Log.Acquire();
+        using OpenFile file = Log.Acquire();
         try
         {
             file.Append(position, batches);
@@ -212,10 +212,6 @@ internal sealed class LogSegment
             // acknowledged.
             file.SetLength(position);
             throw;
-        }
-        finally
-        {
-            file.Release();
         }
 
         var walk = new RecordBatchEnumerator(batches);
@@ -354,15 +350,8 @@ internal sealed class LogSegment
 
     private void SetLength(int bytes)
     {
-        OpenFile file = Log.Acquire();
-        try
-        {
-            file.SetLength(bytes);
-        }
-        finally
-        {
-            file.Release();
-        }
+        using OpenFile file = Log.Acquire();
+        file.SetLength(bytes);
     }
 
     /// <summary>Appends a suffix to the names of all files that do not have it. Reads in progress continue.</summary>

@@ -1,6 +1,7 @@
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Logs;
 
 namespace Moldau.Storage.Segments;
 
@@ -16,41 +17,47 @@ internal static class SegmentSearch
             return true;
         OffsetPosition last = segment.Offsets.Last;
         TimestampOffset latest = segment.Times.Last;
-        OpenFile file = segment.Log.Acquire();
-        try
-        {
-            var walk = new BatchWalker(file, last.Position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            if (!walk.MoveNext() || (last.Position > 0 && walk.Header.BaseOffset > last.Offset))
-                return false;
-            // Retention would take a segment whose time index has lost its last entries for older than it is.
-            do
-            {
-                if (walk.Header.MaxTimestamp > latest.TimestampMs)
-                    return false;
-            } while (walk.MoveNext());
-            if (latest.TimestampMs < 0)
-                return segment.FirstTimestampMs < 0;
-            int from = segment.Offsets.Lookup(latest.Offset).Position;
-            if (from < 0 || from >= segment.Size)
-                return false;
-            walk = new BatchWalker(file, from, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            while (walk.MoveNext())
-            {
-                if (walk.Header.LastOffset >= latest.Offset)
-                    return walk.Header.MaxTimestamp == latest.TimestampMs;
-            }
-
+        using OpenFile file = segment.Log.Acquire();
+        var walk = new BatchWalker(file, last.Position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
+        if (!walk.MoveNext() || (last.Position > 0 && walk.Header.BaseOffset > last.Offset))
             return false;
-        }
-        finally
+        // Retention would take a segment whose time index has lost its last entries for older than it is.
+        do
         {
-            file.Release();
+            if (walk.Header.MaxTimestamp > latest.TimestampMs)
+                return false;
+        } while (walk.MoveNext());
+        if (latest.TimestampMs < 0)
+            return segment.FirstTimestampMs < 0;
+        int from = segment.Offsets.Lookup(latest.Offset).Position;
+        if (from < 0 || from >= segment.Size)
+            return false;
+        walk = new BatchWalker(file, from, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
+        while (walk.MoveNext())
+        {
+            if (walk.Header.LastOffset >= latest.Offset)
+                return walk.Header.MaxTimestamp == latest.TimestampMs;
         }
+
+        return false;
     }
 
     /// <summary>Finds the first batch that ends at or after an offset. Returns false if there is none.</summary>
     public static bool Find(this LogSegment segment, long offset, out BatchPlace place) =>
         segment.Find(offset, segment.Offsets.Lookup(offset).Position, segment.Size, out place);
+
+    /// <summary>Returns the first batch that ends at or after an offset; null if there is none, or the index does not fit.</summary>
+    public static BatchPlace? FindIfIntact(this LogSegment segment, long offset)
+    {
+        try
+        {
+            return segment.Find(offset, out BatchPlace place) ? place : null;
+        }
+        catch (IOException misfit) when (SegmentRead.IsMisfit(misfit))
+        {
+            return null;
+        }
+    }
 
     /// <summary>Returns the position at which a truncation to an offset cuts the file.</summary>
     public static int CutPosition(this LogSegment segment, long offset) =>
@@ -77,31 +84,21 @@ internal static class SegmentSearch
             throw new IndexException(segment.Offsets.File.Path, $"position {fromPosition} in a segment of {segment.Size} bytes");
         if (fromPosition >= endPosition)
             return false;
-        OpenFile file = segment.Log.Acquire();
-        try
+        using OpenFile file = segment.Log.Acquire();
+        var walk = new BatchWalker(file, fromPosition, endPosition, stackalloc byte[Limits.WalkWindowBytes], mayWait);
+        while (walk.MoveNext())
         {
-            var walk = new BatchWalker(file, fromPosition, endPosition, stackalloc byte[Limits.WalkWindowBytes], mayWait);
-            while (walk.MoveNext())
-            {
-                if (walk.Header.LastOffset < offset)
-                    continue;
-                if (walk.Position == fromPosition && fromPosition > 0 && walk.Header.BaseOffset > offset)
-                    throw new IndexException(
-                        segment.Offsets.File.Path,
-                        $"the entry for {offset} points to offset {walk.Header.BaseOffset}"
-                    );
-                place = new BatchPlace(walk.Header.BaseOffset, walk.Header.LastOffset, walk.Position, walk.Size);
-                return true;
-            }
+            if (walk.Header.LastOffset < offset)
+                continue;
+            if (walk.Position == fromPosition && fromPosition > 0 && walk.Header.BaseOffset > offset)
+                throw new IndexException(segment.Offsets.File.Path, $"the entry for {offset} points to offset {walk.Header.BaseOffset}");
+            place = new BatchPlace(walk.Header.BaseOffset, walk.Header.LastOffset, walk.Position, walk.Size);
+            return true;
+        }
 
-            if (walk.State != BatchScan.End)
-                throw new IndexException(segment.Offsets.File.Path, $"no batch at byte {walk.Position}");
-            return false;
-        }
-        finally
-        {
-            file.Release();
-        }
+        if (walk.State != BatchScan.End)
+            throw new IndexException(segment.Offsets.File.Path, $"no batch at byte {walk.Position}");
+        return false;
     }
 
     /// <summary>
@@ -116,19 +113,12 @@ internal static class SegmentSearch
         // A damaged entry: the whole segment is read.
         if (from < 0)
             from = 0;
-        OpenFile file = segment.Log.Acquire();
-        try
+        using OpenFile file = segment.Log.Acquire();
+        var walk = new BatchWalker(file, from, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
+        while (walk.MoveNext())
         {
-            var walk = new BatchWalker(file, from, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            while (walk.MoveNext())
-            {
-                if (walk.Header.MaxTimestamp > last.TimestampMs)
-                    last = new TimestampOffset(walk.Header.MaxTimestamp, walk.Header.LastOffset);
-            }
-        }
-        finally
-        {
-            file.Release();
+            if (walk.Header.MaxTimestamp > last.TimestampMs)
+                last = new TimestampOffset(walk.Header.MaxTimestamp, walk.Header.LastOffset);
         }
 
         return last;
@@ -137,15 +127,8 @@ internal static class SegmentSearch
     /// <summary>Returns the largest timestamp of the first batch; -1 if it has none.</summary>
     public static long ReadFirstTimestamp(this LogSegment segment)
     {
-        OpenFile file = segment.Log.Acquire();
-        try
-        {
-            var walk = new BatchWalker(file, 0, segment.Size, stackalloc byte[RecordBatchLayout.HeaderBytes]);
-            return walk.MoveNext() ? walk.Header.MaxTimestamp : -1;
-        }
-        finally
-        {
-            file.Release();
-        }
+        using OpenFile file = segment.Log.Acquire();
+        var walk = new BatchWalker(file, 0, segment.Size, stackalloc byte[RecordBatchLayout.HeaderBytes]);
+        return walk.MoveNext() ? walk.Header.MaxTimestamp : -1;
     }
 }

@@ -1,7 +1,6 @@
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Recovery;
-using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Tiers;
 
@@ -26,12 +25,7 @@ public static class BoundarySnapshots
     /// </summary>
     internal static byte[] Read(LogState log, long offset)
     {
-        var producers = new ProducerStateTable();
-        long known;
-        lock (log.Gate)
-            known = ProducerReplay.LoadSnapshot(log, producers, offset, log.Directory.NowMs);
-        ProducerReplay.ReplayTo(log, producers, known, offset);
-        byte[] content = ProducerSnapshotFile.Encode(producers.Ordered());
+        byte[] content = ProducerSnapshotFile.Encode(ProducerReplay.StateAt(log, offset, log.Directory.NowMs).Ordered());
         lock (log.Gate)
         {
             if (log.Recovery.Snapshots.Contains(offset))

@@ -28,7 +28,7 @@ public sealed class ClosedSegment : ISegmentContent, IRegionFile, IDisposable
         (this.state, this.extract, this.truncations, run) = (state, extract, truncations, extract.Begin());
         long end = extract.EndOffset;
         Extent = new SegmentExtent(segment.BaseOffset, end, (int)extract.SizeBytes);
-        AbortedTransaction[]? aborted = ReadAborted(segment);
+        AbortedTransaction[]? aborted = segment.Transactions.TryLoad() ? [.. segment.Transactions.Entries] : null;
         Stated = new SegmentSummary(SegmentAge.LargestTimestampMs(state, segment), aborted is not []);
         if (aborted is [_, ..] && !HasProducersAt(state, segment.BaseOffset))
             storedAborts = Indexes.TransactionIndex.Encode(aborted);
@@ -124,19 +124,6 @@ public sealed class ClosedSegment : ISegmentContent, IRegionFile, IDisposable
     {
         lock (log.Gate)
             return log.LogStartOffset >= log.Segments[0].BaseOffset || log.Recovery.Snapshots.Any(snapshot => snapshot <= offset);
-    }
-
-    // Returns null if the index is damaged.
-    private static AbortedTransaction[]? ReadAborted(LogSegment segment)
-    {
-        try
-        {
-            return [.. segment.Transactions.Entries];
-        }
-        catch (IndexException)
-        {
-            return null;
-        }
     }
 
     private void Validate(long bytes) => extract.Extend(run, (int)Math.Min(bytes, int.MaxValue));

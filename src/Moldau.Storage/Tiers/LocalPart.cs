@@ -21,7 +21,7 @@ public readonly struct LocalPart(PartitionLog log)
     public long DueEnd() => GuardedReads.Run(log, static state => state.Retention.DueEnd(state.Directory.NowMs), 0);
 
     /// <summary>Returns the base offset of the segment with an offset; that of the first segment for an earlier offset.</summary>
-    public long BaseOffsetOf(long offset) => SegmentOf(log.State, offset).BaseOffset;
+    public long BaseOffsetOf(long offset) => log.State.SegmentAt(offset).BaseOffset;
 
     /// <summary>Returns the segments that end after an offset. The last one is active.</summary>
     public List<SegmentExtent> SegmentsFrom(long offset)
@@ -40,7 +40,7 @@ public readonly struct LocalPart(PartitionLog log)
 
     /// <summary>Returns the time from which the age of the segment with an offset counts; null if it cannot be read. Blocking.</summary>
     public long? LargestTimestampMs(long offset) =>
-        GuardedReads.Run<long?>(log, state => SegmentAge.LargestTimestampMs(state, SegmentOf(state, offset)), null);
+        GuardedReads.Run<long?>(log, state => SegmentAge.LargestTimestampMs(state, state.SegmentAt(offset)), null);
 
     /// <summary>
     /// Returns the transactions that are aborted at or after an offset on the disk, and began before another. Blocking. Returns
@@ -77,18 +77,11 @@ public readonly struct LocalPart(PartitionLog log)
         }
     }
 
-    private static LogSegment SegmentOf(LogState log, long offset)
-    {
-        LogSegment[] segments = log.Segments;
-        return segments[LogState.Floor(segments, offset)];
-    }
-
-    private static bool Save(LogState log, LogSegment[] firstOnes)
+    private static void Save(LogState log, LogSegment[] firstOnes)
     {
         foreach (LogSegment segment in firstOnes)
             BoundarySnapshots.Read(log, segment.BaseOffset);
         LogFlush.Run(log, FlushScope.Rolled);
         log.Directory.SaveLogStarts();
-        return true;
     }
 }

@@ -67,21 +67,19 @@ public sealed class TieredStart
         }
     }
 
-    private bool WriteFiles(LogState log, string snapshotPath)
+    private void WriteFiles(LogState log, string snapshotPath)
     {
         log.Directory.SaveLogStarts();
         ProducerSnapshotFile.Write(log.Files, snapshotPath, snapshot);
         log.Files.FlushIfPresent(snapshotPath);
         LeaderEpochCheckpointFile.Write(log.Files, log.Folder, epochs);
-        return true;
     }
 
-    private static bool Discard(LogState log, string snapshotPath)
+    private static void Discard(LogState log, string snapshotPath)
     {
         log.Files.DeleteFile(snapshotPath);
         lock (log.Gate)
             log.Epochs.MarkDirty();
-        return true;
     }
 
     private void Continue(LogState log, long offset, long nowMs)

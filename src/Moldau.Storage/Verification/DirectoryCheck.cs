@@ -7,7 +7,7 @@ using Moldau.Storage.Inspection;
 namespace Moldau.Storage.Verification;
 
 /// <summary>Checks a log directory: its own files, then the folder of each log.</summary>
-internal sealed class DirectoryCheck(IFileSystem files, string directory, List<RawFinding> findings)
+internal sealed class DirectoryCheck(IFileSystem files, string directory, FindingList findings)
 {
     private readonly Dictionary<TopicPartition, PartitionCheck> partitions = [];
 
@@ -23,25 +23,26 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, List<R
         CheckProperties();
         bool isClosed = CleanShutdownFile.Exists(files, directory);
         if (!isClosed)
-            Note(
-                CleanShutdownFile.Name,
+            findings.Note(
+                Path.Join(directory, CleanShutdownFile.Name),
                 "the file is missing: the node was not stopped cleanly",
                 Response.Kept("logs are recovered from their recovery points")
             );
         Offsets(OffsetCheckpointFile.Cleaner);
         foreach (string name in files.ListDirectories(directory))
         {
+            string path = Path.Join(directory, name);
             if (name.EndsWith(FolderNames.DeleteSuffix, StringComparison.Ordinal))
-                Note(name, "the log of a deleted partition", Response.Removed("after file.delete.delay.ms"));
+                findings.Note(path, "the log of a deleted partition", Response.Removed("after file.delete.delay.ms"));
             else if (FolderNames.TryParseFuture(name, out _))
-                Note(name, "the copy of an interrupted move", Response.Kept("until the node starts with all its log directories"));
+                findings.Note(path, "the copy of an interrupted move", Response.Kept("until the node starts with all its log directories"));
             else if (name == LogDirectory.TierCacheFolder)
-                Note(name, "copies of remote segments", Response.Kept("the node fetches them again"));
+                findings.Note(path, "copies of remote segments", Response.Kept("the node fetches them again"));
             else if (!FolderNames.TryParse(name, out TopicPartition partition))
-                Note(name, "not the folder of a log", Response.Kept("the node ignores it"));
+                findings.Note(path, "not the folder of a log", Response.Kept("the node ignores it"));
             else
             {
-                var check = new PartitionCheck(files, Path.Join(directory, name), findings);
+                var check = new PartitionCheck(files, path, findings);
                 check.Run(isClosed && partition != WellKnown.ClusterMetadata, deep, progress);
                 partitions.Add(partition, check);
             }
@@ -59,23 +60,17 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, List<R
         {
             Properties = MetaProperties.Read(files, directory);
             if (Properties is null)
-                Add(
+                findings.Damage(
                     path,
                     "the file is missing: the cluster and node of the directory are unknown",
                     Response.Kept("the node does not start with it until it is formatted")
                 );
             else if (Properties.DirectoryId is null)
-                findings.Add(
-                    new RawFinding(
-                        new FileDamage(path, null, "no directory.id: the file is older than directory ids"),
-                        false,
-                        Response.Kept()
-                    )
-                );
+                findings.Note(path, "no directory.id: the file is older than directory ids", Response.Kept());
         }
         catch (CheckpointException unreadable)
         {
-            Add(
+            findings.Damage(
                 path,
                 unreadable.Message.Replace(path + ": ", "", StringComparison.Ordinal),
                 Response.Kept("the log directory goes offline")
@@ -88,7 +83,11 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, List<R
         foreach ((TopicPartition partition, long offset) in Offsets(name))
         {
             if (partitions.TryGetValue(partition, out PartitionCheck? log) && offset > log.EndOffset)
-                Add(Path.Join(directory, name), $"the {what} of {partition} is {offset}, its log ends at {log.EndOffset}", untouched);
+                findings.Damage(
+                    Path.Join(directory, name),
+                    $"the {what} of {partition} is {offset}, its log ends at {log.EndOffset}",
+                    untouched
+                );
         }
     }
 
@@ -101,7 +100,7 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, List<R
         }
         catch (CheckpointException unreadable)
         {
-            Add(
+            findings.Damage(
                 path,
                 unreadable.Message.Replace(path + ": ", "", StringComparison.Ordinal),
                 Response.Ignored("the offsets are determined from the logs")
@@ -109,10 +108,4 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, List<R
             return new Dictionary<TopicPartition, long>();
         }
     }
-
-    private void Note(string name, string what, Response untouched) =>
-        findings.Add(new RawFinding(new FileDamage(Path.Join(directory, name), null, what), false, untouched));
-
-    private void Add(string path, string problem, Response untouched) =>
-        findings.Add(new RawFinding(new FileDamage(path, null, problem), true, untouched));
 }

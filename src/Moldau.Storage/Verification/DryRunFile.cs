@@ -11,7 +11,6 @@ internal sealed class DryRunContent(DryRunFileSystem owner, string? source, long
 {
     private const int PageBytes = 4096;
     private readonly Dictionary<long, byte[]> pages = [];
-    private long sourceBytes = length;
 
     /// <summary>Gets the file on the disk with the data that was not written; null for a file that was created in the run.</summary>
     public string? Source => source;
@@ -23,7 +22,7 @@ internal sealed class DryRunContent(DryRunFileSystem owner, string? source, long
     public bool IsWritten { get; private set; }
 
     /// <summary>Gets the shortest length that the file had.</summary>
-    public long SourceBytes => sourceBytes;
+    public long SourceBytes { get; private set; } = length;
 
     public int Read(IFile? disk, long position, Span<byte> target)
     {
@@ -69,7 +68,7 @@ internal sealed class DryRunContent(DryRunFileSystem owner, string? source, long
                 pages.Remove(page);
             if (length % PageBytes != 0 && pages.ContainsKey(length / PageBytes))
                 Page(disk, length / PageBytes).AsSpan((int)(length % PageBytes)).Clear();
-            sourceBytes = Math.Min(sourceBytes, length);
+            SourceBytes = Math.Min(SourceBytes, length);
         }
 
         Length = length;
@@ -88,15 +87,9 @@ internal sealed class DryRunContent(DryRunFileSystem owner, string? source, long
 
     private void ReadDisk(IFile? disk, long position, Span<byte> target)
     {
-        int there = (int)Math.Clamp(sourceBytes - position, 0, target.Length);
-        for (int done = 0; done < there; )
-        {
-            int count = disk!.Read(position + done, target[done..there]);
-            if (count == 0)
-                throw new EndOfStreamException($"{source}: the file became shorter while it was read");
-            done += count;
-        }
-
+        int there = (int)Math.Clamp(SourceBytes - position, 0, target.Length);
+        if (there > 0 && disk!.ReadFully(position, target[..there]) < there)
+            throw new EndOfStreamException($"{source}: the file became shorter while it was read");
         target[there..].Clear();
     }
 }
@@ -104,9 +97,6 @@ internal sealed class DryRunContent(DryRunFileSystem owner, string? source, long
 /// <summary>Represents an open file of a dry run.</summary>
 internal sealed class DryRunFile(DryRunFileSystem owner, DryRunContent content, IFile? disk) : IFile
 {
-    private int holds = 1;
-    private bool disposed;
-
     public SafeFileHandle? Handle => null;
 
     public long Length
@@ -138,35 +128,10 @@ internal sealed class DryRunFile(DryRunFileSystem owner, DryRunContent content, 
 
     public void Flush() { }
 
-    public bool TryHold()
-    {
-        lock (owner.Gate)
-        {
-            if (disposed)
-                return false;
-            holds++;
-            return true;
-        }
-    }
+    // Only the file on the disk has anything to close.
+    public bool TryHold() => disk?.TryHold() ?? true;
 
-    public void Release()
-    {
-        lock (owner.Gate)
-        {
-            if (--holds == 0)
-                disk?.Dispose();
-        }
-    }
+    public void Release() => disk?.Release();
 
-    public void Dispose()
-    {
-        lock (owner.Gate)
-        {
-            if (disposed)
-                return;
-            disposed = true;
-        }
-
-        Release();
-    }
+    public void Dispose() => disk?.Dispose();
 }

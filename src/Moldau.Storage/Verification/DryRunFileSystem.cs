@@ -85,47 +85,12 @@ internal sealed class DryRunFileSystem(IFileSystem disk) : IFileSystem
     }
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> ListFiles(string directory)
-    {
-        lock (Gate)
-        {
-            var names = new SortedSet<string>(disk.DirectoryExists(directory) ? disk.ListFiles(directory) : [], StringComparer.Ordinal);
-            foreach ((string path, DryRunContent? content) in files)
-            {
-                if (Path.GetDirectoryName(path) != directory)
-                    continue;
-                if (content is null)
-                    names.Remove(Path.GetFileName(path));
-                else
-                    names.Add(Path.GetFileName(path));
-            }
-
-            return [.. names];
-        }
-    }
+    public IReadOnlyList<string> ListFiles(string directory) =>
+        List(directory, disk.ListFiles, files, static content => content is not null);
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> ListDirectories(string directory)
-    {
-        lock (Gate)
-        {
-            var names = new SortedSet<string>(
-                disk.DirectoryExists(directory) ? disk.ListDirectories(directory) : [],
-                StringComparer.Ordinal
-            );
-            foreach ((string path, bool exists) in folders)
-            {
-                if (Path.GetDirectoryName(path) != directory)
-                    continue;
-                if (exists)
-                    names.Add(Path.GetFileName(path));
-                else
-                    names.Remove(Path.GetFileName(path));
-            }
-
-            return [.. names];
-        }
-    }
+    public IReadOnlyList<string> ListDirectories(string directory) =>
+        List(directory, disk.ListDirectories, folders, static exists => exists);
 
     /// <inheritdoc/>
     public void CreateDirectory(string path)
@@ -207,6 +172,28 @@ internal sealed class DryRunFileSystem(IFileSystem disk) : IFileSystem
     {
         if (++pages > Limits.DryRunPagesMax)
             throw new IOException("a start would write more than fits in memory");
+    }
+
+    private string[] List<T>(
+        string directory,
+        Func<string, IReadOnlyList<string>> onDisk,
+        Dictionary<string, T> changes,
+        Func<T, bool> exists
+    )
+    {
+        lock (Gate)
+        {
+            var names = new SortedSet<string>(disk.DirectoryExists(directory) ? onDisk(directory) : [], StringComparer.Ordinal);
+            foreach ((string path, T change) in changes.Where(each => Path.GetDirectoryName(each.Key) == directory))
+            {
+                if (exists(change))
+                    names.Add(Path.GetFileName(path));
+                else
+                    names.Remove(Path.GetFileName(path));
+            }
+
+            return [.. names];
+        }
     }
 
     private void RenameFile(string from, string to)

@@ -70,6 +70,20 @@ public sealed record LogLoss(TopicPartition Partition, long EndOffset, long EndO
 /// <param name="Untouched">What a start does if it does not change the file.</param>
 internal readonly record struct RawFinding(FileDamage Damage, bool IsDamage, Response Untouched);
 
+/// <summary>Collects the findings of a verification, each with what a start does if it leaves the file unchanged.</summary>
+internal sealed class FindingList : List<RawFinding>
+{
+    /// <summary>Adds damage.</summary>
+    public void Damage(FileDamage damage, Response untouched) => Add(new RawFinding(damage, true, untouched));
+
+    /// <summary>Adds damage that concerns a whole file.</summary>
+    public void Damage(string path, string problem, Response untouched) => Damage(new FileDamage(path, null, problem), untouched);
+
+    /// <summary>Adds something that a node leaves in normal operation.</summary>
+    public void Note(string path, string what, Response untouched) =>
+        Add(new RawFinding(new FileDamage(path, null, what), false, untouched));
+}
+
 /// <summary>Describes what a start does.</summary>
 /// <param name="Outcome">The outcome.</param>
 /// <param name="Text">The description.</param>

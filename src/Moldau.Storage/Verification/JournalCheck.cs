@@ -10,7 +10,7 @@ namespace Moldau.Storage.Verification;
 internal static class JournalCheck
 {
     /// <summary>Returns the files after the replay, and notes what it does.</summary>
-    public static IFileSystem Replay(IFileSystem disk, IReadOnlyList<string> directories, List<RawFinding> findings)
+    public static IFileSystem Replay(IFileSystem disk, IReadOnlyList<string> directories, FindingList findings)
     {
         var replayed = new DryRunFileSystem(disk);
         bool isAny = false;
@@ -27,11 +27,11 @@ internal static class JournalCheck
                 JournalNames.Delete(replayed, directory, content.OlderFile);
                 if (!CleanShutdownFile.Exists(disk, directory))
                     findings.AddRange(damage.Select(static each => new RawFinding(each, true, Corrupt)));
-                findings.Add(new RawFinding(new FileDamage(path, null, what), false, Response.Removed("after its replay")));
+                findings.Note(path, what, Response.Removed("after its replay"));
             }
             catch (IOException broken)
             {
-                findings.Add(new RawFinding(new FileDamage(path, null, broken.Message), true, Response.Kept("the directory goes offline")));
+                findings.Damage(path, broken.Message, Response.Kept("the directory goes offline"));
             }
         }
 

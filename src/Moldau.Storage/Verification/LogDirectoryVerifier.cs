@@ -64,7 +64,7 @@ public static class LogDirectoryVerifier
         IProgress<VerifyProgress>? progress
     )
     {
-        List<RawFinding> findings = [];
+        FindingList findings = [];
         List<(string Path, DirectoryCheck Check)> checks = [];
         files = JournalCheck.Replay(files, directories, findings);
         foreach (string directory in directories)
@@ -113,36 +113,36 @@ public static class LogDirectoryVerifier
     private static void AddReported(
         StartForecast start,
         IEnumerable<KeyValuePair<TopicPartition, PartitionCheck>> logs,
-        List<RawFinding> findings
+        FindingList findings
     )
     {
         HashSet<string> known = [.. findings.Where(static raw => raw.IsDamage).Select(static raw => raw.Damage.Path)];
         foreach ((string path, string problem, _, string remedy) in start.DamagedFiles)
         {
             if (problem != Recovery.IndexRebuild.Misfit && known.Add(path))
-                findings.Add(new RawFinding(new FileDamage(path, null, problem), true, Response.Kept(remedy)));
+                findings.Damage(path, problem, Response.Kept(remedy));
         }
 
         foreach ((string path, DamagedRange range) in logs.SelectMany(log => start.DamageOf(log.Key, log.Value.Checksums)))
         {
             var damage = new FileDamage(path, range.Position, $"{range.Problem}: offsets {range.From} to {range.To - 1}");
             if (range.Kind == DamageKind.Foreign || !known.Contains(path))
-                findings.Add(new RawFinding(damage, true, SegmentCheck.WhenLogIsKept));
+                findings.Damage(damage, SegmentCheck.WhenLogIsKept);
         }
     }
 
     // After a crash, the checkpoint may still have the partitions of a deleted topic.
-    private static void AddVanished(StartForecast start, Dictionary<Uuid, string>? topics, List<RawFinding> findings)
+    private static void AddVanished(StartForecast start, Dictionary<Uuid, string>? topics, FindingList findings)
     {
         foreach (FoundLog log in start.Vanished.Where(log => topics?.ContainsValue(log.Partition.Topic) != false))
         {
             string problem =
                 $"the folder is in none of these directories, and had committed records below offset {log.Checkpoints.HighWatermark}";
-            findings.Add(new RawFinding(new FileDamage(log.Folder, null, problem), true, SegmentCheck.WhenLogIsKept));
+            findings.Damage(log.Folder, problem, SegmentCheck.WhenLogIsKept);
         }
     }
 
-    private static void CompareDirectories(List<(string Path, DirectoryCheck Check)> checks, string? clusterId, List<RawFinding> findings)
+    private static void CompareDirectories(List<(string Path, DirectoryCheck Check)> checks, string? clusterId, FindingList findings)
     {
         MetaProperties? first = checks
             .Select(static check => check.Check.Properties)
@@ -155,34 +155,35 @@ public static class LogDirectoryVerifier
             if (check.Properties is { } properties)
             {
                 if (properties.ClusterId != (clusterId ?? first!.ClusterId))
-                    Add(
+                    findings.Damage(
                         file,
                         $"the directory belongs to cluster {properties.ClusterId}, not to {clusterId ?? first!.ClusterId}",
                         Response.Kept("the node does not start with it")
                     );
                 if (properties.NodeId != first!.NodeId)
-                    Add(
+                    findings.Damage(
                         file,
                         $"the directory belongs to node {properties.NodeId.Value}, another to node {first.NodeId.Value}",
                         Response.Kept("the node does not start with both")
                     );
                 if (properties.DirectoryId is { } id && !ids.TryAdd(id, path))
-                    Add(file, $"the directory has the same id as {ids[id]}", Response.Kept("the node does not start with both"));
+                    findings.Damage(
+                        file,
+                        $"the directory has the same id as {ids[id]}",
+                        Response.Kept("the node does not start with both")
+                    );
             }
 
             foreach (TopicPartition partition in check.Partitions.Keys)
             {
                 if (!owners.TryAdd(partition, path))
-                    Add(
+                    findings.Damage(
                         Path.Join(path, partition.ToString()),
                         $"the log is also in {owners[partition]}",
                         Response.Kept("the node does not start until one of the two is moved away")
                     );
             }
         }
-
-        void Add(string path, string problem, Response untouched) =>
-            findings.Add(new RawFinding(new FileDamage(path, null, problem), true, untouched));
     }
 
     private static Dictionary<Uuid, string>? ReadTopics(IFileSystem files, List<(string Path, DirectoryCheck Check)> checks) =>
@@ -194,7 +195,7 @@ public static class LogDirectoryVerifier
     private static void CompareTopics(
         Dictionary<Uuid, string>? topics,
         List<(string Path, DirectoryCheck Check)> checks,
-        List<RawFinding> findings
+        FindingList findings
     )
     {
         var ids = new Dictionary<string, Uuid>(StringComparer.Ordinal);
@@ -207,19 +208,20 @@ public static class LogDirectoryVerifier
                 string file = Path.Join(path, partition.ToString(), PartitionMetadataFile.Name);
                 string? known = topics?.GetValueOrDefault(id);
                 if (topics is not null && known is null)
-                    Add(file, $"a stray log: the cluster's metadata has no topic with the id {id}", Response.Kept("the log is not served"));
+                    findings.Damage(
+                        file,
+                        $"a stray log: the cluster's metadata has no topic with the id {id}",
+                        Response.Kept("the log is not served")
+                    );
                 else if (topics is not null && known != partition.Topic)
-                    Add(file, $"the id {id} is that of topic {known}", Response.Kept("the log is not served"));
+                    findings.Damage(file, $"the id {id} is that of topic {known}", Response.Kept("the log is not served"));
                 else if (topics is null && !ids.TryAdd(partition.Topic, id) && ids[partition.Topic] != id)
-                    Add(
+                    findings.Damage(
                         file,
                         $"the id {id} is not that of the topic's other partitions, {ids[partition.Topic]}",
                         Response.Kept("the log is not served")
                     );
             }
         }
-
-        void Add(string path, string problem, Response untouched) =>
-            findings.Add(new RawFinding(new FileDamage(path, null, problem), true, untouched));
     }
 }

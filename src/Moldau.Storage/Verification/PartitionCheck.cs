@@ -11,7 +11,7 @@ using Moldau.Storage.Segments;
 namespace Moldau.Storage.Verification;
 
 /// <summary>Checks the folder of a log.</summary>
-internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawFinding> findings)
+internal sealed class PartitionCheck(IFileSystem files, string folder, FindingList findings)
 {
     private readonly IReadOnlyList<string> names = files.ListFiles(folder);
 
@@ -36,7 +36,8 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
         CheckTopicId();
         long[] segments = [.. SegmentNames.OffsetsIn(names, SegmentNames.Log)];
         (int Epoch, long Offset) latest = (-1, -1);
-        IReadOnlyList<EpochStart>? epochs = isClosed ? ReadEpochs() : null;
+        EpochStart[]? stored = ReadEpochs(out string? problem);
+        EpochStart[]? epochs = isClosed && stored is not null ? new EpochTable(stored).Entries : null;
         for (int i = 0; i < segments.Length; i++)
         {
             string path = Path.Join(folder, SegmentNames.File(segments[i], SegmentNames.Log));
@@ -52,7 +53,7 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
             Segments++;
         }
 
-        CheckEpochs(isClosed, latest);
+        CheckEpochs(stored, problem, isClosed, latest);
         foreach (string name in names)
             CheckFile(name, segments);
     }
@@ -62,51 +63,40 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
 
     private void CheckTopicId()
     {
-        string path = Path.Join(folder, PartitionMetadataFile.Name);
+        Uuid? stored = PartitionMetadataFile.Read(files, folder, out CheckpointException? damage);
+        TopicId = stored is null ? null : ManifestFile.TopicIdIn(names) ?? stored;
+        if (TopicId is null)
+            findings.Damage(
+                Path.Join(folder, PartitionMetadataFile.Name),
+                damage?.Reason ?? "the topic's id is missing",
+                Response.Kept(UnknownTopic)
+            );
+    }
+
+    // Returns null if the file is damaged.
+    private EpochStart[]? ReadEpochs(out string? problem)
+    {
+        problem = null;
         try
         {
-            TopicId = SmallFiles.TopicId(files, path) is { } stored ? ManifestFile.TopicIdIn(names) ?? stored : null;
-            if (TopicId is null)
-                Add(path, null, "the topic's id is missing", Response.Kept(UnknownTopic));
+            return LeaderEpochCheckpointFile.Read(files, folder);
         }
         catch (CheckpointException unreadable)
         {
-            Add(path, null, unreadable.Reason, Response.Kept(UnknownTopic));
-        }
-    }
-
-    private EpochStart[]? ReadEpochs()
-    {
-        try
-        {
-            return new EpochTable(LeaderEpochCheckpointFile.Read(files, folder)).Entries;
-        }
-        catch (CheckpointException)
-        {
-            // Reported by CheckEpochs.
+            problem = unreadable.Reason;
             return null;
         }
     }
 
-    private void CheckEpochs(bool isClosed, (int Epoch, long Offset) latest)
+    private void CheckEpochs(IReadOnlyList<EpochStart>? epochs, string? problem, bool isClosed, (int Epoch, long Offset) latest)
     {
         string path = Path.Join(folder, LeaderEpochCheckpointFile.Name);
         Response WhenKept = Response.Ignored("epochs are restored from the batches that the start reads, and from the next leader on");
-        if (!names.Contains(LeaderEpochCheckpointFile.Name))
+        if (!names.Contains(LeaderEpochCheckpointFile.Name) && latest.Epoch >= 0)
+            (epochs, problem) = (null, FileHealing.Missing);
+        if (epochs is null)
         {
-            if (latest.Epoch >= 0)
-                Add(path, null, "the file is missing", WhenKept);
-            return;
-        }
-
-        IReadOnlyList<EpochStart> epochs;
-        try
-        {
-            epochs = SmallFiles.Epochs(files, path);
-        }
-        catch (CheckpointException unreadable)
-        {
-            Add(path, null, unreadable.Reason, WhenKept);
+            findings.Damage(path, problem!, WhenKept);
             return;
         }
 
@@ -114,9 +104,8 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
         {
             if (epochs[i].Epoch.Value > epochs[i - 1].Epoch.Value && epochs[i].StartOffset >= epochs[i - 1].StartOffset)
                 continue;
-            Add(
+            findings.Damage(
                 path,
-                null,
                 $"epoch {epochs[i].Epoch.Value} at offset {epochs[i].StartOffset} follows epoch {epochs[i - 1].Epoch.Value} at {epochs[i - 1].StartOffset}",
                 WhenKept
             );
@@ -124,14 +113,13 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
         }
 
         if (epochs.Count > 0 && epochs[^1].StartOffset > EndOffset)
-            Add(
+            findings.Damage(
                 path,
-                null,
                 $"epoch {epochs[^1].Epoch.Value} begins at offset {epochs[^1].StartOffset}, after the log's end {EndOffset}",
                 Response.Ignored("the epoch is dropped")
             );
         if (isClosed && latest.Epoch > (epochs.Count > 0 ? epochs[^1].Epoch.Value : -1))
-            Add(path, null, $"epoch {latest.Epoch} of the batch at offset {latest.Offset} is not in it", WhenKept);
+            findings.Damage(path, $"epoch {latest.Epoch} of the batch at offset {latest.Offset} is not in it", WhenKept);
     }
 
     private void CheckFile(string name, long[] segments)
@@ -143,7 +131,7 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
         DataFileKind kind = DataFileNames.KindOf(name);
         if (DataFileNames.LeftoverSuffix(name) is { } leftover)
         {
-            bool isOrdinary = leftover is SegmentNames.Deleted or ".tmp" or ".part";
+            bool isDamage = leftover is SegmentNames.Cleaned or SegmentNames.Swap;
             string what = leftover switch
             {
                 SegmentNames.Deleted => "was deleted and is removed later",
@@ -151,13 +139,8 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
                 SegmentNames.Swap => "belongs to a compaction that finished but was not applied",
                 _ => "was being written",
             };
-            findings.Add(
-                new RawFinding(
-                    new FileDamage(path, null, what),
-                    !isOrdinary,
-                    leftover == SegmentNames.Deleted ? Response.Removed("after file.delete.delay.ms") : Response.Kept()
-                )
-            );
+            Response untouched = leftover == SegmentNames.Deleted ? Response.Removed("after file.delete.delay.ms") : Response.Kept();
+            findings.Add(new RawFinding(new FileDamage(path, null, what), isDamage, untouched));
             return;
         }
 
@@ -175,10 +158,10 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
             case DataFileKind.OffsetIndex
             or DataFileKind.TimeIndex
             or DataFileKind.TransactionIndex when Array.BinarySearch(segments, DataFileNames.BaseOffset(name)!.Value) < 0:
-                Add(path, null, "an index without its log", Response.Kept());
+                findings.Damage(path, "an index without its log", Response.Kept());
                 break;
             case DataFileKind.Unknown:
-                findings.Add(new RawFinding(new FileDamage(path, null, "not a file of a log"), false, Response.Kept()));
+                findings.Note(path, "not a file of a log", Response.Kept());
                 break;
         }
     }
@@ -191,15 +174,15 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
         while (reader.MoveNext())
         {
             if (reader.Damage is { } damage)
-                findings.Add(new RawFinding(damage, true, WhenKept));
+                findings.Damage(damage, WhenKept);
             else
-                isComplete = reader.Current!.IsControl && reader.ReadRecords() is [.., { Key: [_, _, 0, 4, ..] }];
+                isComplete = reader.Current!.Header.IsControl && reader.ReadRecords() is [.., { Key: [_, _, 0, 4, ..] }];
         }
 
         if (reader.Damage is { } tail)
-            findings.Add(new RawFinding(tail, true, WhenKept));
+            findings.Damage(tail, WhenKept);
         else if (!isComplete)
-            Add(path, reader.Length, "the snapshot is incomplete", WhenKept);
+            findings.Damage(new FileDamage(path, reader.Length, "the snapshot is incomplete"), WhenKept);
     }
 
     private void Try(string path, Action read, Response untouched)
@@ -210,10 +193,7 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, List<RawF
         }
         catch (CheckpointException unreadable)
         {
-            Add(path, null, unreadable.Reason, untouched);
+            findings.Damage(path, unreadable.Reason, untouched);
         }
     }
-
-    private void Add(string path, long? position, string problem, Response untouched) =>
-        findings.Add(new RawFinding(new FileDamage(path, position, problem), true, untouched));
 }

@@ -12,7 +12,7 @@ using Moldau.Storage.Segments;
 namespace Moldau.Storage.Verification;
 
 /// <summary>Validates a complete segment and compares the entries of its indexes with it, in one pass.</summary>
-internal sealed class SegmentCheck
+internal sealed class SegmentCheck(IFileSystem files, string folder, long baseOffset, FindingList findings)
 {
     public static readonly Response WhenLogIsKept = Response.Kept(
         "these records are not served until they are repaired from another replica or the object store"
@@ -24,28 +24,12 @@ internal sealed class SegmentCheck
         "a start does not see it; remove the segment's .index, .timeindex and .txnindex, and the next start rebuilds them"
     );
 
-    private readonly IFileSystem files;
-    private readonly List<RawFinding> findings;
-    private readonly string log,
-        offsetPath,
-        timePath,
-        transactionPath;
-    private readonly long baseOffset;
+    private readonly string log = Path.Join(folder, SegmentNames.File(baseOffset, SegmentNames.Log)),
+        offsetPath = Path.Join(folder, SegmentNames.File(baseOffset, SegmentNames.OffsetIndex)),
+        timePath = Path.Join(folder, SegmentNames.File(baseOffset, SegmentNames.TimeIndex)),
+        transactionPath = Path.Join(folder, SegmentNames.File(baseOffset, SegmentNames.TransactionIndex));
     private IReadOnlyList<AbortedTransaction> aborted = [];
     private int nextAborted;
-
-    public SegmentCheck(IFileSystem files, string folder, long baseOffset, List<RawFinding> findings)
-    {
-        this.files = files;
-        this.findings = findings;
-        this.baseOffset = baseOffset;
-        log = PathOf(SegmentNames.Log);
-        offsetPath = PathOf(SegmentNames.OffsetIndex);
-        timePath = PathOf(SegmentNames.TimeIndex);
-        transactionPath = PathOf(SegmentNames.TransactionIndex);
-
-        string PathOf(string suffix) => Path.Join(folder, SegmentNames.File(baseOffset, suffix));
-    }
 
     /// <summary>Gets the base offset of the next segment; <see cref="long.MaxValue"/> if there is none.</summary>
     public required long NextBaseOffset { get; init; }
@@ -90,7 +74,7 @@ internal sealed class SegmentCheck
 
         indexes.Finish(isClosed: !isOpen && files.FileExists(timePath));
         foreach (FileDamage wrong in new[] { indexes.OffsetDamage, indexes.TimeDamage }.OfType<FileDamage>())
-            findings.Add(new RawFinding(wrong, true, WhenIndexIsKept));
+            findings.Damage(wrong, WhenIndexIsKept);
         if (nextAborted < aborted.Count)
             WrongAbort($"no transaction ends at offset {aborted[nextAborted].LastOffset}");
     }
@@ -107,7 +91,7 @@ internal sealed class SegmentCheck
 
         IndexContent<T> content = read(files, path);
         if (content.Damage is { } damage)
-            findings.Add(new RawFinding(damage, true, WhenIndexIsKept));
+            findings.Damage(damage, WhenIndexIsKept);
         return content.Entries;
     }
 
@@ -172,5 +156,5 @@ internal sealed class SegmentCheck
         );
 
     private void Add(string path, long? position, string problem, Response untouched) =>
-        findings.Add(new RawFinding(new FileDamage(path, position, problem), true, untouched));
+        findings.Damage(new FileDamage(path, position, problem), untouched);
 }

@@ -16,17 +16,14 @@ namespace Moldau.Storage.Verification;
 /// <summary>
 /// Determines what a start would do by running one on a file system that writes nothing, and comparing the files afterwards.
 /// </summary>
-internal sealed class StartForecast
+internal sealed class StartForecast(DryRunFileSystem files)
 {
     private const string UnlessTiered = "unless its topic has tiered storage and the node has no object store",
         AbandonedCopy = "becomes the log if the cluster's metadata has this directory for it, and is otherwise renamed to -stray";
 
-    private readonly DryRunFileSystem files;
     private readonly Dictionary<string, Exception> offline = new(StringComparer.Ordinal);
     private readonly HashSet<string> waiting = new(StringComparer.Ordinal);
     private LogStore? store;
-
-    private StartForecast(DryRunFileSystem files) => this.files = files;
 
     /// <summary>Gets the warnings of the start.</summary>
     public List<string> Messages { get; } = [];
@@ -42,7 +39,8 @@ internal sealed class StartForecast
         IScheduler scheduler
     )
     {
-        var forecast = new StartForecast(new DryRunFileSystem(disk));
+        var dry = new DryRunFileSystem(disk);
+        var forecast = new StartForecast(dry);
         // No flush is needed, since nothing is written.
         var options = new LogStoreOptions
         {
@@ -53,10 +51,10 @@ internal sealed class StartForecast
         };
         // Writing data again after a failed flush changes no byte, but would fill the memory and look like a change.
         foreach (string directory in directories)
-            FailedFlushFile.Remove(forecast.files, directory);
+            MarkerFile.FailedFlush.Remove(dry, directory);
         try
         {
-            forecast.store = await LogStore.OpenAsync(options, forecast.files, scheduler, new MessageCollector(forecast.Messages));
+            forecast.store = await LogStore.OpenAsync(options, dry, scheduler, new MessageCollector(forecast.Messages));
             forecast.OpenWaitingLogs(forecast.store, config);
             forecast.store.Listener = new DamageCollector(forecast.DamagedFiles);
             foreach (LogDirectory directory in forecast.store.Directories)
@@ -194,7 +192,7 @@ internal sealed class StartForecast
             || DataFileNames.BaseOffset(Path.GetFileName(path)) is not { } offset
         )
             return false;
-        LogSegment segment = log.Segments[LogState.Floor(log.Segments, offset)];
+        LogSegment segment = log.SegmentAt(offset);
         if (segment.BaseOffset != offset)
             return false;
         try
@@ -211,12 +209,6 @@ internal sealed class StartForecast
 
     private sealed class DamageCollector(List<DamagedFile> files) : ILogListener
     {
-        public void Appended(PartitionLog log) { }
-
-        public void Flushed(PartitionLog log) { }
-
-        public void Failed(LogDirectory directory, Exception cause) { }
-
         public void FileDamaged(DamagedFile file) => files.Add(file);
     }
 

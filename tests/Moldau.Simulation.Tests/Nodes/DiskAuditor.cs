@@ -50,7 +50,7 @@ internal static class DiskAuditor
         {
             if (!CleanShutdownFile.Exists(copy, directory))
                 throw new BrokenPromiseException($"{directory}: the node was stopped, and the directory is not closed");
-            List<RawFinding> findings = [];
+            FindingList findings = [];
             new DirectoryCheck(copy, directory, findings).Run(deep: true, static (_, _) => { });
             if (findings.Exists(static finding => finding.IsDamage))
             {
@@ -74,7 +74,12 @@ internal static class DiskAuditor
                 InspectedBatch batch = reader.Current!;
                 if (!ofRecords)
                 {
-                    yield return new(batch.BaseOffset, batch.LastOffset, batch.LeaderEpoch, batch.Crc);
+                    yield return new(
+                        batch.Header.BaseOffset.Value,
+                        batch.Header.LastOffset.Value,
+                        batch.Header.LeaderEpoch.Value,
+                        batch.Header.Crc
+                    );
                     continue;
                 }
 
@@ -82,7 +87,7 @@ internal static class DiskAuditor
                     yield return new(
                         record.Offset,
                         record.Offset,
-                        batch.LeaderEpoch,
+                        batch.Header.LeaderEpoch.Value,
                         Crc32C.Append(Crc32C.Compute(record.Key), record.Value)
                     );
             }
@@ -102,7 +107,7 @@ internal static class DiskAuditor
             end = Math.Max(end, first);
             using var reader = new SegmentReader(disk, PathOf(folder, first), verify: true);
             while (reader.MoveNext() && reader.Damage is null)
-                end = reader.Current!.LastOffset + 1;
+                end = reader.Current!.Header.LastOffset.Value + 1;
             if (reader.Damage is not null)
                 return end;
         }
@@ -118,9 +123,9 @@ internal static class DiskAuditor
         foreach (long first in Segments(disk, folder))
         {
             using var reader = new SegmentReader(disk, PathOf(folder, first), verify: false);
-            while (reader.MoveNext() && reader.Current!.BaseOffset < cleanedTo)
+            while (reader.MoveNext() && reader.Current!.Header.BaseOffset.Value < cleanedTo)
             {
-                if (reader.Current.IsControl)
+                if (reader.Current.Header.IsControl)
                     continue;
                 foreach (InspectedRecord record in reader.ReadRecords())
                 {

@@ -71,7 +71,7 @@ public sealed class IdleLogTests
     public async Task After_a_failed_flush_idle_logs_are_flushed_by_the_start()
     {
         await WriteAsync("t");
-        FailedFlushFile.Write(disk, "/data");
+        MarkerFile.FailedFlush.Write(disk, "/data");
         disk.Kill();
         List<string> flushed = RecordFlushes();
         await using TestStore store = await TestStore.Open(disk, "/data");

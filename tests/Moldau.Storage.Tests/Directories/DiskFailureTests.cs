@@ -58,7 +58,7 @@ public sealed class DiskFailureTests
         disk.PowerCut();
         await using TestStore last = await TestStore.Open(disk, "/data");
         Assert.Equal(2, last["t", 0].LogEndOffset.Value);
-        Assert.False(disk.FileExists("/data/" + FailedFlushFile.Name));
+        Assert.False(disk.FileExists("/data/" + MarkerFile.FailedFlush.Name));
     }
 
     [Fact]

@@ -292,7 +292,7 @@ public sealed class LastRunTests
         if (isLogMissing)
             disk.DeleteDirectory("/a/ta-0");
         else
-            FailedFlushFile.Write(disk, "/a");
+            MarkerFile.FailedFlush.Write(disk, "/a");
         await using (TestStore store = await TestStore.Open(disk, "/a,/b"))
         {
             OffsetCheckpointsProbe.WriteAll(store);

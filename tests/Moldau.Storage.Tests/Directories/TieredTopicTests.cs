@@ -142,7 +142,7 @@ public sealed class TieredTopicTests
         SimulatedDisk disk = await KafkaDirectoryAsync(("remote.storage.enable", "true"));
         string copy = $"/data/{FolderNames.Future(Tiered, 7)}";
         disk.Rename("/data/tiered-0", copy);
-        MoveCompleteFile.Write(disk, copy);
+        MarkerFile.MoveComplete.WriteDurably(disk, copy);
         disk.DeleteFile("/data/.kafka_cleanshutdown");
         await using TestStore store = await TestStore.Open(disk, "/data");
         Assert.Equal([Tiered], store.Logs.UntouchedPartitions);

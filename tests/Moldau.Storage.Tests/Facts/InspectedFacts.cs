@@ -44,7 +44,7 @@ internal static class InspectedFacts
                 Assert.False(reader.MoveNext(), $"{path}: a batch where none is");
                 Assert.Equal(
                     (facts.GetProperty("position").GetInt64(), tail.GetInt64()),
-                    (reader.Damage!.Position!.Value, reader.TailBytes)
+                    (reader.Damage!.Position!.Value, reader.Length - reader.Damage.Position.Value)
                 );
                 return;
             }
@@ -63,26 +63,26 @@ internal static class InspectedFacts
         string where = $"{path}, byte {batch.Position}";
         var found = new JsonObject
         {
-            ["baseOffset"] = batch.BaseOffset,
-            ["lastOffset"] = batch.LastOffset,
-            ["size"] = batch.SizeInBytes,
-            ["crc"] = batch.Crc,
-            ["compression"] = batch.Compression.KafkaName(),
-            ["timestampType"] = batch.TimestampType.ToString(),
-            ["baseTimestamp"] = batch.BaseTimestampMs,
-            ["maxTimestamp"] = batch.MaxTimestampMs,
-            ["partitionLeaderEpoch"] = batch.LeaderEpoch,
-            ["transactional"] = batch.IsTransactional,
-            ["control"] = batch.IsControl,
-            ["producerId"] = batch.ProducerId,
-            ["producerEpoch"] = batch.ProducerEpoch,
-            ["baseSequence"] = batch.BaseSequence,
-            ["lastSequence"] = batch.LastSequence,
-            ["count"] = batch.Count,
+            ["baseOffset"] = batch.Header.BaseOffset.Value,
+            ["lastOffset"] = batch.Header.LastOffset.Value,
+            ["size"] = batch.Header.SizeInBytes,
+            ["crc"] = batch.Header.Crc,
+            ["compression"] = batch.Header.Compression.KafkaName(),
+            ["timestampType"] = batch.Header.TimestampType.ToString(),
+            ["baseTimestamp"] = batch.Header.BaseTimestamp,
+            ["maxTimestamp"] = batch.Header.MaxTimestamp,
+            ["partitionLeaderEpoch"] = batch.Header.LeaderEpoch.Value,
+            ["transactional"] = batch.Header.IsTransactional,
+            ["control"] = batch.Header.IsControl,
+            ["producerId"] = batch.Header.ProducerId.Value,
+            ["producerEpoch"] = batch.Header.ProducerEpoch,
+            ["baseSequence"] = batch.Header.BaseSequence,
+            ["lastSequence"] = batch.Header.LastSequence,
+            ["count"] = batch.Header.Count,
             ["position"] = batch.Position,
             ["valid"] = batch.IsCrcRight,
-            ["attributes"] = batch.Attributes.Value,
-            ["deleteHorizonMs"] = batch.DeleteHorizonMs,
+            ["attributes"] = batch.Header.Attributes.Value,
+            ["deleteHorizonMs"] = batch.Header.DeleteHorizonMs,
         };
         foreach (JsonProperty field in facts.EnumerateObject())
         {

@@ -42,7 +42,7 @@ public sealed class LogDirectoryVerifierTests
     public async Task The_marker_of_a_failed_flush_does_not_change_the_forecast()
     {
         DamagedStore store = await DamagedStore.Create(clean: false);
-        FailedFlushFile.Write(store.Disk, DamagedStore.Directory);
+        MarkerFile.FailedFlush.Write(store.Disk, DamagedStore.Directory);
         string path = store.Segments[^1] + ".log";
         long length = store.Disk.FileLength(path);
         store.Change(path, static bytes => [.. bytes, .. bytes[..50]]);
@@ -101,7 +101,7 @@ public sealed class LogDirectoryVerifierTests
         DamagedStore store = await DamagedStore.Create(clean: true);
         string copy = $"/data/t-0.{new string('7', 32)}-future";
         store.Disk.Rename("/data/t-0", copy);
-        MoveCompleteFile.Write(store.Disk, copy);
+        MarkerFile.MoveComplete.WriteDurably(store.Disk, copy);
         VerifyReport report = await store.Verify();
         Finding finding = Assert.Single(report.Findings, each => each.Damage.Path == copy);
         Assert.Equal((StartOutcome.Renamed, "becomes the log: the copy is complete"), (finding.Outcome, finding.Recovery));

@@ -204,7 +204,7 @@ public sealed class DamagedFileTests
         PartitionLog reopened = again["t", 0];
         LogReadResult read = reopened.Read(Offset.Zero, (int)reopened.SizeInBytes * 2 / 3, reopened.LogEndOffset, true);
         disk.Faults.FailReads(".index");
-        Assert.Empty(reopened.AbortedTransactions(Offset.Zero, read, mayWait: true, out ErrorCode error)!);
+        Assert.Empty(reopened.AbortedTransactions(Offset.Zero, (Offset)long.MaxValue, read, mayWait: true, out ErrorCode error)!);
         Assert.Equal(ErrorCode.KafkaStorageError, error);
         LogReading.Bytes(read);
     }

@@ -51,12 +51,16 @@ public sealed class LogMoveTests
             (store, log, _) =>
             {
                 LogMove move = store.Logs.BeginMove(log, Two(store));
-                Assert.True(move.Step(300) > 0);
+                while (move.SizeInBytes == 0)
+                    move.Step(100);
                 using (SegmentRepair repair = SegmentRepair.Begin(log, 0, isWhole: true)!)
                 {
                     // The cleaner of the other replica has removed the first record.
-                    Assert.True(repair.Add(GapBatch.Create(0, 1, log.LatestEpoch), long.MaxValue));
-                    Assert.True(repair.Add(LogReading.Bytes(log.Read((Offset)1, 1000, log.LogEndOffset, true)), long.MaxValue));
+                    Assert.True(repair.Add(GapBatch.Create(0, 1, log.LatestEpoch), long.MaxValue), "the emptied batch");
+                    Assert.True(
+                        repair.Add(LogReading.Bytes(log.Read((Offset)1, 1000, log.LogEndOffset, true)), long.MaxValue),
+                        "the others"
+                    );
                     Assert.True(repair.Commit());
                 }
 

@@ -156,7 +156,7 @@ public sealed class SegmentRepairTests
         PartitionLog log = store["t", 0];
 
         LogReadResult read = log.Read(Offset.Zero, 1000, log.LogEndOffset, atLeastOneBatch: true);
-        log.AbortedTransactions(Offset.Zero, read, mayWait: true, out ErrorCode error);
+        log.AbortedTransactions(Offset.Zero, (Offset)long.MaxValue, read, mayWait: true, out ErrorCode error);
         LogReading.Bytes(read);
         Assert.Equal(ErrorCode.CorruptMessage, error);
         log.FinishRepairs();

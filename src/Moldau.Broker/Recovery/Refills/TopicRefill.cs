@@ -125,7 +125,10 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
     {
         LogSource source = await PlanAsync(refill.Name, refill.Log.Config.IsTiered, lacks, cancellation);
         // The markers of open transactions get the epoch in which the partition returns.
-        source = source with { Log = source.Log with { Version = new LogVersion(refill.LeaderEpoch - LogSource.EpochJump, 0) } };
+        source = source with
+        {
+            Log = source.Log with { Version = new LogVersion(refill.Change.After!.LeaderEpoch - LogSource.EpochJump, 0) },
+        };
         var filler = new SavedLogWriter(source, [refill.Log], services.Scheduler)
         {
             Damaged = damage => lacks((damage with { Partition = refill.Name }).ToString()),
@@ -208,19 +211,11 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         }
     }
 
-    private sealed class Refill(PartitionLog log, PartitionChange change, Func<bool> isWanted)
+    private sealed record Refill(PartitionLog Log, PartitionChange Change, Func<bool> IsWanted)
     {
-        private volatile RefillProgress progress = new(change.Partition, RefillState.Running);
+        private volatile RefillProgress progress = new(Change.Partition, RefillState.Running);
 
-        public PartitionLog Log => log;
-
-        public RemotePartition Name => new(change.TopicId, change.Topic, change.Partition);
-
-        public PartitionChange Change => change;
-
-        public int LeaderEpoch => change.After!.LeaderEpoch;
-
-        public Func<bool> IsWanted => isWanted;
+        public RemotePartition Name => new(Change.TopicId, Change.Topic, Change.Partition);
 
         public RefillProgress Progress
         {

@@ -3,7 +3,6 @@ using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
-using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;

@@ -1,7 +1,6 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
 using Moldau.Client;
-using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Recovery.Tails;

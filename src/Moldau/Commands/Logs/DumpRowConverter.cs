@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Moldau.Operations.Formats;
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
 using Moldau.Storage.Epochs;
@@ -55,28 +56,29 @@ internal static class DumpRowConverter
 
     public static DumpRow Of(InspectedBatch batch)
     {
+        RecordBatchHeader header = batch.Header;
         var json = new JsonObject
         {
-            ["baseOffset"] = batch.BaseOffset,
-            ["lastOffset"] = batch.LastOffset,
+            ["baseOffset"] = header.BaseOffset.Value,
+            ["lastOffset"] = header.LastOffset.Value,
             ["position"] = batch.Position,
-            ["size"] = batch.SizeInBytes,
-            ["magic"] = batch.Magic,
-            ["count"] = batch.Count,
-            ["compression"] = batch.Compression.KafkaName(),
-            ["timestampType"] = batch.TimestampType.ToString(),
-            ["baseTimestamp"] = batch.BaseTimestampMs,
-            ["maxTimestamp"] = batch.MaxTimestampMs,
-            ["partitionLeaderEpoch"] = batch.LeaderEpoch,
-            ["producerId"] = batch.ProducerId,
-            ["producerEpoch"] = batch.ProducerEpoch,
-            ["baseSequence"] = batch.BaseSequence,
-            ["lastSequence"] = batch.LastSequence,
-            ["transactional"] = batch.IsTransactional,
-            ["control"] = batch.IsControl,
-            ["crc"] = batch.Crc,
+            ["size"] = header.SizeInBytes,
+            ["magic"] = header.Magic,
+            ["count"] = header.Count,
+            ["compression"] = header.Compression.KafkaName(),
+            ["timestampType"] = header.TimestampType.ToString(),
+            ["baseTimestamp"] = header.BaseTimestamp,
+            ["maxTimestamp"] = header.MaxTimestamp,
+            ["partitionLeaderEpoch"] = header.LeaderEpoch.Value,
+            ["producerId"] = header.ProducerId.Value,
+            ["producerEpoch"] = header.ProducerEpoch,
+            ["baseSequence"] = header.BaseSequence,
+            ["lastSequence"] = header.LastSequence,
+            ["transactional"] = header.IsTransactional,
+            ["control"] = header.IsControl,
+            ["crc"] = header.Crc,
         };
-        if (batch.DeleteHorizonMs is { } horizon)
+        if (header.DeleteHorizonMs is { } horizon)
             json["deleteHorizon"] = horizon;
         if (batch.IsCrcRight is { } right)
             json["crcValid"] = right;
@@ -85,17 +87,17 @@ internal static class DumpRowConverter
             json,
             Batches,
             [
-                Range(batch.BaseOffset, batch.LastOffset),
+                Range(header.BaseOffset.Value, header.LastOffset.Value),
                 batch.Position,
-                batch.SizeInBytes,
-                batch.Count,
-                batch.Compression.KafkaName(),
-                Time(batch.MaxTimestampMs),
-                batch.LeaderEpoch,
-                batch.ProducerId < 0 ? null : $"{batch.ProducerId}, epoch {batch.ProducerEpoch}",
-                batch.BaseSequence < 0 ? null : Range(batch.BaseSequence, batch.LastSequence),
-                Kind(batch),
-                $"{batch.Crc:x8}{(batch.IsCrcRight is { } isRight ? isRight ? " right" : " WRONG" : "")}",
+                header.SizeInBytes,
+                header.Count,
+                header.Compression.KafkaName(),
+                Time(header.MaxTimestamp),
+                header.LeaderEpoch.Value,
+                header.ProducerId.Value < 0 ? null : $"{header.ProducerId.Value}, epoch {header.ProducerEpoch}",
+                header.BaseSequence < 0 ? null : Range(header.BaseSequence, header.LastSequence),
+                Kind(header),
+                $"{header.Crc:x8}{(batch.IsCrcRight is { } isRight ? isRight ? " right" : " WRONG" : "")}",
             ]
         );
     }
@@ -162,8 +164,8 @@ internal static class DumpRowConverter
     private static string Range(long first, long last) =>
         first == last ? first.ToString(CultureInfo.InvariantCulture) : string.Create(CultureInfo.InvariantCulture, $"{first}-{last}");
 
-    private static string? Kind(InspectedBatch batch) =>
-        (batch.IsControl, batch.IsTransactional, batch.DeleteHorizonMs) switch
+    private static string? Kind(in RecordBatchHeader header) =>
+        (header.IsControl, header.IsTransactional, header.DeleteHorizonMs) switch
         {
             (true, true, _) => "end of transaction",
             (true, false, _) => "control",

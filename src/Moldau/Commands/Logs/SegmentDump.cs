@@ -42,11 +42,11 @@ internal sealed class SegmentDump(IFileSystem files, DumpOptions options, IDumpO
 
     private JsonObject? Decode(string path, InspectedBatch batch, InspectedRecord record, RecordDecoder? decoder)
     {
-        if (!batch.IsControl && decoder is null)
+        if (!batch.Header.IsControl && decoder is null)
             return null;
         try
         {
-            return batch.IsControl ? RecordDecoder.DecodeControl(record) : DumpSecrets.Hide(decoder!.Decode(record));
+            return batch.Header.IsControl ? RecordDecoder.DecodeControl(record) : DumpSecrets.Hide(decoder!.Decode(record));
         }
         catch (WireFormatException unknown)
         {

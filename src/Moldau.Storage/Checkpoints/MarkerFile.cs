@@ -1,0 +1,43 @@
+using Moldau.Storage.Files;
+
+namespace Moldau.Storage.Checkpoints;
+
+/// <summary>Represents an empty file whose existence records a fact. Apache Kafka ignores it. Blocking.</summary>
+internal sealed record MarkerFile(string Name)
+{
+    /// <summary>
+    /// Marks a directory that failed. After a failed write the page cache may keep a page as clean that the disk does not have: readers
+    /// find it, and the next flush succeeds without writing it. So the next start writes again what it finds above the recovery points,
+    /// and then removes the marker. It is not flushed: a power cut that loses it also loses the page cache.
+    /// </summary>
+    public static readonly MarkerFile FailedFlush = new("moldau.failed-flush");
+
+    /// <summary>
+    /// Marks a directory whose journal a start has found corrupt or missing, until the broker has compared the ends of the logs with their
+    /// other replicas.
+    /// </summary>
+    public static readonly MarkerFile LostJournal = new("moldau.lost-journal");
+
+    /// <summary>
+    /// Marks the copy of a log as complete. If the log itself is gone, the copy replaces it. If the log exists the swap did not finish and
+    /// the log was used further, so the copy is outdated.
+    /// </summary>
+    public static readonly MarkerFile MoveComplete = new("move-complete");
+
+    /// <summary>Creates the file without a flush, unless it exists.</summary>
+    public void Write(IFileSystem files, string folder) => files.Open(Path.Join(folder, Name), FileOpen.OpenOrCreate).Dispose();
+
+    /// <summary>Creates the file durably, or again with the current time.</summary>
+    public void WriteDurably(IFileSystem files, string folder)
+    {
+        using (IFile file = files.Open(Path.Join(folder, Name), FileOpen.CreateEmpty))
+            file.Flush();
+        files.FlushDirectory(folder);
+    }
+
+    /// <summary>Returns whether a folder has the file.</summary>
+    public bool Exists(IFileSystem files, string folder) => files.FileExists(Path.Join(folder, Name));
+
+    /// <summary>Deletes the file without a flush.</summary>
+    public void Remove(IFileSystem files, string folder) => files.DeleteFile(Path.Join(folder, Name));
+}
