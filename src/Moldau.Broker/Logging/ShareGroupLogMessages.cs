@@ -74,7 +74,7 @@ internal static partial class ShareGroupLogMessages
     [LoggerMessage(
         3004,
         LogLevel.Warning,
-        "Share group {GroupId} has come to offset {Start} of {Partition}. Unless its offsets were reset, an unclean election has replaced "
+        "Share group {GroupId} has come to offset {Start} of {Partition}. An unclean election may have replaced "
             + "the records from offset {End} on: to deliver them, reset the group's offset of the partition to that one"
     )]
     public static partial void ShareStartInDoubt(this ILogger logger, string groupId, string partition, long start, long end);

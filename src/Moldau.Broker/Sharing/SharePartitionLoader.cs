@@ -80,7 +80,7 @@ internal sealed class SharePartitionLoader(
     {
         if (await check.RunAsync(key, log, leaderEpoch) is not ErrorCode.None and var refusal)
             return LoadedSharePartition.Failed(ErrorOf(refusal));
-        ShareStateAnswer answer = await states.AskAsync(new ReadShareState(key, leaderEpoch));
+        ShareStateAnswer answer = await states.AskAsync(new ReadShareState(key, leaderEpoch, ShareStateCheck.OriginOf(log, leaderEpoch)));
         // The group has no state for the partition.
         if (answer.Error == ErrorCode.InvalidRequest)
             return LoadedSharePartition.Failed(ErrorCode.GroupIdNotFound);

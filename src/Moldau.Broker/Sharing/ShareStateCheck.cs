@@ -3,6 +3,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Coordinators.Sharing;
 using Moldau.Coordinators.Sharing.State;
 using Moldau.Protocol;
+using Moldau.Storage.Epochs;
 
 namespace Moldau.Broker.Sharing;
 
@@ -12,6 +13,12 @@ namespace Moldau.Broker.Sharing;
 /// </summary>
 internal sealed class ShareStateCheck(Func<ShareStateRequest, Task<ShareStateAnswer>> ask, ILogger logger)
 {
+    /// <summary>Returns where the epoch of a leader begins, which the state keeps for the check of the next one.</summary>
+    public static EpochOrigin? OriginOf(IPartition log, LeaderEpoch leaderEpoch) =>
+        log.EndOffsetForEpoch(new LeaderEpoch(leaderEpoch.Value - 1)) is { } former
+            ? new(former.StartOffset > log.LogStartOffset ? former.Epoch.Value : -1, former.StartOffset)
+            : null;
+
     /// <summary>Checks the state before a leader reads it, which replaces that epoch. Returns the error of the coordinator.</summary>
     public async Task<ErrorCode> RunAsync(SharePartitionKey key, IPartition log, LeaderEpoch leaderEpoch)
     {
@@ -21,7 +28,7 @@ internal sealed class ShareStateCheck(Func<ShareStateRequest, Task<ShareStateAns
         if (
             answer is not { Error: ErrorCode.None, State: { LeaderEpoch: >= 0, StartOffset: >= 0 } summary }
             || summary.LeaderEpoch >= leaderEpoch
-            || log.EndOffsetForEpoch(new LeaderEpoch(summary.LeaderEpoch)) is not { StartOffset: >= 0 and var epochEnd }
+            || log.EndOffsetForEpoch(new LeaderEpoch(summary.LeaderEpoch)) is not { StartOffset: >= 0 and var epochEnd } found
         )
             return answer.Error;
         // Only the whole state has the records after the start: those that were processed, released or rejected.
@@ -33,6 +40,15 @@ internal sealed class ShareStateCheck(Func<ShareStateRequest, Task<ShareStateAns
         if (answer is not { Error: ErrorCode.None, State: { } state })
             return answer.Error;
         long end = state.Batches is [.., var last] ? last.LastOffset + 1 : state.StartOffset;
+        // A log without the epoch has at most the records before it in common with the one that the group has read.
+        if (found.Epoch != summary.LeaderEpoch && summary.Origin is { } origin)
+        {
+            EpochStart? former = log.EndOffsetForEpoch(new LeaderEpoch(origin.FormerEpoch));
+            epochEnd = Math.Min(origin.Offset, former?.StartOffset ?? epochEnd);
+            if (former?.Epoch.Value != origin.FormerEpoch && Math.Min(end, epochEnd) > log.LogStartOffset)
+                logger.ShareStartInDoubt(key.GroupId, log.Name.ToString(), end, log.LogStartOffset);
+        }
+
         if (end <= epochEnd)
             return ErrorCode.None;
 

@@ -114,6 +114,12 @@ public static class OwnTags
     {
         /// <summary>Present, without data, if the leader of epoch 0 has written the offsets.</summary>
         public static readonly OwnField IsOfFirstEpoch = new(0x4D4F);
+
+        /// <summary>
+        /// The epoch before that of the leader (int32) and its end offset (int64). The leader sends them with each partition of
+        /// ReadShareGroupState.
+        /// </summary>
+        public static readonly OwnField Origin = new(0x4D50);
     }
 
     /// <summary>The fields of the header of a metadata snapshot.</summary>

@@ -47,6 +47,49 @@ public sealed class ShareLossTests
             Assert.Equal(Offsets(5, 25), await ReadAsync(kafka));
         });
 
+    [Theory, InlineData(10), InlineData(20)]
+    public Task The_records_of_a_leader_that_a_second_unclean_election_brings_back_are_delivered(int processed) =>
+        RunAsync(async kafka =>
+        {
+            await ElectUncleanlyTwiceAsync(kafka, processed, () => Task.CompletedTask);
+            Assert.Equal(Offsets(5, 25), await ReadAsync(kafka));
+            Assert.Contains("was truncated to offset 5", Assert.Single(warnings), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task Logs_that_diverge_before_the_last_two_epochs_of_the_group_are_reported() =>
+        RunAsync(async kafka =>
+        {
+            await ElectUncleanlyTwiceAsync(kafka, 10, async () =>
+            {
+                await kafka.StopNodeAsync(2);
+                await kafka.StartNodeAsync(2);
+                await WriteAsync(kafka, 1);
+                Assert.Equal([15], await ReadAsync(kafka));
+            });
+            Assert.Equal(Offsets(15, 25), await ReadAsync(kafka));
+            Assert.Contains(warnings, static each =>
+                each.Contains("may have replaced the records from offset 0", StringComparison.Ordinal)
+            );
+        });
+
+    [Theory, InlineData(false), InlineData(true)]
+    public Task An_epoch_without_records_is_no_truncation(bool isEmpty) =>
+        RunAsync(async kafka =>
+        {
+            if (isEmpty)
+                await kafka.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [First] = 5 });
+            foreach (int node in (int[])[1, 2, 1])
+            {
+                await kafka.StopNodeAsync(node);
+                await kafka.StartNodeAsync(node);
+                await UntilAsync(kafka, static partition => partition.Isr.Count == 2);
+                Assert.Empty(await ReadAsync(kafka));
+            }
+
+            Assert.Empty(warnings);
+        });
+
     [Fact]
     public Task New_records_that_are_deleted_with_the_place_of_the_truncation_are_reported() =>
         RunAsync(async kafka =>
@@ -130,19 +173,37 @@ public sealed class ShareLossTests
     private static async Task ElectUncleanlyAsync(SimulatedKafka kafka, Func<Task> process)
     {
         kafka.Kill(2);
-        await UntilAsync(static partition => partition.Isr is [1]);
+        await UntilAsync(kafka, static partition => partition.Isr is [1]);
         await WriteAsync(kafka, 10);
         await process();
-        kafka.Kill(1);
-        await kafka.StartNodeAsync(2);
-        await UntilAsync(static partition => partition.LeaderId == 2);
+        await ReplaceLeaderAsync(kafka, 1, 2);
         await kafka.StartNodeAsync(1);
+    }
 
-        async Task UntilAsync(Func<PartitionMetadata, bool> condition)
-        {
-            while (!condition((await kafka.Client.Admin.Topics.DescribeAsync([Topic]))[0].Partitions[0]))
-                await kafka.AdvanceAsync(TimeSpan.FromSeconds(2));
-        }
+    // Broker 1 returns with 20 records that nobody has read, after the group has processed others of broker 2 at their offsets.
+    private static async Task ElectUncleanlyTwiceAsync(SimulatedKafka kafka, int processed, Func<Task> meanwhile)
+    {
+        kafka.Kill(2);
+        await UntilAsync(kafka, static partition => partition.Isr is [1]);
+        await WriteAsync(kafka, 20);
+        await ReplaceLeaderAsync(kafka, 1, 2);
+        await WriteAsync(kafka, processed);
+        Assert.Equal(Offsets(5, 5 + processed), await ReadAsync(kafka));
+        await meanwhile();
+        await ReplaceLeaderAsync(kafka, 2, 1);
+    }
+
+    private static async Task ReplaceLeaderAsync(SimulatedKafka kafka, int leader, int next)
+    {
+        kafka.Kill(leader);
+        await kafka.StartNodeAsync(next);
+        await UntilAsync(kafka, partition => partition.LeaderId == next);
+    }
+
+    private static async Task UntilAsync(SimulatedKafka kafka, Func<PartitionMetadata, bool> condition)
+    {
+        while (!condition((await kafka.Client.Admin.Topics.DescribeAsync([Topic]))[0].Partitions[0]))
+            await kafka.AdvanceAsync(TimeSpan.FromSeconds(2));
     }
 
     private static async Task WriteAsync(SimulatedKafka kafka, int count)

@@ -27,6 +27,9 @@ public sealed record ShareState
     /// </summary>
     public bool IsOfFirstEpoch { get; init; }
 
+    /// <summary>Gets where <see cref="LeaderEpoch"/> begins; null for epoch 0, and if its leader has not told.</summary>
+    public EpochOrigin? Origin { get; init; }
+
     /// <summary>Gets the offset below which nothing is delivered any more; <see cref="NotBegun"/> if the group has not begun.</summary>
     public long StartOffset { get; init; }
 
@@ -49,7 +52,7 @@ public sealed record ShareState
     internal int Updates { get; init; }
 
     /// <summary>Returns the tagged fields that a record or a summary of the state has; null if it needs none.</summary>
-    public List<UnknownTag>? OwnFields() => IsOfFirstEpoch ? [OwnTags.ShareState.IsOfFirstEpoch.With([])] : null;
+    public List<UnknownTag>? OwnFields() => IsOfFirstEpoch ? [OwnTags.ShareState.IsOfFirstEpoch.With([])] : Origin?.ToFields();
 
     internal static ShareState From(ShareSnapshotValue value, long offset) =>
         new()
@@ -58,6 +61,7 @@ public sealed record ShareState
             StateEpoch = value.StateEpoch,
             LeaderEpoch = value.LeaderEpoch,
             IsOfFirstEpoch = OwnTags.ShareState.IsOfFirstEpoch.In(value.UnknownTags) is not null,
+            Origin = EpochOrigin.In(value.UnknownTags),
             StartOffset = value.StartOffset,
             CompleteCount = value.DeliveryCompleteCount,
             Batches = [.. value.StateBatches.Select(Read)],
@@ -73,6 +77,7 @@ public sealed record ShareState
         {
             LeaderEpoch = update.LeaderEpoch == -1 ? LeaderEpoch : update.LeaderEpoch,
             IsOfFirstEpoch = OwnTags.ShareState.IsOfFirstEpoch.In(update.UnknownTags) is not null,
+            Origin = EpochOrigin.In(update.UnknownTags),
             StartOffset = start,
             CompleteCount = update.DeliveryCompleteCount,
             Batches = DeliveryBatch.Combine(Batches, update.StateBatches.Select(Read), start),

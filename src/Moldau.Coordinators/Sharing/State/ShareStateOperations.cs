@@ -74,8 +74,9 @@ internal sealed class ShareStateOperations(ShareStateConfig config, ShareStateTa
     private ShareStateAnswer Read(ReadShareState request)
     {
         ShareState state = Find(request.Key)!;
-        if (state.LeaderEpoch != request.LeaderEpoch)
-            Add(request.Key, state with { LeaderEpoch = request.LeaderEpoch, IsOfFirstEpoch = false }, []);
+        // The first origin of an epoch stays: its leader forgets it when retention removes the records.
+        if (state.LeaderEpoch != request.LeaderEpoch || (state.Origin is null && request.Origin is not null))
+            Add(request.Key, state with { LeaderEpoch = request.LeaderEpoch, IsOfFirstEpoch = false, Origin = request.Origin }, []);
         return new ShareStateAnswer(ErrorCode.None, state);
     }
 

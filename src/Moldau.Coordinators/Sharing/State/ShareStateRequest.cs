@@ -16,7 +16,8 @@ public sealed record InitializeShareState(SharePartitionKey Key, int StateEpoch,
 /// <summary>Reads the state for a leader, and fences earlier ones.</summary>
 /// <param name="Key">The share partition.</param>
 /// <param name="LeaderEpoch">The epoch of the leader.</param>
-public sealed record ReadShareState(SharePartitionKey Key, int LeaderEpoch) : ShareStateRequest(Key);
+/// <param name="Origin">Where that epoch begins; null if the sender does not know.</param>
+public sealed record ReadShareState(SharePartitionKey Key, int LeaderEpoch, EpochOrigin? Origin = null) : ShareStateRequest(Key);
 
 /// <summary>Adds to the state.</summary>
 /// <param name="Key">The share partition.</param>

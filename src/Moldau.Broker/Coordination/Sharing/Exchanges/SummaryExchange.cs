@@ -65,6 +65,7 @@ internal sealed class SummaryExchange()
             StateEpoch = partition.StateEpoch,
             LeaderEpoch = partition.LeaderEpoch,
             IsOfFirstEpoch = OwnTags.ShareState.IsOfFirstEpoch.In(partition.UnknownTags) is not null,
+            Origin = EpochOrigin.In(partition.UnknownTags),
             StartOffset = partition.StartOffset,
             CompleteCount = partition.DeliveryCompleteCount,
         };
