@@ -14,7 +14,8 @@ namespace Moldau.Declarative.Kinds;
 /// </summary>
 internal sealed class ConfigKind : ResourceKind
 {
-    private const string Noun = "config";
+    private const string Noun = "config",
+        DeadLetterKey = "errors.deadletterqueue.group.enable";
 
     // The controller sets it for eligible leader replicas (KIP-966), and refuses to remove it.
     private const string PermanentKey = "min.insync.replicas";
@@ -133,15 +134,15 @@ internal sealed class ConfigKind : ResourceKind
 
         if (changes.Count == 0)
             return;
-        Task RunAsync(bool validateOnly) =>
-            planner.Admin.Configs.AlterAsync(
+        Task<string?> RunAsync(bool validateOnly) =>
+            planner.Admin.Configs.AlterWithWarningAsync(
                 family.ResourceOf(name),
                 changes.ConvertAll(static each => each.Request),
                 validateOnly,
                 planner.Cancellation
             );
         ChangeAction action = settings.Settings.Count == 0 ? ChangeAction.Delete : ChangeAction.Update;
-        planner.Check(() => RunAsync(validateOnly: true), settings.Explain);
+        planner.Check(CheckAsync, settings.Explain);
         var change = new ResourceChange(action, Noun, family.TitleOf(name))
         {
             Id = id,
@@ -154,7 +155,20 @@ internal sealed class ConfigKind : ResourceKind
                 Phase = risks.Count > 0 ? PlanPhase.Defaults : PlanPhase.Resources,
             }
         );
+
+        async Task CheckAsync()
+        {
+            if (await RunAsync(validateOnly: true) is { } warning && !IsResolved(warning, planner))
+                planner.Target.Warn($"{settings.Place}: {warning}");
+        }
     }
+
+    // The broker judges the dead letter topic as it is now, and the same plan may create or enable it.
+    private static bool IsResolved(string warning, Planner planner) =>
+        planner.Changes.Any(change =>
+            warning.Contains($": {change.Kind} {change.Name} does not ", StringComparison.Ordinal)
+            && change.Fields.Any(static each => each is (DeadLetterKey, _, "true"))
+        );
 
     // A default deletes the records of all topics, so consent to it must not cover later ones. Returns null if some may be hidden.
     private static async Task<string?> IdOfTopicsAsync(Planner planner)

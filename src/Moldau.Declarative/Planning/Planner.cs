@@ -23,6 +23,9 @@ internal sealed class Planner(ResourceTarget target, ResourceFiles files)
 
     public ProblemList Problems { get; } = new();
 
+    /// <summary>Gets the changes that are planned so far: all of them, once the checks run.</summary>
+    public IEnumerable<ResourceChange> Changes => steps.SelectMany(static step => step.Changes);
+
     /// <inheritdoc cref="ResourcePlan.Drift"/>
     public List<string> Drift { get; } = [];
 
@@ -77,9 +80,7 @@ internal sealed class Planner(ResourceTarget target, ResourceFiles files)
 
     /// <summary>Returns whether the plan creates a resource.</summary>
     public bool Creates(string kind, string name) =>
-        steps
-            .SelectMany(static step => step.Changes)
-            .Any(change => (change.Action, change.Kind, change.Name) == (ChangeAction.Create, kind, name));
+        Changes.Any(change => (change.Action, change.Kind, change.Name) == (ChangeAction.Create, kind, name));
 
     /// <summary>Adds a request that only validates. Its refusal is a problem at a place.</summary>
     public void Check(Place place, Func<Task> validate) => Check(validate, refusal => place.Error(refusal.Message));

@@ -44,6 +44,19 @@ public sealed class ApplyTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task A_dead_letter_topic_gets_a_warning_unless_the_plan_makes_it_work()
+    {
+        const string Group = "configs: {groups: {billing: {errors.deadletterqueue.topic.name: dlq.billing}}}\n";
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        Finished disabled = await node.ApplyAsync(Group + "topics: {dlq.billing: {partitions: 1}}", "--dry-run");
+        Assert.Contains("the dead letter topic does not work yet", disabled.Succeeded().Errors, StringComparison.Ordinal);
+        Finished enabled = await node.ApplyAsync(
+            Group + "topics: {dlq.billing: {partitions: 1, configs: {errors.deadletterqueue.group.enable: true}}}"
+        );
+        Assert.DoesNotContain("dead letter", enabled.Succeeded().Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Nothing_changes_if_the_cluster_would_refuse_one_change()
     {
         await using ManagedNode node = await ManagedNode.StartAsync();
