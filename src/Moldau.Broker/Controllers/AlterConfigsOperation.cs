@@ -55,7 +55,7 @@ internal static class AlterConfigsOperation
             if (!errors[i].IsFailure)
                 errors[i] = ConfigAccess.Check(access, api, asked[i].Resource);
             if (!errors[i].IsFailure)
-                errors[i] = ConfigAccess.CheckDeadLetterTopic(access, asked[i], image);
+                errors[i] = ConfigAccess.CheckDeadLetters(access, asked[i], image, replacesAll: api == ApiKey.AlterConfigs);
         }
 
         int[] valid = [.. Enumerable.Range(0, asked.Length).Where(i => !errors[i].IsFailure)];

@@ -27,16 +27,26 @@ internal static class ConfigAccess
     }
 
     /// <summary>
-    /// Returns the reason why a caller may not give a group its dead letter topic, or no error. Brokers write to that topic and create it
-    /// for the caller, who must be allowed to do both. A value that the group has already is not checked again.
+    /// Returns the reason why a caller may not change the dead letters of a group, or no error. Brokers write to their topic and create it
+    /// for the caller, who must be allowed to do both, and to read the group if its records are copied. What stays is not checked again.
     /// </summary>
-    public static ApiError CheckDeadLetterTopic(Access access, ResourceChanges asked, MetadataImage image)
+    public static ApiError CheckDeadLetters(Access access, ResourceChanges asked, MetadataImage image, bool replacesAll)
     {
-        ConfigKey key = GroupConfigKeys.ErrorsDeadletterqueueTopicName;
+        ConfigKey key = GroupConfigKeys.ErrorsDeadletterqueueTopicName,
+            copy = GroupConfigKeys.ErrorsDeadletterqueueCopyRecordEnable;
+        string Current(ConfigKey of) => of.Normalize(image.Configs.Of(asked.Resource).GetValueOrDefault(of.Name, ""));
+        string? topic = ValueIn(asked, key) is var named && named != Current(key) ? named : null;
+        bool isNamed = replacesAll || asked.Changes.Any(change => change.Name == copy.Name);
         if (
-            DeadLetterTopicIn(asked) is not { } topic
-            || topic == key.Normalize(image.Configs.Of(asked.Resource).GetValueOrDefault(key.Name, ""))
+            (isNamed ? ValueIn(asked, copy) : Current(copy)) == "true"
+            && (topic is not null || Current(copy) != "true")
+            && access.Check(ApiKey.ShareFetch, ResourceType.Group, asked.Resource.Name) is not ErrorCode.None and var error
         )
+            return new ApiError(
+                error,
+                $"{copy.Name}=true is refused. {AccessErrors.MessageOf(error, ApiKey.ShareFetch, asked.Resource.Name)}"
+            );
+        if (topic is null)
             return ApiError.None;
         ApiKey[] needed = image.Topics.Find(topic) is null ? [ApiKey.Produce, ApiKey.CreateTopics] : [ApiKey.Produce];
         foreach (ApiKey api in needed)
@@ -49,14 +59,13 @@ internal static class ConfigAccess
     }
 
     /// <summary>Returns the dead letter topic that a change gives a group; null if it sets none.</summary>
-    public static string? DeadLetterTopicIn(ResourceChanges asked)
-    {
-        ConfigKey key = GroupConfigKeys.ErrorsDeadletterqueueTopicName;
-        return asked.Resource.Type == ConfigResourceType.Group
+    public static string? DeadLetterTopicIn(ResourceChanges asked) => ValueIn(asked, GroupConfigKeys.ErrorsDeadletterqueueTopicName);
+
+    private static string? ValueIn(ResourceChanges asked, ConfigKey key) =>
+        asked.Resource.Type == ConfigResourceType.Group
             ? asked
                 .Changes.Where(change => change.Name == key.Name && change.Operation != ConfigOperation.Delete)
                 .Select(change => key.Normalize(change.Value ?? ""))
-                .FirstOrDefault(static topic => topic.Length > 0)
+                .FirstOrDefault(static value => value.Length > 0)
             : null;
-    }
 }

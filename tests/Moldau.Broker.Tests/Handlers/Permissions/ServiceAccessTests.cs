@@ -10,7 +10,8 @@ namespace Moldau.Broker.Tests.Handlers.Permissions;
 /// <summary>Tests that a service does nothing for a user that a request of that user could not.</summary>
 public sealed class ServiceAccessTests
 {
-    private const string Key = "errors.deadletterqueue.topic.name";
+    private const string Key = "errors.deadletterqueue.topic.name",
+        CopyKey = "errors.deadletterqueue.copy.record.enable";
     private const sbyte GroupResource = 32;
 
     private static readonly (ResourceType, string, AclOperation) Configures = (ResourceType.Group, "g", AclOperation.AlterConfigs),
@@ -55,6 +56,28 @@ public sealed class ServiceAccessTests
             Assert.Equal(ErrorCode.TopicAuthorizationFailed, (await SetAsync(node.Client, "dlq.t", replacesAll)).Error);
         });
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void Beginning_or_redirecting_the_copies_of_records_needs_Read_on_the_group(bool replacesAll) =>
+        GuardedNode.Run(async node =>
+        {
+            (ResourceType, string, AclOperation) ownsTopic = (ResourceType.Topic, "dlq.t", AclOperation.All),
+                ownsOther = (ResourceType.Topic, "dlq.u", AclOperation.All);
+            await node.PermitAsync(Configures, ownsTopic, ownsOther);
+            Assert.Equal(ErrorCode.None, (await SetAsync(node.Client, "dlq.t", replacesAll, "false")).Error);
+            (ErrorCode error, string? message) = await SetAsync(node.Client, "dlq.t", replacesAll, " TRUE");
+            Assert.Equal(ErrorCode.GroupAuthorizationFailed, error);
+            Assert.Contains("Read on group g", message, StringComparison.Ordinal);
+
+            await node.PermitAsync(Configures, ownsTopic, (ResourceType.Group, "g", AclOperation.Read));
+            Assert.Equal(ErrorCode.None, (await SetAsync(node.Client, "dlq.t", replacesAll, "true")).Error);
+
+            await node.PermitAsync(Configures, ownsTopic, ownsOther);
+            Assert.Equal(ErrorCode.None, (await SetAsync(node.Client, "dlq.t", replacesAll, "true")).Error);
+            Assert.Equal(error, (await SetAsync(node.Client, "dlq.u", replacesAll, "true")).Error);
+            // AlterConfigs ends the copies by leaving out their key.
+            Assert.Equal(replacesAll ? ErrorCode.None : error, (await SetAsync(node.Client, "dlq.u", replacesAll)).Error);
+        });
+
     [Fact]
     public void The_authorizer_answers_for_another_user_as_for_its_requests() =>
         GuardedNode.Run(
@@ -83,18 +106,27 @@ public sealed class ServiceAccessTests
             ("moldau.audit.topic", "audit")
         );
 
-    private static async Task<(ErrorCode Error, string? Message)> SetAsync(RawClient client, string topic, bool replacesAll)
+    private static async Task<(ErrorCode Error, string? Message)> SetAsync(
+        RawClient client,
+        string topic,
+        bool replacesAll,
+        string? copies = null
+    )
     {
         if (replacesAll)
         {
             var replace = new AlterConfigsRequest { Resources = [new() { ResourceType = GroupResource, ResourceName = "g" }] };
             replace.Resources[0].Configs.Add(new() { Name = Key, Value = topic });
+            if (copies is not null)
+                replace.Resources[0].Configs.Add(new() { Name = CopyKey, Value = copies });
             AlterConfigsResponse.AlterConfigsResourceResponse replaced = (await client.AskAsync(replace, 2)).Responses[0];
             return ((ErrorCode)replaced.ErrorCode, replaced.ErrorMessage);
         }
 
         var alter = new IncrementalAlterConfigsRequest { Resources = [new() { ResourceType = GroupResource, ResourceName = "g" }] };
         alter.Resources[0].Configs.Add(new() { Name = Key, Value = topic });
+        if (copies is not null)
+            alter.Resources[0].Configs.Add(new() { Name = CopyKey, Value = copies });
         IncrementalAlterConfigsResponse.AlterConfigsResourceResponse altered = (await client.AskAsync(alter, 1)).Responses[0];
         return ((ErrorCode)altered.ErrorCode, altered.ErrorMessage);
     }
