@@ -158,6 +158,26 @@ public sealed class ChangeEventTests
         });
 
     [Theory]
+    [InlineData("records-discarded", EventField.Setting, "share.delivery.count.limit", ResourceType.Group)]
+    [InlineData("member-removed", EventField.Setting, "group.consumer.session.timeout.ms", ResourceType.Group)]
+    [InlineData("offsets-expired", EventField.Setting, "offsets.retention.minutes", ResourceType.Cluster)]
+    [InlineData("member-refused", EventField.Error, "GROUP_MAX_SIZE_REACHED", ResourceType.Cluster)]
+    public void A_config_in_the_event_of_a_group_needs_DescribeConfigs(string name, string field, string cause, ResourceType owner) =>
+        GuardedNode.Run(async node =>
+        {
+            EventKind kind = EventCatalog.All.Single(each => each.Name == name);
+            string quoting = field == EventField.Error ? EventField.Reason : EventField.Limit;
+            node.World.Node.Context.Events.Add(kind.Of("g").With(field, cause).With(quoting, 54321));
+
+            await node.PermitAsync(Describe);
+            ClusterEvent hidden = Assert.Single(await node.World.EventsAsync(kind));
+            Assert.DoesNotContain("54321", hidden.Message + hidden.Text(quoting), StringComparison.Ordinal);
+
+            await node.PermitAsync(Describe, (owner, owner == ResourceType.Group ? "g" : Access.ClusterName, AclOperation.DescribeConfigs));
+            Assert.Equal("54321", Assert.Single(await node.World.EventsAsync(kind)).Text(quoting));
+        });
+
+    [Theory]
     [InlineData("max.message.bytes", 60_000, 0)]
     [InlineData("message.timestamp.after.max.ms", 1, 60_000)]
     public void The_limit_that_has_refused_a_batch_needs_DescribeConfigs_on_the_topic(string setting, int bytes, int aheadMs) =>

@@ -52,19 +52,23 @@ internal sealed class ReportAccess(Access reader)
 
     private ClusterEvent Filter(ClusterEvent each)
     {
-        if (Array.Find([EventCatalog.BrokerChanged, EventCatalog.QuotaChanged], each.Is) is { } kind && !SeesCluster)
-            return Hide(each, kind, HiddenOfCluster, EventField.Change);
-        if (Array.Find([EventCatalog.ClientThrottled, EventCatalog.BalanceStarted], each.Is) is { } limited && !SeesCluster)
-            return Hide(each, limited, HiddenOfCluster, EventField.Limit);
-        if (each.Is(EventCatalog.GroupChanged) && !SeesGroup(each.Subject))
-            return Hide(each, EventCatalog.GroupChanged, HiddenOfGroup, EventField.Change);
+        if ((each.Is(EventCatalog.BrokerChanged) || each.Is(EventCatalog.QuotaChanged)) && !SeesCluster)
+            return Hide(each, HiddenOfCluster, EventField.Change);
+        if (Array.Exists([EventCatalog.ClientThrottled, EventCatalog.BalanceStarted, EventCatalog.OffsetsExpired], each.Is) && !SeesCluster)
+            return Hide(each, HiddenOfCluster, EventField.Limit);
+        if (each.Text(EventField.Error) == ErrorCode.GroupMaxSizeReached.KafkaName() && !SeesCluster)
+            return Hide(each, HiddenOfCluster, EventField.Reason);
+        // The other settings in the events of a group are those of its clients.
+        bool hasGroupLimit = each.Text(EventField.Setting)?.Split('.') is ["group" or "share", ..];
+        if ((hasGroupLimit || each.Is(EventCatalog.GroupChanged)) && !SeesGroup(each.Subject))
+            return Hide(each, HiddenOfGroup, EventField.Change, EventField.Limit);
         if (each.Is(EventCatalog.TopicChanged) && !ChangeEvents.IsOfPartitions(each) && !SeesTopic(each.Subject))
-            return Hide(each, EventCatalog.TopicChanged, HiddenOfTopic, EventField.Change);
+            return Hide(each, HiddenOfTopic, EventField.Change);
         if (!each.Is(EventCatalog.RecordsRefused) || SeesTopic(each.Subject))
             return each;
         return QuotingErrors.Contains(each.Text(EventField.Error))
-            ? Hide(each, EventCatalog.RecordsRefused, HiddenOfTopic, EventField.Limit, EventField.Reason)
-            : Hide(each, EventCatalog.RecordsRefused, HiddenOfTopic, EventField.Limit);
+            ? Hide(each, HiddenOfTopic, EventField.Limit, EventField.Reason)
+            : Hide(each, HiddenOfTopic, EventField.Limit);
     }
 
     private ClientActivity Filter(ClientActivity client) =>
@@ -108,9 +112,9 @@ internal sealed class ReportAccess(Access reader)
         obstacle.Cause is ObstacleCauses.FutureTimestamp or ObstacleCauses.OpenTransaction
         || (ObstacleCauses.IsOfBroker(obstacle.Cause) ? SeesCluster : SeesTopic(obstacle.Topic));
 
-    private static ClusterEvent Hide(ClusterEvent each, EventKind kind, string replacement, params string[] fields)
+    private static ClusterEvent Hide(ClusterEvent each, string replacement, params string[] fields)
     {
-        Occurrence told = kind.Of(each.Subject);
+        Occurrence told = EventCatalog.All.First(each.Is).Of(each.Subject);
         foreach ((string name, string value) in each.Fields)
             told.With(name, fields.Contains(name) ? replacement : value);
         return each with { Message = told.ToString(), Fields = told.Fields };
