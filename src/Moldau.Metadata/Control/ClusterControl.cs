@@ -161,11 +161,15 @@ internal sealed class ClusterControl(
     }
 
     /// <summary>Handles UnregisterController (key 94), which removes a controller permanently.</summary>
-    /// <remarks>Errors: UNSUPPORTED_VERSION below metadata.version 4.4-IV2, CONTROLLER_ID_NOT_REGISTERED.</remarks>
+    /// <remarks>
+    /// Errors: INVALID_REQUEST for the active controller, UNSUPPORTED_VERSION below metadata.version 4.4-IV2, CONTROLLER_ID_NOT_REGISTERED.
+    /// </remarks>
     internal ControllerResult<UnregisterControllerResponse> UnregisterController(UnregisterControllerRequest request)
     {
         ApiError error =
-            !state.MetadataVersion.SupportsControllerUnregistration
+            request.ControllerId == options.NodeId
+                ? new ApiError(ErrorCode.InvalidRequest, "Controller cannot unregister itself while it is active.")
+            : !state.MetadataVersion.SupportsControllerUnregistration
                 ? new ApiError(ErrorCode.UnsupportedVersion, "The current MetadataVersion is too old to support controller unregistration.")
             : !state.Cluster.Controllers.ContainsKey(request.ControllerId)
                 ? new ApiError(ErrorCode.ControllerIdNotRegistered, $"Controller ID {request.ControllerId} is not currently registered.")

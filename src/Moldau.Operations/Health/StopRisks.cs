@@ -26,6 +26,18 @@ internal static class StopRisks
         return risks;
     }
 
+    /// <summary>As <see cref="Of"/>, but counts only the voters that go on fetching. Whatever approves a stop asks this.</summary>
+    /// <exception cref="Client.KafkaException">As for <see cref="Of"/>, or the quorum does not answer.</exception>
+    public static async Task<List<string>> ConfirmAsync(IClusterAccess cluster, ClusterStatus status, int node)
+    {
+        if (status.QuorumFailure is { } failure)
+            throw failure;
+        List<string> risks = Of(status, node);
+        return risks.Count == 0 && status.Quorum is { } quorum && quorum.Voters.Any(voter => voter.Id == node)
+            ? Of(status with { Quorum = await VoterWatch.ConfirmAsync(cluster, quorum, node) }, node)
+            : risks;
+    }
+
     private static IEnumerable<string> Reported(IEnumerable<SurveyReport> reports, int node) =>
         from need in reports.SelectMany(static report => report.Needed)
         where need.Broker == node

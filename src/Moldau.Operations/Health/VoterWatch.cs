@@ -10,6 +10,26 @@ internal static class VoterWatch
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100),
         Patience = TimeSpan.FromSeconds(2);
 
+    /// <summary>Returns whether a voter or an observer leads the quorum, or fetches again.</summary>
+    /// <exception cref="KafkaException">The quorum does not answer.</exception>
+    public static async Task<bool> IsRunningAsync(IClusterAccess cluster, QuorumDescription first, int node)
+    {
+        long begun = cluster.Time.GetTimestamp();
+        for (QuorumDescription now = first; now.LeaderId != node && LastFetchMs(now) <= LastFetchMs(first); )
+        {
+            if (LastFetchMs(first) < 0 || cluster.Time.GetElapsedTime(begun) >= Patience)
+                return false;
+            await Task.Delay(Pause, cluster.Time, cluster.Cancellation);
+            now = await cluster.Admin.Quorum.DescribeAsync(cluster.Cancellation);
+        }
+
+        return true;
+
+        long LastFetchMs(QuorumDescription quorum) =>
+            quorum.Voters.Concat(quorum.Observers).Where(each => each.Id == node).Max(static each => (long?)each.LastFetchTimestampMs)
+            ?? -1;
+    }
+
     /// <summary>Returns the quorum without the last fetches of the voters that do not fetch again, so that they count as silent.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="first">The quorum as it was just described.</param>

@@ -34,7 +34,11 @@ public sealed class MoveTests(MoldauCli cli)
 
             await cluster.RunAsync("topic", "create", "pair", "--partitions", "4", "--replication-factor", "2");
             await cluster.CatchUpAsync();
-            await cluster.RunAsync("cluster", "drain", "2", "--leaders-only", "--yes");
+            Assert.Contains(
+                "Broker 2 can be stopped",
+                (await cluster.RunAsync("cluster", "drain", "2", "--leaders-only", "--yes")).Output,
+                StringComparison.Ordinal
+            );
             await cluster.RunAsync("cluster", "rebalance", "--yes");
             Assert.Equal([5, 5], await ReplicasAsync(cluster));
             Assert.Equal(3, (await cluster.RunAsync("consume", "single", "--from", "beginning", "--exit-at-end")).Lines.Length);

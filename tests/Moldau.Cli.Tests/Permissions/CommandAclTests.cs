@@ -87,6 +87,13 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
         Assert.Equal((1, true), (unregistered.ExitCode, unregistered.Errors.Contains("it is running", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public async Task A_running_voter_is_not_unregistered()
+    {
+        Finished run = await ward.RunAsync(GuardedWard.Administrator, "cluster unregister 1 --controller");
+        Assert.Equal((1, true), (run.ExitCode, run.Errors.Contains("it is a running voter", StringComparison.Ordinal)));
+    }
+
     [Theory]
     [InlineData("delete", true)]
     [InlineData("write", false)]

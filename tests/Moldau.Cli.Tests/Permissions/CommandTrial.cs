@@ -120,6 +120,19 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
                     (await ward.RunAsync(GuardedWard.Administrator, $"topic restore {Topic} --dry-run")).ExitCode == 0
                 );
                 return new(Resolve(command), _ => OffsetAsync(command.Contains("--as") ? Other : Topic, OffsetSpec.Latest), "offset 2");
+            case "topic elect --unclean":
+                // A replica that is added to a partition without a leader is not in sync.
+                await ward.StartSpareAsync();
+                await ward.Ward.CreateAsync(
+                    Other,
+                    [
+                        [4],
+                    ]
+                );
+                await ward.StopSpareAsync();
+                var targets = new Dictionary<TopicPartition, IReadOnlyList<int>?> { [new(Other, 0)] = [4, 3] };
+                await ward.Admin.Replicas.ReassignAsync(targets, cancellation: Cancellation);
+                return Printed(command, $"elected {Other}-0");
             case "topic elect --unclean --dry-run":
                 return Printed(command, $"would elect {await HoldAsync([4])}-0");
             default:
@@ -290,6 +303,15 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
                 await ward.StopSpareAsync();
                 await ward.DoAsync("acl add CN=node4 describe cluster");
                 return Gone($"{command} 4", "cluster status", "broker 4 is down");
+            case "cluster unregister --controller":
+                if ((await ReadAsync(Voters)).Contains(ward.SecondController))
+                    await ward.DoAsync("cluster voters remove 2");
+                await Visit.UntilAsync(() =>
+                    Task.FromResult(
+                        ward.Ward.Nodes.Running.All(static node => node.Context.Metadata.Image.Cluster.Controllers.ContainsKey(2))
+                    )
+                );
+                return Printed($"{command} 2", "node 2 is running");
             case "cluster drain" or "cluster drain --throttle" or "cluster drain --above":
                 await ward.StartSpareAsync();
                 await CreateAsync([
@@ -313,6 +335,20 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
                     async _ => $"{(await PartitionsAsync()).Any(static each => each.Replicas[0] != 1)}",
                     "True"
                 );
+            case "cluster drain --leaders-only":
+                string held = await HoldAsync([2, 3, 4]);
+                await CreateAsync([
+                    [3, 1],
+                ]);
+                return new(
+                    $"{command} 3 --yes",
+                    async run =>
+                        $"{await PlacementAsync()}: {run.Output.Contains("can be stopped")} {run.Errors.Contains($"such as {held}-0")}",
+                    "leader 1, replicas 1,3: False True"
+                );
+            case "cluster rebalance --leaders-only":
+                await CreateAsync([.. Enumerable.Repeat<int[]>([1, 2, 3], 12)]);
+                return new($"{command} --yes", async _ => $"{(await PartitionsAsync()).Any(static each => each.LeaderId != 1)}", "True");
             case "cluster rebalance --cancel":
                 await CreateAsync(
                     [

@@ -291,7 +291,7 @@ public sealed class RegistrationTests
     [Fact]
     public void Controllers_register_and_unregister()
     {
-        var request = new ControllerRegistrationRequest { ControllerId = 100, IncarnationId = new Uuid(3, 3) };
+        var request = new ControllerRegistrationRequest { ControllerId = 101, IncarnationId = new Uuid(3, 3) };
         request.Listeners.Add(
             new ControllerRegistrationRequest.Listener
             {
@@ -301,7 +301,7 @@ public sealed class RegistrationTests
             }
         );
         Assert.Equal(0, cluster.Run(cluster.Controller.RegisterController(request)).ErrorCode);
-        Assert.Equal("CONTROLLER", Assert.Single(cluster.Published.Cluster.Controllers[100].Listeners).Name);
+        Assert.Equal("CONTROLLER", Assert.Single(cluster.Published.Cluster.Controllers[101].Listeners).Name);
 
         UnregisterControllerResponse refused = cluster.Run(
             cluster.Controller.UnregisterController(new UnregisterControllerRequest { ControllerId = 5 })
@@ -311,8 +311,12 @@ public sealed class RegistrationTests
             ((ErrorCode)refused.ErrorCode, refused.ErrorMessage)
         );
         Assert.Equal(
-            0,
+            (short)ErrorCode.InvalidRequest,
             cluster.Run(cluster.Controller.UnregisterController(new UnregisterControllerRequest { ControllerId = 100 })).ErrorCode
+        );
+        Assert.Equal(
+            0,
+            cluster.Run(cluster.Controller.UnregisterController(new UnregisterControllerRequest { ControllerId = 101 })).ErrorCode
         );
         Assert.Empty(cluster.Published.Cluster.Controllers);
     }

@@ -118,18 +118,18 @@ internal static class ClusterDrainCommand
             return "";
         }
 
-        if (voters.Any(voter => voter.Id == node))
-        {
-            // Only voters that can be changed have the id of their directory in the quorum.
-            string first = voters.All(static voter => voter.DirectoryId == Uuid.Zero)
-                ? "take it out of controller.quorum.voters on all nodes and restart them one by one"
-                : $"run 'moldau cluster voters remove {node}'";
+        if (VoterRemoval(voters, node) is { } first)
             return $"To remove it for good, {first}, stop it, and run 'moldau cluster unregister {node}' and 'moldau cluster unregister {node} --controller'";
-        }
-
         bool isRegistered = view.Cluster.Brokers.Concat(view.Cluster.Fenced).Any(broker => broker.Id == node);
         return isRegistered ? $"To remove it for good, stop it and run: moldau cluster unregister {node}" : "";
     }
+
+    /// <summary>Returns how to take a node out of the quorum; null if it is no voter. Those of a static one have no directory id.</summary>
+    internal static string? VoterRemoval(IReadOnlyList<QuorumReplica> voters, int node) =>
+        voters.All(voter => voter.Id != node) ? null
+        : voters.All(static voter => voter.DirectoryId == Uuid.Zero)
+            ? "take it out of controller.quorum.voters on all nodes and restart them one by one"
+        : $"run 'moldau cluster voters remove {node}'";
 
     /// <summary>Returns why replicas cannot leave the drained broker, and what to do.</summary>
     internal static string Obstacle(IReadOnlyList<BalancedBroker> brokers, IReadOnlyList<BalancedPartition> partitions, BalancePlan plan)
@@ -173,11 +173,11 @@ internal static class ClusterDrainCommand
             ];
             await PlanExecution.ElectAsync(session, led);
             await BrokerAgreement.WaitAsync(session, view.Directories.Keys, led, (_, state) => state.LeaderId != node);
-            return Report(session, node, await LedByAsync(session, node));
+            return await ReportAsync(session, node, await LedByAsync(session, node));
         });
     }
 
-    private static int Report(Session session, int node, List<(TopicPartition Id, PartitionMetadata State)> led)
+    private static async Task<int> ReportAsync(Session session, int node, List<(TopicPartition Id, PartitionMetadata State)> led)
     {
         TopicPartition[] single =
         [
@@ -189,11 +189,29 @@ internal static class ClusterDrainCommand
         string reason = led.TrueForAll(static partition => partition.State.Isr.Count <= 1) ? ", because no other replica is in sync" : "";
         if (behind.Length > 0)
             Terminal.Error($"broker {node} still leads {Names(behind)}{reason}. Run the command again later");
+        else if (await FindStopRisksAsync(session, node) is [_, ..] risks)
+            Terminal.Warning(
+                $"the leaderships are moved, but do not stop broker {node} yet: {string.Join("; ", risks)}. "
+                    + "'moldau cluster wait --can-stop' waits until that is safe"
+            );
         else if (!session.Json)
             Console.Out.WriteLine(
                 $"Broker {node} can be stopped. When it is back, give it leaderships again: moldau cluster rebalance --leaders-only"
             );
         return behind.Length > 0 ? ExitCode.Failure : ExitCode.Success;
+    }
+
+    // The leaderships are moved even if the risks cannot be judged.
+    private static async Task<List<string>> FindStopRisksAsync(Session session, int node)
+    {
+        try
+        {
+            return await StopRisks.ConfirmAsync(session, await ClusterStatus.ReadAsync(session), node);
+        }
+        catch (KafkaException failure)
+        {
+            return [$"the risks are unknown ({FailureText.Of(failure)})"];
+        }
     }
 
     private static async Task<List<(TopicPartition Id, PartitionMetadata State)>> LedByAsync(Session session, int node) =>

@@ -7,6 +7,7 @@ using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Health;
 using Moldau.Operations.Permissions;
 using Moldau.Output;
 using Moldau.Protocol;
@@ -75,26 +76,46 @@ internal static class ClusterUnregisterCommand
     private static async Task UnregisterAsync(Session session, int id, bool isController, ResultReport report)
     {
         UserRemnants? permissions = isController ? null : await FindPermissionsAsync(session, id);
-        bool isRunning = !isController && await IsRunningAsync(session, id);
-        if (isRunning && !DryRun.IsRequested(session))
+        string? obstacle =
+            isController ? await CheckControllerAsync(session, id)
+            : await IsRunningAsync(session, id) ? Running
+            : null;
+        string node = $"{(isController ? "controller" : "broker")} {id}";
+        if (obstacle is not null && !DryRun.IsRequested(session))
         {
-            report.Add($"broker {id}", ErrorCode.InvalidRequest, Running);
+            report.Add(node, ErrorCode.InvalidRequest, obstacle);
             return;
         }
 
-        if (isRunning)
-            Terminal.Warning($"broker {id}: {Running}");
+        if (obstacle is not null)
+            Terminal.Warning($"{node}: {obstacle}");
         else if (!DryRun.IsRequested(session))
             await (
                 isController
                     ? session.Admin.Cluster.UnregisterControllerAsync(id, session.Cancellation)
                     : session.Admin.Cluster.UnregisterBrokerAsync(id, session.Cancellation)
             );
-        report.Add($"{(isController ? "controller" : "broker")} {id}", ErrorCode.None, null);
+        report.Add(node, ErrorCode.None, null);
         if (permissions is not null)
             await permissions.DeleteAsync(session, DryRun.IsRequested(session), entry =>
                 report.AddDone(DryRun.Verb(session, "deleted", "delete"), entry)
             );
+    }
+
+    // Returns why a controller would register again at once. The active controller refuses only itself, as that of Apache Kafka does.
+    private static async Task<string?> CheckControllerAsync(Session session, int id)
+    {
+        QuorumDescription quorum = await session.Admin.Quorum.DescribeAsync(session.Cancellation);
+        bool isRunning = await VoterWatch.IsRunningAsync(session, quorum, id);
+        string? removal = ClusterDrainCommand.VoterRemoval(quorum.Voters, id);
+        if (isRunning && removal is not null)
+            return $"it is a running voter, and would register again: first {removal}, and stop it";
+        if (removal is not null)
+            Terminal.Warning($"node {id} stays a voter, and counts for the majority: {removal}");
+        // An observer may have become a mere broker.
+        else if (isRunning)
+            Terminal.Warning($"node {id} is running. If it still has the role controller, it registers again: stop it first");
+        return null;
     }
 
     // The cluster does not record the user of a node. Only where 'security init' has issued the certificates does its id tell the name.

@@ -116,8 +116,6 @@ internal static class ClusterWaitCommand
     {
         await session.Client.ConnectAsync(session.Cancellation);
         ClusterStatus status = await ClusterStatus.ReadAsync(session);
-        if (status.QuorumFailure is { } failure)
-            throw failure;
         string address = session.Options.BootstrapServers[0];
         BrokerEndpoint[] brokers = [.. status.View.Cluster.Brokers, .. status.View.Cluster.Fenced];
         BrokerEndpoint broker = Array.Find(brokers, each => AddressOf(each).Equals(address, StringComparison.OrdinalIgnoreCase))
@@ -125,10 +123,7 @@ internal static class ClusterWaitCommand
                 ErrorCode.BrokerIdNotRegistered,
                 $"no broker advertises {address}; use one of {string.Join(", ", brokers.Select(AddressOf))}"
             );
-        List<string> risks = StopRisks.Of(status, broker.Id);
-        return risks.Count == 0 && status.Quorum is { } quorum && quorum.Voters.Any(voter => voter.Id == broker.Id)
-            ? StopRisks.Of(status with { Quorum = await VoterWatch.ConfirmAsync(session, quorum, broker.Id) }, broker.Id)
-            : risks;
+        return await StopRisks.ConfirmAsync(session, status, broker.Id);
     }
 
     private static string AddressOf(BrokerEndpoint broker) =>
