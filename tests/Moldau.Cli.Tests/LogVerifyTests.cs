@@ -18,6 +18,33 @@ public sealed class LogVerifyTests(MoldauCli cli)
         Assert.Equal(2, (await cli.RunAsync("log", "verify", cli.PathOf("nowhere"))).ExitCode);
 
     [Fact]
+    public async Task A_metadata_log_that_is_an_older_copy_or_missing_is_damage()
+    {
+        var setup = new NodeSetup(cli.PathOf(MoldauCli.NewName("promised")), FreePorts.NextPair());
+        string folder = Path.Combine(setup.DataFolder, "__cluster_metadata-0"),
+            older = Directory.CreateDirectory(Path.Combine(setup.Folder, "older")).FullName;
+        await RunNodeAsync(setup);
+        Array.ForEach(Directory.GetFiles(folder), file => File.Copy(file, Path.Combine(older, Path.GetFileName(file))));
+        await RunNodeAsync(setup);
+        (await cli.RunAsync("log", "verify", setup.DataFolder)).Succeeded();
+
+        Directory.Delete(folder, recursive: true);
+        Finished missing = await cli.RunAsync("log", "verify", setup.DataFolder, "--json");
+        Directory.Move(older, folder);
+        Finished putBack = await cli.RunAsync("log", "verify", setup.DataFolder, "--json");
+
+        Assert.All([missing, putBack], static run => Assert.Equal(1, run.ExitCode));
+        Assert.All([missing, putBack], static run => Assert.Contains("missing or an older copy", run.Output, StringComparison.Ordinal));
+
+        static async Task RunNodeAsync(NodeSetup setup)
+        {
+            var program = new MoldauProgram(MoldauCli.Executable);
+            await using NodeProcess node = await NodeProcess.StartedAsync(program, setup, TestContext.Current.CancellationToken);
+            Assert.Equal(0, await node.StopAsync());
+        }
+    }
+
+    [Fact]
     public async Task A_torn_log_is_reported_with_its_recovery_and_not_changed()
     {
         string topic = MoldauCli.NewName("verified");

@@ -83,7 +83,8 @@ internal static class LogVerifyCommand
             new VerifyProgressLine(line, total)
         );
         line.End();
-        return report;
+        IEnumerable<Finding?> promised = directories.Select(each => PromisedMetadata.FindLoss(OfflineNode.Files, each, report.Findings));
+        return report with { Findings = [.. promised.OfType<Finding>(), .. report.Findings] };
     }
 
     private static void Write(VerifyReport report)

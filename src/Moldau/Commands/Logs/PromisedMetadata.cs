@@ -1,0 +1,43 @@
+using Moldau.Broker.Quorum.Healing;
+using Moldau.Broker.Quorum.Snapshots;
+using Moldau.Metadata;
+using Moldau.Protocol;
+using Moldau.Raft;
+using Moldau.Storage;
+using Moldau.Storage.Files;
+using Moldau.Storage.Inspection;
+using Moldau.Storage.Verification;
+
+namespace Moldau.Commands.Logs;
+
+/// <summary>Finds a metadata log that is missing or an older copy. Only <c>moldau.promises</c>, beside its folder, shows that.</summary>
+internal static class PromisedMetadata
+{
+    private const string Recovery = "the quorum repairs it; the only voter does not start";
+
+    /// <summary>Returns the loss of a directory; null if it has none, or if the findings have damage in these files. Blocking.</summary>
+    public static Finding? FindLoss(IFileSystem files, string directory, IEnumerable<Finding> findings)
+    {
+        string folder = Path.Join(directory, $"{TopicNames.ClusterMetadata}-0"),
+            properties = Path.Join(directory, MetaProperties.FileName);
+        if (
+            findings.Any(each => each.IsDamage && (each.Damage.Path == properties || Path.GetDirectoryName(each.Damage.Path) == folder))
+            || MetaProperties.Read(files, directory) is not { } node
+        )
+            return null;
+        using var promises = new PromiseFile(files, directory, new ReplicaKey(node.NodeId, node.DirectoryId ?? Uuid.Zero));
+        OffsetAndEpoch acknowledged = promises.Read(out _)?.Acknowledged ?? default,
+            end = files.DirectoryExists(folder) ? EndOf(files, folder, acknowledged) : default;
+        if (acknowledged.Offset == 0 || end.CompareTo(acknowledged) >= 0)
+            return null;
+        string problem = $"the folder is missing or an older copy: it lacks the acknowledged records from offset {end.Offset} on";
+        return new Finding(new FileDamage(folder, null, problem), IsDamage: true, StartOutcome.Kept, Recovery, LengthAfter: null);
+    }
+
+    private static OffsetAndEpoch EndOf(IFileSystem files, string folder, OffsetAndEpoch acknowledged)
+    {
+        OffsetAndEpoch[] snapshots = [.. SnapshotNames.In(files, folder)];
+        LogSurvey log = LogSurvey.OfSegments(files, folder, new EpochWitnesses([], [.. snapshots, acknowledged]));
+        return log.Pieces.Select(static piece => piece.End).Concat(snapshots).Aggregate(default(OffsetAndEpoch), OffsetAndEpoch.Later);
+    }
+}
