@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Moldau.Protocol;
 
 namespace Moldau.Raft;
 
@@ -40,6 +41,11 @@ public sealed record TruncateLog(long EndOffset) : RaftEffect;
 /// <param name="LeaderId">The leader.</param>
 /// <param name="From">The first offset that it lacks.</param>
 public sealed record RefuseLeader(int LeaderId, long From) : RaftEffect;
+
+/// <summary>Stop the node: it has founded a quorum of its own, while another one with its cluster id has its earlier disk as a voter.</summary>
+/// <param name="PeerId">A voter of that quorum.</param>
+/// <param name="DirectoryId">The id of the earlier disk.</param>
+public sealed record RefuseSecondQuorum(int PeerId, Uuid DirectoryId) : RaftEffect;
 
 /// <summary>Create a file for a snapshot that the leader will send. Replaces an existing file with this id.</summary>
 public sealed record BeginSnapshotFetch(OffsetAndEpoch Id) : RaftEffect;

@@ -13,6 +13,18 @@ internal sealed class LeaderDiscovery(Quorum quorum)
         || (key.Id == quorum.Local.Id && (!key.HasDirectory || key.DirectoryId == quorum.Local.DirectoryId));
 
     /// <summary>
+    /// Returns whether a voter is another disk of this node that this replica's quorum has never had. Only an only voter can know that, and
+    /// only until a snapshot replaces the first voter sets.
+    /// </summary>
+    public bool IsOfOtherQuorum(ReplicaKey voter) =>
+        voter.Id == quorum.Local.Id
+        && !IsMeantForLocal(voter)
+        && quorum.Voters is { KRaftVersion: > 0 } voters
+        && voters.Current.IsOnly(quorum.Local)
+        && quorum.Log.LatestSnapshot is null or { Offset: 0 }
+        && !voters.Knows(voter);
+
+    /// <summary>
     /// Adopts a higher epoch, or the leader of the current epoch if it was unknown. Returns false if the message has a different leader for
     /// the current epoch.
     /// </summary>

@@ -13,6 +13,7 @@ namespace Moldau.Raft;
 public sealed class RaftCore
 {
     private readonly Quorum quorum;
+    private readonly LeaderDiscovery discovery;
     private readonly VoteProtocol votes;
     private readonly EpochProtocol epochs;
     private readonly LeaderFetches leaderFetches;
@@ -40,7 +41,7 @@ public sealed class RaftCore
     )
     {
         quorum = new Quorum(options, election, log, voters, random, loss);
-        var discovery = new LeaderDiscovery(quorum);
+        discovery = new LeaderDiscovery(quorum);
         votes = new VoteProtocol(quorum, discovery);
         epochs = new EpochProtocol(quorum, discovery);
         leaderFetches = new LeaderFetches(quorum);
@@ -125,6 +126,13 @@ public sealed class RaftCore
         quorum.NowMs = nowMs;
         switch (request)
         {
+            // Neither is answered: the other quorum would follow a higher epoch of this one.
+            case RaftVoteRequest { Voter: { } voter } vote when discovery.IsOfOtherQuorum(voter):
+                quorum.Effects.Add(new RefuseSecondQuorum(vote.Candidate.Id, voter.DirectoryId));
+                return;
+            case RaftBeginEpochRequest { Voter: { } voter } begin when discovery.IsOfOtherQuorum(voter):
+                quorum.Effects.Add(new RefuseSecondQuorum(begin.LeaderId, voter.DirectoryId));
+                return;
             case RaftVoteRequest vote:
                 Respond(token, votes.Handle(vote));
                 break;

@@ -143,6 +143,14 @@ internal sealed class RaftEffectExecutor(
                         + $"keep the metadata of this node, put a copy of this folder on one voter, and start that one with {MetadataRecovery.PlanSetting}. "
                         + "To give up all data of this node, empty its log directories"
                 );
+            case RefuseSecondQuorum second:
+                throw new MetadataLogCorruptException(
+                    snapshots.Folder,
+                    $"this node was formatted as the only voter of a cluster that exists: node {second.PeerId} has its earlier disk "
+                        + $"{second.DirectoryId} as a voter. --standalone is for the first start of a cluster only. Empty the log directories, "
+                        + "remove the voter with 'moldau cluster voters remove', format with --no-initial-controllers, start the node, and add "
+                        + "it with 'moldau cluster voters add'"
+                );
             case SendRequest sent:
                 messenger.Send(sent);
                 break;

@@ -32,6 +32,9 @@ public sealed class VoterHistory
     /// <summary>Gets the current kraft.version. From 1 on, records in the log change the voters.</summary>
     public short KRaftVersion => levels.Count > 0 ? levels[^1].Level : (short)0;
 
+    /// <summary>Returns whether any known voter set has a replica.</summary>
+    public bool Knows(ReplicaKey replica) => sets.Exists(entry => entry.Voters.Contains(replica));
+
     /// <summary>Returns the voter set and kraft.version before <paramref name="endOffset"/>, for a snapshot that ends there.</summary>
     public (VoterSet? Voters, short KRaftVersion) At(long endOffset)
     {

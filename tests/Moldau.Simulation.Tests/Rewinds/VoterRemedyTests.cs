@@ -37,6 +37,24 @@ public sealed class VoterRemedyTests
             await cluster.ElectAsync();
         });
 
+    /// <summary>Each start raises its epoch, which thus passes that of the quorum.</summary>
+    [Fact]
+    public void A_voter_that_is_formatted_as_standalone_stops_and_returns_as_a_new_disk() =>
+        Play(Three, isDynamic: true, static async (cluster, business) =>
+        {
+            await business.WorkAsync();
+            await cluster.StopAsync(1);
+            cluster.Empty(1);
+            await cluster.FormatAsync(1, InitialQuorum.Standalone);
+            for (int start = 0; start < 6; start++)
+            {
+                cluster.Launch(1);
+                Assert.Contains("--standalone is for the first start", await cluster.EndAsync(1), StringComparison.Ordinal);
+            }
+
+            await cluster.ReplaceAsync(1);
+        });
+
     [Fact]
     public void A_directory_that_another_program_has_used_since_it_was_marked_as_unused_is_not_refused() =>
         Play(Three, isDynamic: true, static async (cluster, _) =>
