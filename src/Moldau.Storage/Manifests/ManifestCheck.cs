@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
@@ -50,7 +51,8 @@ internal static class ManifestCheck
             if (cleanedTo > recorded.CleanedTo)
             {
                 log.CleanedTo = Math.Max(0, log.CleanedTo);
-                recorded = Outdated(log, $"the log was compacted to offset {cleanedTo} since");
+                RecordedSegment[] suspects = [.. Suspects(log, recorded).Where(each => each.BaseOffset < cleanedTo)];
+                recorded = Outdated(log, $"the log was compacted to offset {cleanedTo} since") with { Segments = suspects };
             }
         }
 
@@ -159,6 +161,35 @@ internal static class ManifestCheck
     {
         LogMessages.ManifestOutdated(log.Directory.Logger, log.Partition, evidence);
         return Manifest.None;
+    }
+
+    // A segment that still is what an outdated manifest says may have come back with it, and so may the one that was active then. Nothing
+    // tells it from one that the cleaner has left unchanged. With a size of 0 it counts as damaged, also at the next start.
+    private static IEnumerable<RecordedSegment> Suspects(LogState log, Manifest outdated)
+    {
+        foreach (RecordedSegment segment in outdated.Segments.Where(each => log.Files.FileExists(PathOf(log, each.BaseOffset))))
+        {
+            if (segment.Size > 0 && !IsUnchanged(log, segment))
+                continue;
+            yield return segment with
+            {
+                Size = 0,
+                Checksum = null,
+            };
+            if (segment.NextOffset == outdated.End && log.Files.FileExists(PathOf(log, outdated.End)))
+                yield return new RecordedSegment(outdated.End, outdated.End + 1, 0, null);
+        }
+    }
+
+    private static bool IsUnchanged(LogState log, RecordedSegment segment)
+    {
+        if (!IsAsRecorded(log, segment))
+            return false;
+        using IFile file = log.Files.Open(PathOf(log, segment.BaseOffset), FileOpen.Read);
+        var checksum = new SegmentChecksum(segment.BaseOffset);
+        for (var walk = new BatchWalker(file, 0, segment.Size, stackalloc byte[RecordBatchLayout.HeaderBytes]); walk.MoveNext(); )
+            checksum = checksum.With(walk.Header);
+        return checksum == (segment.Checksum ?? checksum);
     }
 
     // Not by FileHealing, which reads a whole file into memory.

@@ -95,6 +95,26 @@ public sealed class ManifestTests
         Assert.Equal(contents, new CompactedLog(store, store["t", 0]).Contents());
     }
 
+    [Theory]
+    [InlineData(First, 44)]
+    [InlineData(Folder + "/0", 40)]
+    public async Task Yesterdays_segments_are_not_served_together_with_their_manifest(string segments, long damagedTo)
+    {
+        (CompactedLog log, SimulatedDisk yesterday) = await CompactAsync(2);
+        await log.Store.Close();
+        PutBack(yesterday, segments);
+        PutBack(yesterday, TestStore.Manifest);
+
+        Assert.True((await VerifyAsync()).HasDamage);
+        for (int start = 0; start < 2; start++)
+        {
+            await using TestStore store = await TestStore.Open(disk, "/data", CompactedLog.Config);
+            (long From, long To, DamageKind)[] damage = DamageOf(store);
+            Assert.Equal((0, damagedTo), (damage[0].From, damage[^1].To));
+            Assert.Equal(ErrorCode.CorruptMessage, store["t", 0].Read(Offset.Zero, 1000, (Offset)damagedTo, atLeastOneBatch: true).Error);
+        }
+    }
+
     [Fact]
     public async Task Yesterdays_manifest_does_not_delete_a_log_that_has_started_over_below_it()
     {
