@@ -12,19 +12,22 @@ namespace Moldau.Cli.Tests;
 /// <summary>Replaces the released program, built from the history of the repository, node by node while transactions are written.</summary>
 public sealed class RollingUpgradeTests(MoldauCli cli)
 {
-    private const string Release = "7739db3",
-        Topic = "payments";
+    private const string Topic = "payments";
     private const int Partitions = 3;
 
     private readonly List<string> committed = [];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    /// <summary>The first release of each format. The second node is killed instead of stopped.</summary>
+    [Theory]
+    [InlineData("7739db3")]
+    [InlineData("8fcaf312")]
+    [InlineData("61ca94c8")]
     [Trait("category", "long")]
-    public async Task A_cluster_of_the_released_program_is_upgraded_under_load()
+    public async Task A_cluster_of_the_released_program_is_upgraded_under_load(string release)
     {
-        var released = new MoldauProgram(await BuildReleaseAsync());
+        var released = new MoldauProgram(await BuildAsync(release));
         NodeProcess[] nodes =
         [
             .. NodeSetup.OfCluster(cli.PathOf(MoldauCli.NewName("upgrade")), 3).Select(setup => new NodeProcess(released, setup)),
@@ -57,7 +60,10 @@ public sealed class RollingUpgradeTests(MoldauCli cli)
 
     private async Task ReplaceAsync(NodeProcess[] nodes, int index)
     {
-        Assert.Equal(0, await nodes[index].StopAsync());
+        if (index == 1)
+            await nodes[index].KillAsync();
+        else
+            Assert.Equal(0, await nodes[index].StopAsync());
         await nodes[index].DisposeAsync();
         nodes[index] = new NodeProcess(new MoldauProgram(MoldauCli.Executable), nodes[index].Setup);
         nodes[index].Start();
@@ -90,20 +96,20 @@ public sealed class RollingUpgradeTests(MoldauCli cli)
         return values;
     }
 
-    private async Task<string> BuildReleaseAsync()
+    private async Task<string> BuildAsync(string release)
     {
         string root = RepositoryFolder.Root,
-            folder = Directory.CreateDirectory(cli.PathOf(Release)).FullName,
-            program = Path.Combine(root, "artifacts", $"release-{Release}", "moldau"),
+            folder = Directory.CreateDirectory(cli.PathOf(release)).FullName,
+            program = Path.Combine(root, "artifacts", $"release-{release}", "moldau"),
             archive = Path.Combine(folder, "sources.tar");
         if (File.Exists(program))
             return program;
         Finished archived = await ChildProcess.RunAsync(
             "git",
-            ["-C", root, "archive", "-o", archive, Release, "src", ":(glob)*.*"],
+            ["-C", root, "archive", "-o", archive, release, "src", ":(glob)*.*"],
             token: Token
         );
-        Assert.SkipWhen(archived.ExitCode != 0, $"commit {Release} is not on this machine: the clone lacks its history");
+        Assert.SkipWhen(archived.ExitCode != 0, $"commit {release} is not on this machine: the clone lacks its history");
         await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: true, Token);
         string[] build =
         [
