@@ -16,6 +16,7 @@ public sealed class ReplicaOpeningTests
         from backup in Enum.GetValues<BackupCopy>()
         from isGone in Both
         from hasReturned in Both
+        from isEndUnknown in log == LocalLog.Vanished ? Both : [false]
         from leads in Both
         from isUnclean in Both
         from isFirst in Both
@@ -27,6 +28,7 @@ public sealed class ReplicaOpeningTests
             Backup = backup,
             IsDirectoryGone = isGone,
             HasReturned = hasReturned,
+            IsEndUnknown = isEndUnknown,
             Leads = leads,
             IsElectionUnclean = isUnclean,
             IsFirstEpoch = isFirst,
@@ -121,7 +123,8 @@ public sealed class ReplicaOpeningTests
                 when wasServed && (beginsEmpty || (refills && !(facts.Backup >= BackupCopy.Level && isReported))) =>
                 "checkpointed offsets are used again",
             { Log: LocalLog.Vanished } when wasServed && willLead && serves && mayLackSaved => "saved offsets are used again",
-            { Log: LocalLog.PerhapsVanished } when wasServed && willLead && (serves || refills) && !isReported => "a loss is not reported",
+            { Log: LocalLog.PerhapsVanished } or { IsEndUnknown: true } when wasServed && willLead && (serves || refills) && !isReported =>
+                "a loss is not reported",
             { Log: LocalLog.Missing, IsDirectoryGone: true } when wasServed && willLead && !isReported => "a lost disk is not reported",
             { Log: LocalLog.Missing or LocalLog.Blank or LocalLog.OtherTopic, IsFirstEpoch: false }
                 when wasServed && willLead && serves && (mayLackSaved || facts.Backup == BackupCopy.RestorePending) =>

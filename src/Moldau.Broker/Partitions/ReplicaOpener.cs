@@ -153,6 +153,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
             Log = local,
             IsDirectoryGone = IsDirectoryGone(known) && (log is null || !IsSuspended(known, log)),
             HasReturned = hasReturned,
+            IsEndUnknown = local == LocalLog.Vanished && store.Vanished.FollowsCrash(NameOf(change)),
             Candidacy = CandidacyOf(known),
             Leads = known.Leader == nodeId,
             IsElectionUnclean = known.RecoveryState == LeaderRecoveryState.Recovering,

@@ -100,6 +100,9 @@ public readonly record struct ReplicaFacts
     /// <summary>Gets whether a mark on the disk records that the log has returned, and has not been compared yet.</summary>
     public bool HasReturned { get; init; }
 
+    /// <summary>Gets whether the log has vanished after a crash, so that it may have had later records than its checkpoint tells.</summary>
+    public bool IsEndUnknown { get; init; }
+
     /// <summary>Gets how much the cluster depends on the replica.</summary>
     public Candidacy Candidacy { get; init; }
 

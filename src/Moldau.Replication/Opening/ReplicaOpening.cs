@@ -60,6 +60,7 @@ public static class ReplicaOpening
         {
             { Backup: BackupCopy.Unread } => Verdict.BackupUnread,
             { Log: LocalLog.Vanished, Backup: BackupCopy.Ahead } => Verdict.LogBehindBackup,
+            { Log: LocalLog.Vanished, IsEndUnknown: true } => Verdict.FolderVanishedAfterCrash,
             { Log: LocalLog.Vanished } => Verdict.FolderVanished,
             { Backup: BackupCopy.NotKept or BackupCopy.Behind } => Verdict.TopicUnknown,
             _ => Verdict.UnidentifiedButSaved,

@@ -111,6 +111,13 @@ public sealed record Verdict(OpeningAction Action, Notice Notice, string Reason)
     public static Verdict FolderVanished { get; } =
         new(OpeningAction.OpenDamaged, Notice.Information, "has lost its folder. It keeps its offsets, and its records count as damaged");
 
+    public static Verdict FolderVanishedAfterCrash { get; } =
+        new(
+            OpeningAction.OpenDamaged,
+            Notice.Loss,
+            "has lost its folder, and its records count as damaged. The offsets of the last seconds before the crash may be used again"
+        );
+
     public static Verdict OtherTopic { get; } =
         new(OpeningAction.PutAside, Notice.Information, "does not use the log of an earlier topic with its name");
 

@@ -120,7 +120,10 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     private async Task<JournalReplay[]> ReplayJournalsAsync()
     {
         ILookup<TopicPartition, FoundLog> logs = work.Where(static log => !log.IsFuture).ToLookup(static log => log.Partition);
-        JournalReplay[] replays = [.. Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs))];
+        JournalReplay[] replays =
+        [
+            .. Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs, store.Vanished)),
+        ];
         await Task.WhenAll(replays.Select(static replay => replay.RunAsync()));
         foreach (JournalReplay replay in replays)
         {

@@ -36,6 +36,9 @@ public sealed class VanishedLogs
         return (lost.Checkpoints.HighWatermark, isCurrent && !explained.Contains(partition));
     }
 
+    /// <summary>Returns whether the last run has ended without the checkpoint of a clean stop for such a log.</summary>
+    public bool FollowsCrash(TopicPartition partition) => Logs.Find(partition) is { Checkpoints.Clean: false };
+
     /// <summary>Forgets a log. With a remedy, its folder is reported as damage that has been repaired.</summary>
     public void Forget(TopicPartition partition, string? remedy = null)
     {
@@ -55,6 +58,13 @@ public sealed class VanishedLogs
         PartitionLog log = StoreOpening.Open(store, lost with { Checkpoints = checkpoints }, config, lost.Directory.NowMs);
         Forget(partition);
         return log;
+    }
+
+    /// <summary>Raises the end of such a log to that of its last entry in a journal.</summary>
+    internal void Reached(TopicPartition partition, long end)
+    {
+        if (Logs.Find(partition) is { } lost && end > lost.Checkpoints.HighWatermark)
+            Logs.Add(lost with { Checkpoints = lost.Checkpoints with { HighWatermark = end } });
     }
 
     internal void Add(LogDirectory directory, TopicPartition partition, LogCheckpoints checkpoints, bool isExplained)

@@ -65,6 +65,9 @@ internal sealed class JournalContent
             : null;
     }
 
+    /// <summary>Returns the offset after the last entry of a partition.</summary>
+    public long EndOf(TopicPartition partition) => entries[partition][^1].EndOffset();
+
     private void Add(StoredJournalFile file)
     {
         damage.AddRange(file.Damage);

@@ -12,7 +12,8 @@ namespace Moldau.Storage.Journaling;
 /// </summary>
 /// <param name="directory">The directory.</param>
 /// <param name="logs">The logs of all directories: somebody may have moved a folder since the crash.</param>
-internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartition, FoundLog> logs)
+/// <param name="vanished">The logs without a folder, whose ends the journal may know better than the checkpoint.</param>
+internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartition, FoundLog> logs, VanishedLogs vanished)
 {
     private const string Remedy =
         "the intact entries of the journal are replayed. Acknowledged records may be missing, and are copied from other replicas if there are any";
@@ -40,6 +41,8 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
             ResumeInterruptedStart();
             if (JournalContent.Read(directory.Files, directory.Path) is not { } content)
                 return;
+            foreach (TopicPartition partition in vanished.Partitions.Intersect(content.Partitions))
+                vanished.Reached(partition, content.EndOf(partition));
             named = [.. content.Partitions.SelectMany(partition => logs[partition])];
             restores = new LogRestore?[named.Length];
             int workers = Math.Min(Limits.ConcurrentSmallFlushes, named.Length);

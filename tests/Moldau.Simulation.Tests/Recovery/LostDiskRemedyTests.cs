@@ -247,6 +247,22 @@ public sealed class LostDiskRemedyTests
             Assert.False(incident.HasLogged("has gone on without it") || incident.HasLogged("come back with a volume"));
         });
 
+    [Fact]
+    public void A_folder_that_is_deleted_after_a_crash_between_two_checkpoints_is_reported_as_a_loss() =>
+        Play(async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            await incident.Cluster.SavedAsync();
+            await incident.Cluster.PauseAsync(TimeSpan.FromSeconds(6));
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 1);
+            incident.Kill(1);
+            incident.Delete(1, Folder);
+
+            await incident.StartAsync(1);
+
+            await incident.UntilLoggedAsync("before the crash may be used again");
+        });
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -112,6 +112,20 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public async Task The_journal_tells_the_end_of_a_log_whose_folder_is_lost()
+    {
+        PartitionLog log = (await WriteAsync())["a", 0];
+        OffsetCheckpointFile.Write(disk, "/one", OffsetCheckpointFile.HighWatermark, [new(log.Partition, 1)]);
+        CutPower(log);
+        disk.DeleteDirectory("/one/a-0");
+
+        await using TestStore store = await TestStore.Open(disk, "/one");
+
+        Assert.Equal(Records, store.Logs.Vanished.Find(log.Partition, LogConfig.Default, null)?.End);
+        Assert.True(store.Logs.Vanished.FollowsCrash(log.Partition));
+    }
+
+    [Fact]
     public async Task A_log_that_another_program_has_opened_gets_no_replay_and_the_node_admits_a_possible_loss()
     {
         await CrashAsync();
