@@ -1,6 +1,7 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Requests.Connections;
+using Moldau.Broker.Scheduling;
 using Moldau.Broker.Tests.Node;
 using Moldau.Broker.Tests.Partitions;
 using Moldau.Broker.Tests.Requests.Pipeline;
@@ -141,8 +142,13 @@ public sealed class ReplicatedPartitionTests
         led.Control(1, 0, 1, 2);
         led.Partition.MinInSyncReplicas = 2;
         write = ProduceAsync(led);
-        led.Fetch(2, 2);
-        led.Control(1, 0, 1);
+        // The write resumes at the end of the scope. On another thread it could be answered before the ISR has shrunk.
+        using (ActionQueue.Open())
+        {
+            led.Fetch(2, 2);
+            led.Control(1, 0, 1);
+        }
+
         Assert.Equal(ErrorCode.NotEnoughReplicasAfterAppend, (ErrorCode)(await write).Responses[0].PartitionResponses[0].ErrorCode);
     }
 
