@@ -82,7 +82,7 @@ internal static class LagRules
                 .Where(each => each.IsCommitted || !group.Id.StartsWith("console-consumer-", StringComparison.Ordinal))
                 .Where(each => !TierRules.WaitsForStore(evidence, each) && !DamageRules.WaitsForRepair(evidence, each)),
         ];
-        if (stuck.Length > 0 && !ShareRules.WaitsForDeadLetters(evidence, group.Id))
+        if (stuck.Length > 0 && !ShareGroupRules.WaitsForDeadLetters(evidence, group.Id))
             yield return Stuck(group, stuck);
         if (causes.Contains(Cause.Slow))
             yield return Slow(evidence, group, [.. causes[Cause.Slow]], isCycling);

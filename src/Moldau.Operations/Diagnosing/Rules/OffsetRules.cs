@@ -134,7 +134,7 @@ internal static class OffsetRules
             .Select(static effect => $"{effect.Verb} {Numbers.Of(effect.Count!.Value, "record")}")
         where effects.Any() && evidence.SeverityAt(each.LastMs) is not null
         // Of two consumers that commit the same partition, the slower one looks like a tool that moves the group back.
-        where !SharingRules.OverlapsOf(evidence).Any(overlap => overlap.Subject == each.Subject)
+        where !DuplicateConsumerRules.OverlapsOf(evidence).Any(overlap => overlap.Subject == each.Subject)
         select new Finding(
             RuleNames.OffsetsSkipped,
             Severity.Notice,

@@ -21,7 +21,9 @@ internal static class RefusalRules
             orderby refusal.LastMs descending
             select Refused(evidence, client.Identity, refusal, severity.Value),
             .. from each in evidence.RecentEvents.Reverse()
-            where (each.Is(EventCatalog.MemberRefused) && !SharingRules.IsAboutInstance(each)) || each.Is(EventCatalog.TopologyRefused)
+            where
+                (each.Is(EventCatalog.MemberRefused) && !DuplicateConsumerRules.IsAboutInstance(each))
+                || each.Is(EventCatalog.TopologyRefused)
             select OfMember(evidence, each),
             .. evidence
                 .RecentEvents.Reverse()

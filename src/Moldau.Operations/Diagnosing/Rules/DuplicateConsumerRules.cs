@@ -9,7 +9,7 @@ namespace Moldau.Operations.Diagnosing.Rules;
 /// Finds processes that share what each needs for itself: a <c>group.instance.id</c>, or the committed offset of a partition.
 /// </summary>
 /// <remarks>The old and the new process of a deployment do both for a moment. It is a warning only if it repeats or lasts.</remarks>
-internal static class SharingRules
+internal static class DuplicateConsumerRules
 {
     private const string Fenced = "FENCED_INSTANCE_ID",
         Unreleased = "UNRELEASED_INSTANCE_ID";

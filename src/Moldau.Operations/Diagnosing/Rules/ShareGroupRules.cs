@@ -5,7 +5,7 @@ using Moldau.Operations.Formats;
 namespace Moldau.Operations.Diagnosing.Rules;
 
 /// <summary>Finds share groups that have lost records, or whose dead letter topics do not work.</summary>
-internal static class ShareRules
+internal static class ShareGroupRules
 {
     private const string TopicKey = "errors.deadletterqueue.topic.name",
         EnableKey = "errors.deadletterqueue.group.enable";
