@@ -124,18 +124,7 @@ public sealed class AclAdmin
     {
         var request = new DeleteAclsRequest();
         foreach (AclFilter filter in filters)
-            request.Filters.Add(
-                new()
-                {
-                    ResourceTypeFilter = (sbyte)filter.ResourceType,
-                    ResourceNameFilter = filter.ResourceName,
-                    PatternTypeFilter = (sbyte)filter.Pattern,
-                    PrincipalFilter = filter.Principal,
-                    HostFilter = filter.Host,
-                    Operation = (sbyte)filter.Operation,
-                    PermissionType = (sbyte)filter.Permission,
-                }
-            );
+            request.Filters.Add(Fill(new DeleteAclsRequest.DeleteAclsFilter(), filter));
         DeleteAclsResponse response = await requests.AnyAsync(
             "access control entries",
             ApiKey.DeleteAcls,
@@ -205,23 +194,27 @@ public sealed class AclAdmin
         return OperationsIn(response.ClusterAuthorizedOperations);
     }
 
+    private static T Fill<T>(T fields, AclFilter filter)
+        where T : IAclFilterFields
+    {
+        fields.ResourceTypeFilter = (sbyte)filter.ResourceType;
+        fields.ResourceNameFilter = filter.ResourceName;
+        fields.PatternTypeFilter = (sbyte)filter.Pattern;
+        fields.PrincipalFilter = filter.Principal;
+        fields.HostFilter = filter.Host;
+        fields.Operation = (sbyte)filter.Operation;
+        fields.PermissionType = (sbyte)filter.Permission;
+        return fields;
+    }
+
     private async Task<DescribeAclsResponse> DescribeAsync(AclFilter filter, bool isQuestion, CancellationToken cancellation)
     {
+        List<UnknownTag>? tags = isQuestion ? [OwnTags.DescribeAcls.Decision.With([])] : null;
         DescribeAclsResponse response = await requests.AnyAsync(
             "access control entries",
             ApiKey.DescribeAcls,
-            version => new DescribeAclsRequest
-            {
-                ResourceTypeFilter = (sbyte)filter.ResourceType,
-                ResourceNameFilter = filter.ResourceName,
-                PatternTypeFilter = (sbyte)filter.Pattern,
-                PrincipalFilter = filter.Principal,
-                HostFilter = filter.Host,
-                Operation = (sbyte)filter.Operation,
-                PermissionType = (sbyte)filter.Permission,
-                // Earlier versions have no tagged fields.
-                UnknownTags = isQuestion && version >= 2 ? [OwnTags.DescribeAcls.Decision.With([])] : null,
-            },
+            // Earlier versions have no tagged fields.
+            version => Fill(new DescribeAclsRequest { UnknownTags = version >= 2 ? tags : null }, filter),
             static response => AdminRequests.Retriable(response.ErrorCode),
             cancellation
         );

@@ -51,15 +51,7 @@ internal sealed class AclControl(ControllerOptions options, ControllerState stat
         var response = new DeleteAclsResponse();
         foreach (DeleteAclsRequest.DeleteAclsFilter asked in request.Filters)
         {
-            var filter = new AclFilter(
-                (ResourceType)asked.ResourceTypeFilter,
-                asked.ResourceNameFilter,
-                (PatternType)asked.PatternTypeFilter,
-                asked.PrincipalFilter,
-                asked.HostFilter,
-                (AclOperation)asked.Operation,
-                (AclPermission)asked.PermissionType
-            );
+            var filter = AclFilter.Of(asked);
             ApiError error =
                 !options.HasAuthorizer ? Disabled
                 : filter.IsValid ? ApiError.None

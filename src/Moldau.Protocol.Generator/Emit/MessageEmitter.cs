@@ -108,7 +108,7 @@ internal static class MessageEmitter
         StructSchema schema = message.Structs[index];
         string name = schema.ClassName;
         code.Line();
-        code.Open($"public sealed class {name} : IMessageStruct<{name}>, IJsonStruct");
+        code.Open($"public sealed partial class {name} : IMessageStruct<{name}>, IJsonStruct");
         var emitter = new StructEmitter(
             code,
             message,

@@ -1,3 +1,5 @@
+using Moldau.Protocol.Messages;
+
 namespace Moldau.Security.Authorization;
 
 /// <summary>Selects access control entries. Null matches every name, principal or host.</summary>
@@ -14,6 +16,18 @@ public sealed record AclFilter(
     /// <summary>Gets whether all codes are known.</summary>
     public bool IsValid =>
         Enum.IsDefined(ResourceType) && Enum.IsDefined(PatternType) && Enum.IsDefined(Operation) && Enum.IsDefined(Permission);
+
+    /// <summary>Returns the filter of a request, whose codes may be unknown.</summary>
+    public static AclFilter Of(IAclFilterFields fields) =>
+        new(
+            (ResourceType)fields.ResourceTypeFilter,
+            fields.ResourceNameFilter,
+            (PatternType)fields.PatternTypeFilter,
+            fields.PrincipalFilter,
+            fields.HostFilter,
+            (AclOperation)fields.Operation,
+            (AclPermission)fields.PermissionType
+        );
 
     /// <summary>Returns whether an entry is selected.</summary>
     public bool Matches(Acl acl) =>

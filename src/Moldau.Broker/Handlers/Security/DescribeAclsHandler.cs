@@ -20,22 +20,14 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata, AclAuthorizer?
     {
         DescribeAclsRequest request = context.Request;
         DescribeAclsResponse response = context.Response;
-        var filter = new AclFilter(
-            (ResourceType)request.ResourceTypeFilter,
-            request.ResourceNameFilter,
-            (PatternType)request.PatternTypeFilter,
-            request.PrincipalFilter,
-            request.HostFilter,
-            (AclOperation)request.Operation,
-            (AclPermission)request.PermissionType
-        );
+        var filter = AclFilter.Of(request);
         response.ErrorMessage = null;
         if (authorizer is null)
             (response.ErrorCode, response.ErrorMessage) = ((short)ErrorCode.SecurityDisabled, "No Authorizer is configured on the broker");
         else if (!filter.IsValid)
             (response.ErrorCode, response.ErrorMessage) = ((short)ErrorCode.InvalidRequest, "The filter has an unknown element.");
         else if (OwnTags.DescribeAcls.Decision.In(request.UnknownTags) is not null)
-            Decide(authorizer, request, response);
+            Decide(authorizer, filter, response);
         else
             Describe(filter, response);
         if (OwnTags.CredentialsAndAcls.Id.In(request.UnknownTags) is not null)
@@ -43,14 +35,12 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata, AclAuthorizer?
         return ValueTask.CompletedTask;
     }
 
-    private static void Decide(AclAuthorizer authorizer, DescribeAclsRequest request, DescribeAclsResponse response)
+    private static void Decide(AclAuthorizer authorizer, AclFilter question, DescribeAclsResponse response)
     {
-        (var type, var operation) = ((ResourceType)request.ResourceTypeFilter, (AclOperation)request.Operation);
         if (
-            request is not { PrincipalFilter: { } principal, ResourceNameFilter: { } name }
+            question is not { Principal: { } principal, ResourceName: { } name, ResourceType: not ResourceType.Any }
+            || question.Operation == AclOperation.Any
             || !principal.Contains(':')
-            || type == ResourceType.Any
-            || operation == AclOperation.Any
         )
             (response.ErrorCode, response.ErrorMessage) = (
                 (short)ErrorCode.InvalidRequest,
@@ -60,7 +50,7 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata, AclAuthorizer?
             (response.ErrorCode, response.ErrorMessage) = ((short)ErrorCode.RequestTimedOut, "The node has not read all ACLs yet.");
         else
         {
-            bool isAllowed = authorizer.WouldAllow(Principal.Parse(principal), operation, type, name);
+            bool isAllowed = authorizer.WouldAllow(Principal.Parse(principal), question.Operation, question.ResourceType, name);
             response.UnknownTags = [OwnTags.DescribeAcls.Decision.With([isAllowed ? (byte)1 : (byte)0])];
         }
     }
