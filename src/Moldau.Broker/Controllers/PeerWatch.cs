@@ -51,7 +51,6 @@ internal sealed class PeerWatch(
     private static readonly TimeSpan QuestionInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock gate = new();
-    private readonly BrokerChannel brokers = connect();
     private readonly Dictionary<int, Task<Answer>> questions = [];
     private readonly Dictionary<int, Answer> answers = [];
     private Task<IReadOnlyList<UnreachedBroker>>? survey;
@@ -69,6 +68,9 @@ internal sealed class PeerWatch(
 
     /// <summary>Raised when the standing of partitions has changed.</summary>
     public event Action? Changed;
+
+    /// <summary>Gets the connections to the other brokers, over which the ISR is also asked to confirm a leader.</summary>
+    public BrokerChannel Brokers { get; } = connect();
 
     /// <summary>Gets whether no other broker vouches for this one, although some may be running.</summary>
     public bool IsCutOff =>
@@ -107,7 +109,7 @@ internal sealed class PeerWatch(
     {
         probe.Stop();
         await base.StopAsync();
-        await brokers.CloseAsync();
+        await Brokers.CloseAsync();
     }
 
     // No turn waits for an answer, so that a silent broker delays nothing that the others tell.
@@ -156,7 +158,7 @@ internal sealed class PeerWatch(
             answers[peer.Id] = question.GetAwaiter().GetResult();
         }
 
-        questions[peer.Id] = AskAsync(brokers, peer);
+        questions[peer.Id] = AskAsync(Brokers, peer);
     }
 
     private void Publish()

@@ -187,21 +187,24 @@ internal sealed class NodeContext(
     /// <param name="wait">How long the requests wait at a broker on purpose, in addition to <c>request.timeout.ms</c>.</param>
     public BrokerChannel Channel(string name, TimeSpan wait = default)
     {
-        string listener = NodeSecurity.ListenerOfBrokers(options.Values);
         var timeout = TimeSpan.FromMilliseconds(options.Values.Get(ListenerKeys.RequestTimeoutMs));
+        return Channel(name, timeout, timeout + wait, (broker, listener) =>
+            broker == options.NodeId ? AtBoundAddress(Metadata.Reach(broker, listener)) : Metadata.Reach(broker, listener)
+        );
+    }
+
+    /// <summary>As the other overload, with other timeouts and a function that finds a listener of a broker.</summary>
+    public BrokerChannel Channel(string name, TimeSpan connectTimeout, TimeSpan requestTimeout, Func<int, string, Endpoint?> find)
+    {
+        string listener = NodeSecurity.ListenerOfBrokers(options.Values);
         var client = new ClientOptions
         {
             BootstrapServers = [],
             ClientId = $"broker-{options.NodeId}-{name}",
-            ConnectTimeout = timeout,
-            RequestTimeout = timeout + wait,
+            ConnectTimeout = connectTimeout,
+            RequestTimeout = requestTimeout,
         };
-        return new BrokerChannel(
-            broker => broker == options.NodeId ? AtBoundAddress(Metadata.Reach(broker, listener)) : Metadata.Reach(broker, listener),
-            transport,
-            scheduler,
-            () => client with { Security = PeerSecurity.ToBrokers }
-        );
+        return new BrokerChannel(id => find(id, listener), transport, scheduler, () => client with { Security = PeerSecurity.ToBrokers });
     }
 
     /// <inheritdoc/>
