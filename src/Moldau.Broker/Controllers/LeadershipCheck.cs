@@ -38,6 +38,9 @@ internal sealed class LeadershipCheck(
     private TaskCompletionSource<bool>? nextRound;
     private volatile bool isAwaitingMetadata;
 
+    // A round that has used up a head start. Until it ends no other check waits for one, or a series of checks would add them up.
+    private volatile Task overdue = Task.CompletedTask;
+
     /// <summary>Gets or sets what asks the ISR of a partition. It returns null for a confirmation, or why there is none.</summary>
     public Func<TopicPartition, LeaderEpoch, Task<string?>> AskIsr { get; set; } =
         static (_, _) => Task.FromResult<string?>("this node is no broker");
@@ -71,7 +74,7 @@ internal sealed class LeadershipCheck(
         bool IsOver(TimeSpan waited)
         {
             left = Patience - waited;
-            if (waited >= HeadStart)
+            if (waited >= HeadStart || !overdue.IsCompleted)
                 isr ??= AskIsr(partition, epoch);
             return left <= TimeSpan.Zero || isr is { IsCompletedSuccessfully: true, Result: null };
         }
@@ -105,7 +108,12 @@ internal sealed class LeadershipCheck(
         {
             round ??= JoinNextRound();
             if (!await round.EndsWithinAsync(Step, Scheduler))
+            {
+                if (waited + Step >= HeadStart)
+                    overdue = round;
                 continue;
+            }
+
             if (await round)
                 return !session.MayHaveEnded;
             round = null;

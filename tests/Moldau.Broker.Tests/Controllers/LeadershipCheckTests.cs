@@ -115,6 +115,28 @@ public sealed class LeadershipCheckTests : IDisposable
             Assert.Empty(log.Of(9501));
         });
 
+    [Fact]
+    public void A_quorum_that_is_late_has_no_head_start_until_it_answers() =>
+        world.Run(async () =>
+        {
+            int asked = 0;
+            check.AskIsr = (_, _) =>
+            {
+                asked++;
+                return Task.FromResult<string?>(null);
+            };
+            Assert.True(await check.IsLatestAsync(Partition, Epoch, default));
+
+            Task<bool> next = check.IsLatestAsync(Partition, Epoch, default);
+            await SettleAsync();
+            Assert.Equal((true, 2), (next.IsCompleted && await next, asked));
+
+            await AnswerAsync(0, 10);
+            next = check.IsLatestAsync(Partition, Epoch, default);
+            await AnswerAsync(1, 10);
+            Assert.Equal((false, 2), (await next, asked));
+        });
+
     [Theory]
     [InlineData(0, "broker 2 is dead")]
     [InlineData(31, "broker 2 is dead")]
