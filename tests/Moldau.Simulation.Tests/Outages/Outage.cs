@@ -5,7 +5,7 @@ namespace Moldau.Simulation.Tests.Outages;
 /// <summary>Specifies which part of a cluster fails. Clients always reach the brokers that run.</summary>
 internal enum OutageKind
 {
-    /// <summary>All controllers crash, freeze or stop; those on brokers lose their listener.</summary>
+    /// <summary>All controllers crash, freeze or stop; those on brokers lose their listener, which does not stop a sole one.</summary>
     NoControllers,
 
     /// <summary>The leader of the KRaft quorum cannot connect to the voters, which still fetch from it.</summary>
@@ -31,4 +31,7 @@ internal sealed record Outage(OutageKind Kind, bool MustServe)
 {
     /// <summary>Gets the brokers that the others replace without their knowledge.</summary>
     public IReadOnlyList<SimulatedNode> CutOff { get; init; } = [];
+
+    /// <summary>Gets whether the controller fences all brokers but its own, whose partitions have to take writes.</summary>
+    public bool LeavesOneBroker { get; init; }
 }

@@ -29,8 +29,10 @@ internal sealed class OutageFaults(SimulatedWorld world, OutageCluster cluster)
         switch (kind)
         {
             case OutageKind.NoControllers:
-                await StopControllersAsync();
-                return new Outage(kind, MustServe: true);
+                // Also in Apache Kafka, a controller that runs takes the leaders from partitions whose brokers it does not hear.
+                return await StopControllersAsync() is { } running
+                    ? new Outage(kind, MustServe: false) { CutOff = [.. Brokers.Except([running])], LeavesOneBroker = true }
+                    : new Outage(kind, MustServe: true);
             case OutageKind.MuteQuorumLeader:
                 SimulatedNode leader = Nodes[Nodes[0].Running!.Context.Metadata.ControllerId - 1];
                 Cut([leader], cluster.Controllers, ControllerPort);
@@ -69,7 +71,8 @@ internal sealed class OutageFaults(SimulatedWorld world, OutageCluster cluster)
         stopped.Clear();
     }
 
-    private async Task StopControllersAsync()
+    // Returns the broker whose controller goes on without its listener, because it is the only voter; null if there is none.
+    private async Task<SimulatedNode?> StopControllersAsync()
     {
         IReadOnlyList<SimulatedNode> controllers = cluster.Controllers;
         // A broker that crashes stays in its ISRs without a controller. One that stops has left them.
@@ -77,7 +80,7 @@ internal sealed class OutageFaults(SimulatedWorld world, OutageCluster cluster)
         if (random.Chance(300) || (areBrokers && controllers.Count > 1))
         {
             Cut(Nodes, controllers, ControllerPort);
-            return;
+            return areBrokers && controllers is [var only] ? only : null;
         }
 
         foreach (SimulatedNode node in controllers)
@@ -98,6 +101,8 @@ internal sealed class OutageFaults(SimulatedWorld world, OutageCluster cluster)
             else
                 node.Host.PowerCut();
         }
+
+        return null;
     }
 
     private Outage CutOffBrokers(Partition aim)

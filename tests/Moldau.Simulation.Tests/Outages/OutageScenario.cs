@@ -1,6 +1,8 @@
 using Moldau.Broker.Coordination.Runtime;
+using Moldau.Broker.Node;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Metadata.Image;
 using Moldau.Protocol.Messages;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
@@ -101,7 +103,7 @@ internal sealed class OutageScenario
         await using (KafkaClient client = ManagedClient.On(world.Driver, ledger.Servers))
         {
             await TopicKeeper.CreateAsync(world.Driver, client, new NewTopic(Topic, Partitions.Count, cluster.Replicas));
-            await TopicKeeper.CreateAsync(world.Driver, client, new NewTopic(Newcomer.Topic, Newcomer.Partitions, cluster.Replicas));
+            await TopicKeeper.CreateAsync(world.Driver, client, new NewTopic(Newcomer.Topic, Newcomer.Partitions.Count, cluster.Replicas));
         }
 
         registries = new RegistryWatch(world, ledger.Servers);
@@ -144,7 +146,7 @@ internal sealed class OutageScenario
             await ExpectServiceAsync($"at the start of {outage.Kind}", outage.CutOff.Count > 0 ? outage.CutOff : Serving());
         await hunting;
         foreach (SimulatedNode broker in outage.CutOff)
-            await ExpectNoClaimAsync(broker);
+            await ExpectNoClaimAsync(broker, outage.CutOff);
         bool isHealthy = false;
         await auditor.Scheduler.Start("status", async () => isHealthy = await cluster.IsHealthyAsync(auditor));
         if (outage.MustServe || isHealthy)
@@ -152,14 +154,30 @@ internal sealed class OutageScenario
                 isHealthy ? $"in {outage.Kind}, with a healthy status" : $"in {outage.Kind}",
                 outage.CutOff.Count > 0 ? outage.CutOff : Serving()
             );
-        seen.Add($"{outage.Kind}, {(isHealthy ? "healthy" : outage.MustServe ? "serving" : "not healthy")}");
+        if (outage.LeavesOneBroker)
+            await ExpectWritesAsync(cluster.Nodes.Brokers.Except(outage.CutOff).Single());
+        string other = outage.LeavesOneBroker ? "one broker left" : "not healthy";
+        seen.Add($"{outage.Kind}, {(isHealthy ? "healthy" : outage.MustServe ? "serving" : other)}");
     }
+
+    // Fenced brokers have to send their clients on.
+    private async Task ExpectWritesAsync(SimulatedNode left)
+    {
+        NodeContext node = left.Running!.Context;
+        TopicImage topic = node.Metadata.Image.Topics.Find(Newcomer.Topic)!;
+        int[] held = [.. Newcomer.Partitions.Where(index => topic.Partition(index)!.Replicas.Contains(node.Options.NodeId))];
+        string server = AddressOfAny(Serving());
+        if (!await newcomer.CanProduceAsync(server, held))
+            throw new BrokenPromiseException($"a new client of {server} cannot produce to the partitions of {left.Host.Name}");
+    }
+
+    private string AddressOfAny(IReadOnlyList<SimulatedNode> brokers) => $"{world.Random.Pick(brokers).Host.Name}:{SimulatedNode.Port}";
 
     private SimulatedNode[] Serving() => [.. cluster.Nodes.Brokers.Where(static broker => broker.IsServing)];
 
     private async Task ExpectServiceAsync(string when, IReadOnlyList<SimulatedNode> brokers)
     {
-        string server = $"{world.Random.Pick(brokers).Host.Name}:{SimulatedNode.Port}";
+        string server = AddressOfAny(brokers);
         if (await newcomer.FindFailureAsync(server) is { } step)
             throw new BrokenPromiseException($"{when}, a new client of {server} cannot {step}");
     }
@@ -200,7 +218,7 @@ internal sealed class OutageScenario
     }
 
     // It may stay the leader where the other members of the ISR are cut off with it.
-    private async Task ExpectNoClaimAsync(SimulatedNode broker)
+    private async Task ExpectNoClaimAsync(SimulatedNode broker, IReadOnlyList<SimulatedNode> cutOff)
     {
         int id = broker.Running!.Context.Options.NodeId;
         await using WireConnection connection = await WireConnection.OpenAsync(world.Driver, broker.Host.Name, SimulatedNode.Port);
@@ -209,7 +227,8 @@ internal sealed class OutageScenario
         {
             int latest = Serving()
                 .Max(each => each.Running!.Context.Metadata.Image.Topics.Find(Topic)!.Partition(partition.PartitionIndex)!.LeaderEpoch);
-            if (partition.LeaderId == id && partition.LeaderEpoch < latest)
+            bool isReplaceable = partition.IsrNodes.Any(member => !cutOff.Contains(cluster.Nodes.Nodes[member - 1]));
+            if (partition.LeaderId == id && partition.LeaderEpoch < latest && isReplaceable)
                 throw new BrokenPromiseException(
                     $"{broker.Host.Name} is cut off, and names itself leader of {Topic}-{partition.PartitionIndex}"
                 );

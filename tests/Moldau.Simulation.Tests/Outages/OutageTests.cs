@@ -46,6 +46,16 @@ public sealed class OutageTests
     [Trait("category", "long")]
     public void The_same_seed_has_the_same_outages() => Assert.Equal(OutageScenario.Play(1).Hash, OutageScenario.Play(1).Hash);
 
+    // Few of the other seeds have this outage.
+    [Fact]
+    [Trait("category", "long")]
+    public void A_sole_controller_without_its_listener_leaves_its_own_broker_serving()
+    {
+        (IReadOnlyList<string>, OutageKind) outage = ([Both, Broker, Broker], OutageKind.NoControllers);
+        string[] seen = [.. Enumerable.Range(1, 20).SelectMany(seed => OutageScenario.Play((ulong)seed, only: outage).Seen)];
+        Assert.Contains("NoControllers, one broker left", seen);
+    }
+
     [Fact]
     public void An_isr_that_confirms_nothing_is_found() =>
         AssertFound(

@@ -11,7 +11,12 @@ internal sealed class RegistryWatch(SimulatedWorld world, IReadOnlyList<string> 
 {
     private readonly SimulatedRegistry[] registries =
     [
-        .. servers.Take(3).Select((server, index) => new SimulatedRegistry(world, $"registry{index}", [server]).Start()),
+        .. servers
+            .Take(3)
+            .Select(
+                (server, index) =>
+                    new SimulatedRegistry(world, $"registry{index}", [server]) { Patience = PatienceIn(world.Weather) }.Start()
+            ),
     ];
     private int schemas;
 
@@ -49,4 +54,8 @@ internal sealed class RegistryWatch(SimulatedWorld world, IReadOnlyList<string> 
 
         return null;
     }
+
+    // A change takes dozens of round trips and flushes: up to three seconds in the worst weather, without any outage.
+    private static TimeSpan PatienceIn(WorldWeather weather) =>
+        SimulatedRegistry.Timeout + (50 * (weather.LatencyMax + weather.FlushMax + (weather.SpikeMax * weather.SpikePermille / 1000)));
 }

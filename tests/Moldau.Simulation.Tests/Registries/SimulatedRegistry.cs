@@ -19,6 +19,9 @@ internal sealed class SimulatedRegistry(SimulatedWorld world, string name, IRead
 
     public SimulatedHost Host { get; } = world.AddHost(name);
 
+    /// <summary>Gets how long a request waits for the cluster.</summary>
+    public TimeSpan Patience { get; init; } = Timeout;
+
     /// <summary>Gets what the registry has logged, from <see cref="LogLevel.Information"/> on.</summary>
     public List<string> Logged { get; } = [];
 
@@ -37,17 +40,17 @@ internal sealed class SimulatedRegistry(SimulatedWorld world, string name, IRead
         {
             BootstrapServers = servers,
             ClientId = name,
-            OperationTimeout = Timeout,
+            OperationTimeout = Patience,
         };
         KafkaClient client = new(options, process.Transport, process.Scheduler);
         if (isCareless)
         {
-            CarelessRegistry careless = new(client, Timeout, this);
+            CarelessRegistry careless = new(client, Patience, this);
             handle = (request, _, _) => careless.HandleAsync(request);
             return this;
         }
 
-        SchemaTopic topic = new(client, Timeout, new RegistryOptions(), process.Scheduler, this);
+        SchemaTopic topic = new(client, Patience, new RegistryOptions(), process.Scheduler, this);
         topic.Start();
         handle = topic.HandleAsync;
         return this;
