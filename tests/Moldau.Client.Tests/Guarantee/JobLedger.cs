@@ -12,11 +12,15 @@ internal sealed partial class JobLedger
 
     // A report covers only the jobs that were sent before it: an unclean election gives their offsets to others.
     private readonly List<(int Partition, long First, long Last, long Records, string Outcome, int Sent)> reports = [];
+    private readonly List<string> needless = [];
     private readonly long[] trims = new long[2];
     private int sent;
 
     /// <summary>Gets whether the reports of the nodes are ignored.</summary>
     public bool IsDeaf { get; init; }
+
+    /// <summary>Gets or sets whether all leaders know of a dead letter topic. It need not work: they have to keep rejected jobs.</summary>
+    public bool HasDeadLetters { get; set; }
 
     /// <summary>Gets the number of jobs by outcome, after <see cref="Check"/>.</summary>
     public Dictionary<string, int> Outcomes { get; } = [];
@@ -49,14 +53,17 @@ internal sealed partial class JobLedger
             line.Contains("were deleted", StringComparison.Ordinal) ? "deleted"
             : line.Contains("was unset", StringComparison.Ordinal) ? "dropped"
             : "discarded";
+        if (HasDeadLetters && outcome != "deleted")
+            needless.Add(line);
         reports.Add(((int)Number("partition"), Number("first"), Number("last"), Number("records"), outcome, sent));
 
         long Number(string name) => long.Parse(loss.Groups[name].Value, CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Checks that each job has an outcome, that each report counts its jobs, and that no deletion is made up.</summary>
+    /// <summary>Checks that each job has an outcome, that each report counts its jobs, and that no loss is needless.</summary>
     public void Check()
     {
+        Assert.True(needless.Count == 0, $"jobs were given up although the group has a dead letter topic: {needless.FirstOrDefault()}");
         Assert.DoesNotContain(reports, report => report.Outcome == "deleted" && report.Last >= trims[report.Partition]);
         long[] left = [.. reports.Select(static report => report.Records)];
         foreach ((string job, (int partition, long offset)) in jobs.OrderBy(static each => each.Value))

@@ -20,6 +20,7 @@ internal enum QueueStep
     UncleanElection,
     NodeFault,
     BreakDeadLetters,
+    ReloadDeadLetters,
     RepairDeadLetters,
     UnsetDeadLetters,
 }
@@ -39,8 +40,6 @@ internal sealed class QueueTrial(SimulatedKafka kafka, JobLedger ledger)
     private readonly Random random = kafka.Random;
     private readonly List<SimulatedService> members = [];
 
-    // Whether a rejected job needs a dead letter, or a report that it has got none.
-    private bool hasDeadLetters;
     private int topics;
     private int started;
 
@@ -48,7 +47,14 @@ internal sealed class QueueTrial(SimulatedKafka kafka, JobLedger ledger)
 
     private string DeadLetterTopic => $"dlq.{topics}";
 
-    public static QueueStep[] Generate(Random random) => random.GetItems(Enum.GetValues<QueueStep>(), random.Next(5, 11));
+    /// <summary>Returns a history that has each step, so that a few seeds cover all of them, and some steps again.</summary>
+    public static QueueStep[] Generate(Random random)
+    {
+        QueueStep[] all = Enum.GetValues<QueueStep>(),
+            history = [.. all, .. random.GetItems(all, random.Next(4))];
+        random.Shuffle(history);
+        return history;
+    }
 
     public async Task RunAsync(QueueStep[] history)
     {
@@ -64,13 +70,14 @@ internal sealed class QueueTrial(SimulatedKafka kafka, JobLedger ledger)
                     QueueStep.UncleanElection => ElectUncleanlyAsync(),
                     QueueStep.NodeFault => FailAsync(),
                     QueueStep.BreakDeadLetters => BreakAsync(),
+                    QueueStep.ReloadDeadLetters => ReloadAsync(),
                     QueueStep.RepairDeadLetters => RepairAsync(),
                     _ => UnsetAsync(),
                 }
             );
         }
 
-        if (hasDeadLetters)
+        if (ledger.HasDeadLetters)
             await RepairAsync();
         StartMember();
         await UntilAsync("the group has no lag", IsDrainedAsync);
@@ -188,6 +195,22 @@ internal sealed class QueueTrial(SimulatedKafka kafka, JobLedger ledger)
         await WorkAsync();
     }
 
+    // Another broker loads the share partition while its dead letters wait.
+    private async Task ReloadAsync()
+    {
+        await BreakAsync();
+        await kafka.AdvanceAsync(Propagation);
+        await UntilPartitionsAsync(static partition => partition.Isr.Count == 2);
+        int leader = (await Admin.Topics.DescribeAsync([Topic]))[0].Partitions[random.Next(2)].LeaderId;
+        if (random.Next(2) == 0)
+            kafka.Kill(leader);
+        else
+            await kafka.StopNodeAsync(leader);
+        await kafka.AdvanceAsync(TimeSpan.FromSeconds(random.Next(10)));
+        await kafka.StartNodeAsync(leader);
+        await WorkAsync();
+    }
+
     private async Task RepairAsync()
     {
         await kafka.CreateTopicAsync(DeadLetterTopic);
@@ -195,13 +218,13 @@ internal sealed class QueueTrial(SimulatedKafka kafka, JobLedger ledger)
         await SetAsync(ConfigResourceType.Topic, DeadLetterTopic, EnableKey, "true");
         await SetAsync(ConfigResourceType.Group, Group, DeadLetterKey, DeadLetterTopic);
         await kafka.AdvanceAsync(Propagation);
-        hasDeadLetters = true;
+        ledger.HasDeadLetters = true;
     }
 
     private async Task UnsetAsync()
     {
         await kafka.CreateTopicAsync(DeadLetterTopic);
-        hasDeadLetters = false;
+        ledger.HasDeadLetters = false;
         // Rejections that are on their way count as those of a group with a dead letter topic.
         await kafka.AdvanceAsync(Propagation);
         await SetAsync(ConfigResourceType.Group, Group, DeadLetterKey, "");
@@ -263,7 +286,7 @@ internal sealed class QueueTrial(SimulatedKafka kafka, JobLedger ledger)
                 if (service.Random.Next(30) == 0)
                     await Task.Delay(TimeSpan.FromMilliseconds(200), service.Time);
                 consumer.Acknowledge(record, outcome);
-                if (outcome == Acknowledgement.Accept || (outcome == Acknowledgement.Reject && !hasDeadLetters))
+                if (outcome == Acknowledgement.Accept || (outcome == Acknowledgement.Reject && !ledger.HasDeadLetters))
                     ledger.Settle(job, outcome == Acknowledgement.Accept ? "accepted" : "rejected");
             }
         }
