@@ -35,7 +35,10 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
 
     private static readonly Dictionary<string, (string Operation, string Resource)[]> Documented = ReadTable();
 
-    public static TheoryData<string> Commands => [.. Documented.Keys];
+    public static TheoryData<string> Commands => [.. Documented.Keys.Except(Restores)];
+
+    private static IEnumerable<string> Restores =>
+        Documented.Keys.Where(static each => each.StartsWith("topic restore", StringComparison.Ordinal));
 
     [Fact]
     public void The_manual_lists_every_command_that_changes_something() =>
@@ -52,6 +55,16 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
     [MemberData(nameof(Commands))]
     public Task A_command_gets_the_result_of_a_super_user_or_names_the_missing_ACL(string command) =>
         TryAsync(ward, command, Documented[command]);
+
+    [Fact]
+    public async Task A_restore_gets_the_result_of_a_super_user_or_names_the_missing_ACL()
+    {
+        await using var saving = new GuardedWard { SavesOften = true };
+        await saving.InitializeAsync();
+        Assert.NotEmpty(Restores);
+        foreach (string command in Restores)
+            await TryAsync(saving, command, Documented[command]);
+    }
 
     [Fact]
     public async Task Without_the_reports_of_brokers_a_command_finds_out_what_is_hidden()

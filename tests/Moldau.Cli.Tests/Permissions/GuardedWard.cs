@@ -32,6 +32,9 @@ public sealed class GuardedWard : IAsyncLifetime
     /// <summary>Gets whether the brokers give no reports, like those of Apache Kafka.</summary>
     internal bool IsKafka { get; init; }
 
+    /// <summary>Gets whether the backup saves new topics at once, which only restores need. That keeps the brokers busy.</summary>
+    internal bool SavesOften { get; init; }
+
     /// <summary>Gets the client of a super user.</summary>
     internal AdminClient Admin => Ward.Client.Admin;
 
@@ -225,7 +228,7 @@ public sealed class GuardedWard : IAsyncLifetime
             "moldau.durability=pagecache",
             Ward.WithStore,
             "moldau.backup.enable=true",
-            "moldau.backup.age.ms=1000",
+            $"moldau.backup.age.ms={(SavesOften ? 1000 : 300_000)}",
             .. id == 1 ? [$"moldau.registry.listener={Registry}"] : Array.Empty<string>(),
         ];
 }
