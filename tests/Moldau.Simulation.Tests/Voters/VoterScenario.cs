@@ -94,9 +94,13 @@ internal sealed class VoterScenario
 
         (string what, IRequest request, bool isRight) = Choose(before);
         ErrorCode error = await SendAsync(request);
-        // The leader may first have to notice that the previous fault has broken a connection.
+        // The leader may first have to notice that the previous fault has broken a connection. It then backs off, as in Kafka.
         if (isRight && failed.Length == 0 && error != ErrorCode.None)
+        {
+            await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(2));
             error = await SendAsync(request);
+        }
+
         if (HidesFaults)
             Array.ForEach(failed, Fail);
         world.Driver.Note($"{what} without {string.Join(',', failed)}: {error}");
