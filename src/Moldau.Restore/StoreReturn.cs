@@ -21,18 +21,27 @@ internal sealed record ReturnPlan(string ClusterId, string? Owner, string? Saved
     /// <summary>Gets the names and ids of the deleted topics that end with that backup, with commas.</summary>
     public string LostTopics { get; init; } = "";
 
-    /// <summary>Gets the id with which the operator accepts that loss.</summary>
-    public string Id => RestorePlan.IdOf($"{ClusterId}\n{Saved}\n{LostTopics}");
+    /// <summary>Gets the clusters that have lost the store and still have a restore point in it, with commas.</summary>
+    public string Former { get; init; } = "";
+
+    /// <summary>Gets the id with which the operator accepts that loss, or a cluster that the store does not know.</summary>
+    public string Id => RestorePlan.IdOf($"{ClusterId}\n{Owner}\n{Saved}\n{LostTopics}");
 
     /// <summary>Gets whether there is nothing to do.</summary>
     public bool IsEmpty => Owner == ClusterId && !EndsHistory;
 
-    /// <summary>Returns why the plan must not be carried out; null if it loses nothing, or the operator has given its id.</summary>
+    /// <summary>Returns why the plan must not be carried out; null if nothing is in doubt, or the operator has given its id.</summary>
     public string? FindObjection(string? acceptedId) =>
-        LostTopics.Length == 0 || acceptedId == Id
-            ? null
-            : $"nothing was changed, because deleted topics would be lost. The cluster {Saved} can still restore them. "
-                + $"To go on without them, repeat the command with --accept-loss {Id}";
+        acceptedId == Id ? null
+        : !IsKnown
+            ? $"nothing was changed, because the object store has no trace of a cluster {ClusterId}. "
+                + (Former.Length > 0 ? $"Its earlier owners: {Former}. " : "")
+                + "Compare the id with 'moldau storage info' on the nodes, and check the address. Only if both are right, as when the "
+                + $"cluster has no restore point there, repeat the command with --accept-loss {Id}"
+        : LostTopics.Length > 0
+            ? $"nothing was changed, because deleted topics would be lost. The cluster {Saved} can still restore them. "
+                + $"To go on without them, repeat the command with --accept-loss {Id}"
+        : null;
 }
 
 /// <summary>Gives a store back to a cluster, after a mistaken take-over or the loss of the marker.</summary>
@@ -50,14 +59,13 @@ internal sealed class StoreReturn(IObjectStore store, IScheduler scheduler)
         string? owner = await StoreClaim.ReadOwnerAsync(store, cancellation);
         SavedMetadata? metadata = (await reader.ReadMetadataAsync(cancellation)).Metadata;
         string? saved = metadata?.ClusterId;
-        bool isKnown =
-            owner == clusterId
-            || saved == clusterId
-            || (await reader.ListPointsAsync(cancellation)).Exists(each => each.History == PointName.HistoryOf(clusterId));
+        List<PointName> points = await reader.ListPointsAsync(cancellation);
+        bool isKnown = owner == clusterId || saved == clusterId || points.Exists(each => each.History == PointName.HistoryOf(clusterId));
         SavedTopic[] lost = metadata is null || saved == clusterId ? [] : await history.FindLostAsync(metadata, clusterId, cancellation);
         return new ReturnPlan(clusterId, owner, saved, isKnown)
         {
             LostTopics = string.Join(", ", lost.Select(static topic => $"{topic.Name} ({topic.Id})")),
+            Former = isKnown ? "" : string.Join(", ", await FindFormerAsync(points, cancellation)),
         };
     }
 
@@ -79,9 +87,21 @@ internal sealed class StoreReturn(IObjectStore store, IScheduler scheduler)
 
         if (await PlanAsync(plan.ClusterId, cancellation) != plan)
             throw new BackupException(
-                $"the owner or the backup of {store.Address} has changed since the plan was made. " + "Run the command again"
+                $"the owner or the backup of {store.Address} has changed since the plan was made. Run the command again"
             );
         await history.EndAsync(plan.ClusterId, cancellation);
         await StoreClaim.WriteOwnerAsync(store, plan.ClusterId, cancellation);
+    }
+
+    private async Task<SortedSet<string>> FindFormerAsync(List<PointName> points, CancellationToken cancellation)
+    {
+        SortedSet<string> former = new(StringComparer.Ordinal);
+        foreach (PointName end in points.Where(static each => each.TakenOverMs > 0))
+        {
+            if (await reader.GetAsync(end.Key, cancellation) is { } content && BackupCodec.IsIntact(content))
+                former.Add(BackupCodec.DecodePoint(end.Key, content).Metadata.ClusterId);
+        }
+
+        return former;
     }
 }

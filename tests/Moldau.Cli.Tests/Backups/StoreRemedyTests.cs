@@ -53,6 +53,10 @@ public sealed class StoreRemedyTests : IAsyncDisposable
         string[] start = ["start", "--data", DataOf("old"), "--listen", old.Setup.Bootstrap, "--store", Store];
         Finished refused = await ChildProcess.RunAsync(MoldauCli.Executable, start, token: Cancellation);
         Assert.Contains($"'moldau store take-back --cluster-id {id}'", refused.Errors, StringComparison.Ordinal);
+        string[] mistyped = ["store", "take-back", Store, $"--cluster-id={id[1..]}", "--yes"];
+        refused = await ChildProcess.RunAsync(MoldauCli.Executable, mistyped, token: Cancellation);
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("no trace of a cluster", refused.Errors, StringComparison.Ordinal);
 
         await RunAsync(old, "store", "take-back", Store, $"--cluster-id={id}", "--yes");
 

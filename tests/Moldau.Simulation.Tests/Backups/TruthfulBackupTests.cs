@@ -271,6 +271,31 @@ public sealed class TruthfulBackupTests
         );
 
     [Fact]
+    public void A_cluster_of_which_the_store_has_no_trace_gets_it_only_with_the_id_of_the_plan() =>
+        Play(
+            static async (world, store) =>
+            {
+                (string id, SavedCluster mistake) = await TakeOverAsync(world, store, await SavedLinesAsync(world, store, 5));
+                await mistake.Nodes[0].StopForGoodAsync();
+                var giving = new StoreReturn(store, world.Driver.Scheduler);
+                string[] before = [.. store.Memory.Keys];
+
+                ReturnPlan mistyped = await giving.PlanAsync(id[..^1], default);
+
+                Assert.Contains($"earlier owners: {id}.", mistyped.FindObjection(null), StringComparison.Ordinal);
+                foreach (string? wrong in (string?[])[null, (await giving.PlanAsync(id, default)).Id])
+                    await Assert.ThrowsAsync<BackupException>(() => giving.RunAsync(mistyped, wrong, null, default));
+                Assert.Equal(before, store.Memory.Keys);
+                Assert.Equal(mistake.Report.ClusterId, await StoreClaim.ReadOwnerAsync(store, default));
+                // As when its points have expired.
+                await store.Inner.DeleteAsync(await new BackupReader(store.Inner).ListAsync(BackupKeys.Points, default), default);
+                ReturnPlan expired = await giving.PlanAsync(id, default);
+                await giving.RunAsync(expired, expired.FindObjection(null)!.Split("--accept-loss ")[1], null, default);
+                Assert.Equal(id, await StoreClaim.ReadOwnerAsync(store, default));
+            }
+        );
+
+    [Fact]
     public void A_partition_that_is_not_saved_again_after_a_take_back_is_a_shortfall() =>
         Play(
             static async (world, store) =>

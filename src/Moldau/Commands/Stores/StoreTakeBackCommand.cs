@@ -48,10 +48,6 @@ internal static class StoreTakeBackCommand
         ReturnPlan plan = await giving.PlanAsync(clusterId, signals.Token);
         foreach (string line in Describe(plan, store.Address))
             Console.Out.WriteLine(Terminal.Printable(line));
-        if (!plan.IsKnown)
-            Terminal.Warning(
-                $"no restore point there is of the cluster {clusterId}. Compare the id with 'moldau storage info' on its nodes"
-            );
         string? accepted = parsed.GetValue(RestorePlanOutput.AcceptLoss);
         if (plan.FindObjection(accepted) is { } objection)
         {
