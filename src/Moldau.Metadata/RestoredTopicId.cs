@@ -16,6 +16,12 @@ public readonly record struct RestoredTopicId(Uuid TopicId, int LeaderEpoch)
     /// <summary>The name of a second setting, with the id of the plan whose shortfalls the client accepts. The broker removes it.</summary>
     public const string AcceptedPlanKey = "moldau.restore.accept";
 
+    /// <summary>
+    /// What the leader epoch of a restored partition is above the saved one. The lost cluster may have had later epochs, and clients that
+    /// know one of those ignore a leader of an earlier one.
+    /// </summary>
+    public const int EpochJump = 1000;
+
     /// <summary>Parses the value that a broker has set. Returns null for any other.</summary>
     public static RestoredTopicId? Parse(string? text) =>
         text?.Split(':') is [var id, var number]

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Moldau.Broker.Backups;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Backups.Verifying;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;

@@ -159,10 +159,17 @@ internal sealed class ClusterRestore
         return from topic in topics
             where SavedTopic.HasSavedRecords(topic.Topic.Name) && topic.Topic.GrownAtMs < dueMs
             from log in topic.Logs.Select(static each => each.Log)
-            where log.SavedAtMs == 0
+            where log.SavedAtMs == 0 && !IsCompared(log)
             let text = $"{log.Partition} lacks any offsets from {log.EndOffset} on: the backup has never caught up with it."
             select Shortfall.Of(ShortfallKind.Unsaved, log.Partition, log.EndOffset, null, text);
     }
+
+    // Whether the choice of the point has seen the partition in a later state, and has named what the point lacks of that.
+    private bool IsCompared(SavedLog log) =>
+        options.AtMs is not null
+        && source.Point!.TakenOverMs == 0
+        && source.Newest.Metadata?.ClusterId == saved.ClusterId
+        && source.Newest.Find(log.Partition.TopicId, log.Partition.Partition)?.Log.SavedAtMs > 0;
 
     private IEnumerable<string> PlannedWarnings() =>
         [
@@ -343,7 +350,7 @@ internal sealed class ClusterRestore
             Rewrite = rewriter is null ? null : batch => rewriter.Rewrite(name.Topic, batch, log.Source.LeaderEpoch),
             Damaged = Damaged,
             ResumeOffset = directories.ResumeOffsetOf(name),
-            Progress = isOfTier ? null : bytes,
+            Progress = isOfTier ? null : bytes.Add,
             Supplement = log.Supplement,
         };
         await writer.DownloadAsync(reader, objects, cancellation);

@@ -170,7 +170,7 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
         return NewMetadataLog.Partition(
             replicas.Length > 0 ? replicas : [(1, Uuid.UnassignedDirectory)],
             [leader],
-            before.LeaderEpoch + LogSource.EpochJump
+            before.LeaderEpoch + RestoredTopicId.EpochJump
         );
     }
 

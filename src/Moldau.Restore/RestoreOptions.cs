@@ -1,5 +1,4 @@
 using Moldau.Broker;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.ObjectStores;
 using Moldau.Storage.Files;

@@ -67,7 +67,7 @@ internal sealed class RestorePlanner(LogPlanner planner, Action<RestoreProgress>
             Enumerable.Range(0, sources.Length),
             BackupReader.RequestsAtOnce,
             async index =>
-                sources[index] = sources[index] with { Logs = await planner.CheckAsync(sources[index].Logs, counter, cancellation) },
+                sources[index] = sources[index] with { Logs = await planner.CheckAsync(sources[index].Logs, counter.Add, cancellation) },
             cancellation
         );
         return [.. sources];

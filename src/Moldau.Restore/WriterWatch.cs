@@ -1,5 +1,4 @@
 using Moldau.Broker.Backups;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
 using Moldau.Tiering.Backups;

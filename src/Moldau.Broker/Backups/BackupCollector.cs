@@ -102,19 +102,22 @@ internal sealed class BackupCollector(BackupServices services)
         ImmutableArray<string> next = [.. found.Order(StringComparer.Ordinal)];
         await services.PutAsync(BackupKeys.GarbageList(services.NowMs, services.Random()), BackupCodec.EncodeGarbage(next), cancellation);
         await services.DeleteAsync(lists, cancellation);
-        await DeleteOutagesAsync(cancellation);
+        await DeleteGapRecordsAsync(cancellation);
         services.Logger.BackupSwept(due.Count, found.Count);
         if (salvaged > 0)
             services.Logger.BackupKeepsSalvaged(salvaged, BackupKeys.Salvage);
     }
 
     // Those from before the oldest restore point.
-    private async Task DeleteOutagesAsync(CancellationToken cancellation)
+    private async Task DeleteGapRecordsAsync(CancellationToken cancellation)
     {
-        if (await services.Reader.ListOutagesAsync(cancellation) is not [_, ..] outages)
-            return;
+        List<string> keys = await services.Reader.ListAsync(BackupKeys.Outages, cancellation);
+        keys.AddRange(await services.Reader.ListAsync(BackupKeys.Returns, cancellation));
         long oldestMs = (await services.Reader.ListPointsAsync(cancellation)).FirstOrDefault()?.TimeMs ?? long.MaxValue;
-        await services.DeleteAsync(outages.Where(each => each < oldestMs).Select(BackupKeys.Outage), cancellation);
+        await services.DeleteAsync(
+            keys.Where(key => (BackupKeys.TimeOfOutage(key) ?? BackupKeys.TimeOfReturn(key)) < oldestMs),
+            cancellation
+        );
     }
 
     // Returns the time up to which objects may be needed by a restore point that cannot be read.
@@ -132,13 +135,8 @@ internal sealed class BackupCollector(BackupServices services)
     }
 
     // By the clock of the store, like the times that it is compared with.
-    private async Task<DateTimeOffset?> FindLatestAsync(string prefix, CancellationToken cancellation)
-    {
-        DateTimeOffset? latest = null;
-        await foreach (ObjectInfo each in services.Store.ListAsync(prefix, cancellation))
-            latest = latest > each.Modified ? latest : each.Modified;
-        return latest;
-    }
+    private async Task<DateTimeOffset?> FindLatestAsync(string prefix, CancellationToken cancellation) =>
+        (await services.Reader.ListObjectsAsync(prefix, cancellation)).Max(static each => (DateTimeOffset?)each.Modified);
 
     private async Task<HashSet<string>> ReadListsAsync(List<string> lists, CancellationToken cancellation)
     {

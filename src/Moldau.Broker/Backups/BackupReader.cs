@@ -116,14 +116,6 @@ internal sealed class BackupReader(IObjectStore store)
     public async Task<RestorePoint?> TryReadPointAsync(string key, CancellationToken cancellation) =>
         await GetAsync(key, cancellation) is { } content ? BackupCodec.DecodePoint(key, content) : null;
 
-    /// <summary>
-    /// Returns the sizes of the objects with a prefix, by key. Archived ones are left out, so that a check tries to read them.
-    /// </summary>
-    public async Task<Dictionary<string, long>> ListSizesAsync(string prefix, CancellationToken cancellation) =>
-        (await ListObjectsAsync(prefix, cancellation))
-            .Where(static each => !each.IsArchived)
-            .ToDictionary(static each => each.Key, static each => each.SizeBytes);
-
     /// <summary>Returns the keys with a prefix, in order.</summary>
     public async Task<List<string>> ListAsync(string prefix, CancellationToken cancellation) =>
         [.. (await ListObjectsAsync(prefix, cancellation)).Select(static each => each.Key)];
@@ -162,14 +154,15 @@ internal sealed class BackupReader(IObjectStore store)
         CancellationToken cancellation
     )
     {
-        List<string> keys = await ListAsync(SegmentKey.FolderOf(partition), cancellation);
+        IEnumerable<string> manifests = (await ListAsync(SegmentKey.FolderOf(partition), cancellation))
+            .Where(static key => key.EndsWith(SegmentKey.ManifestSuffix, StringComparison.Ordinal))
+            .Where(key => SegmentKey.TryParse(key, out SegmentKey parsed) && isWanted(parsed));
         List<RemoteSegment> found = [];
-        foreach (
-            string[] some in keys.Where(static key => key.EndsWith(SegmentKey.ManifestSuffix, StringComparison.Ordinal))
-                .Where(key => SegmentKey.TryParse(key, out SegmentKey parsed) && isWanted(parsed))
-                .Chunk(RequestsAtOnce)
-        )
-            found.AddRange((await Task.WhenAll(some.Select(key => ReadSegmentAsync(key, cancellation)))).OfType<RemoteSegment>());
+        await ReadEachAsync(
+            manifests,
+            key => ReadSegmentAsync(key, cancellation),
+            (_, segment) => found.AddRange(segment is null ? [] : [segment])
+        );
         return found;
     }
 
@@ -199,6 +192,16 @@ internal sealed class BackupReader(IObjectStore store)
     /// <summary>Returns a whole object; null if it is missing.</summary>
     public Task<byte[]?> GetAsync(string key, CancellationToken cancellation) =>
         store.GetAsync(key, BackupCodec.ObjectBytesMax, cancellation);
+
+    /// <summary>Reads something for each item, some at a time, and passes the results to a function in the order of the items.</summary>
+    public static async Task ReadEachAsync<T, TResult>(IEnumerable<T> items, Func<T, Task<TResult>> read, Action<T, TResult> take)
+    {
+        foreach (T[] some in items.Chunk(RequestsAtOnce))
+        {
+            foreach ((T item, TResult result) in some.Zip(await Task.WhenAll(some.Select(read))))
+                take(item, result);
+        }
+    }
 
     /// <summary>Runs an operation for each item, some at a time. After a failure no further one begins.</summary>
     public static async Task ForEachAsync<T>(IEnumerable<T> items, int atOnce, Func<T, Task> operation, CancellationToken cancellation)
@@ -246,21 +249,19 @@ internal sealed class BackupReader(IObjectStore store)
         string? missing = null;
         string[] rounds =
         [
-            .. keys.Where(key => key.StartsWith(BackupKeys.Rounds, StringComparison.Ordinal) && !state.Rounds.ContainsKey(key)),
+            .. keys.Where(static key => key.StartsWith(BackupKeys.Rounds, StringComparison.Ordinal)).Except(state.Rounds.Keys),
         ];
-        foreach (string[] some in rounds.Chunk(RequestsAtOnce))
-        {
-            foreach ((string key, byte[]? content) in some.Zip(await Task.WhenAll(some.Select(key => GetAsync(key, cancellation)))))
+        await ReadEachAsync(
+            rounds,
+            key => GetAsync(key, cancellation),
+            (key, content) =>
             {
                 if (content is null)
                     missing = key;
-                else if (Decode(key, content, BackupCodec.DecodeRound, damaged) is { } round)
-                    state = state.With(round);
                 else
-                    state = state.Lacking(key);
+                    state = Decode(key, content, BackupCodec.DecodeRound, damaged) is { } round ? state.With(round) : state.Lacking(key);
             }
-        }
-
+        );
         return (state, missing);
     }
 

@@ -93,15 +93,11 @@ internal sealed class ForeignHistory(IObjectStore store, SegmentObjects objects,
     private async Task<HashSet<string>> MarksOfAsync(RestorePoint point, CancellationToken cancellation)
     {
         HashSet<string> marks = [];
-        foreach (SavedLog[] some in point.Logs.Chunk(BackupReader.RequestsAtOnce))
-        {
-            marks.UnionWith(
-                from catalog in await Task.WhenAll(some.Select(log => reader.ReadCatalogAsync(log, cancellation)))
-                from each in catalog
-                select BackupKeys.Released + objects.PathOf(each.Segment)
-            );
-        }
-
+        await BackupReader.ReadEachAsync(
+            point.Logs,
+            log => reader.ReadCatalogAsync(log, cancellation),
+            (_, catalog) => marks.UnionWith(catalog.Select(each => BackupKeys.Released + objects.PathOf(each.Segment)))
+        );
         return marks;
     }
 }

@@ -116,13 +116,11 @@ internal sealed class KeptObjects(BackupServices services, BackupState state, Da
     private async Task KeepAsync(SavedLog[] logs, CancellationToken cancellation)
     {
         Array.ForEach(logs, garbage.Keep);
-        foreach (
-            SavedLog[] some in logs.Where(log => log.Catalog is { } key && !catalogs.ContainsKey(key)).Chunk(BackupReader.RequestsAtOnce)
-        )
-        {
-            foreach (
-                (SavedLog log, Listed? catalog) in some.Zip(await Task.WhenAll(some.Select(log => TryReadCatalogAsync(log, cancellation))))
-            )
+        IEnumerable<SavedLog> unread = logs.Where(log => log.Catalog is { } key && !catalogs.ContainsKey(key));
+        await BackupReader.ReadEachAsync(
+            unread,
+            log => TryReadCatalogAsync(log, cancellation),
+            (log, catalog) =>
             {
                 if (catalog is null)
                     garbage.KeepAll(log);
@@ -132,7 +130,7 @@ internal sealed class KeptObjects(BackupServices services, BackupState state, Da
                     garbage.KeepCatalog(baseKey);
                 catalogs[log.Catalog!] = catalog is null ? null : FactsOf(catalog.Segments);
             }
-        }
+        );
     }
 
     // The segments of the tier may be in the store of an origin.

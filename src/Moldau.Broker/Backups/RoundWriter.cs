@@ -204,7 +204,11 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
             // A later leader has written already, or reads of the log would hang and keep their slots.
             if (!saver.Work.IsCompleted || stored?.Version.LeaderEpoch > cut.Epoch || saver.Hosted.Log.IsBlocked)
                 continue;
-            saver.Work = Start($"Saving {saver.Hosted.Name}", () => saver.SaveAsync(cut, stored, bundles, sparse, cancellation));
+            saver.Work = Start(
+                $"Saving {saver.Hosted.Name}",
+                () => saver.SaveAsync(cut, stored, bundles, sparse, cancellation),
+                cancellation
+            );
             begun.Add(saver.Work);
         }
 
@@ -248,32 +252,23 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
             finals.Clear();
         }
 
-        Task[] begun = Array.ConvertAll(held, rest => Start($"Saving the last records of the deleted {rest.Name}", async () =>
-            {
-                SaveResult result = await rest.RunAsync(bundles, cancellation)
-                    ?? throw new BackupException("they could not be read in time");
-                lock (gate)
-                    finished.Add(result);
-            }));
+        Task[] begun =
+        [
+            .. held.Select(rest => Start($"Saving the last records of the deleted {rest.Name}", () => SaveAsync(rest), cancellation)),
+        ];
         leftBehind.AddRange(begun);
         return begun;
+
+        async Task SaveAsync(FinalSave rest)
+        {
+            SaveResult result = await rest.RunAsync(bundles, cancellation) ?? throw new BackupException("they could not be read in time");
+            lock (gate)
+                finished.Add(result);
+        }
     }
 
-    private Task Start(string what, Func<Task> work) => services.Scheduler.Start("backup of a partition", async () =>
-        {
-            try
-            {
-                await work();
-            }
-            catch (Exception failure) when (BackupServices.IsFailure(failure))
-            {
-                services.Failed(what, failure);
-            }
-            catch (OperationCanceledException)
-            {
-                // The node stops.
-            }
-        });
+    private Task Start(string what, Func<Task> work, CancellationToken cancellation) =>
+        services.Scheduler.Start("backup of a partition", () => services.TryAsync(what, work, cancellation));
 
     // Each description of this run that is current and not repeated here counts as confirmed by this round.
     private SortedDictionary<(Uuid, int), SavedLog> Changes(List<(LogSaver Saver, LogCut Cut)> cuts, SaveResult[] ended, RoundHeader header)

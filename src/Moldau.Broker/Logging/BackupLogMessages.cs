@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Moldau.Protocol;
 using Moldau.Tiering;
 
 namespace Moldau.Broker;
@@ -54,4 +55,93 @@ internal static partial class BackupLogMessages
 
     [LoggerMessage(4720, LogLevel.Warning, "The last records of the deleted topic {Topic} are given up: the backup has failed for {Ms} ms")]
     public static partial void BackupGaveUpDeleted(this ILogger logger, string topic, long ms);
+
+    [LoggerMessage(
+        9200,
+        LogLevel.Error,
+        "The leader of {Partition} has none of the offsets {First} to {Last}, which the backup has. "
+            + "The backup keeps them, and does not save the new records of the partition. See 'moldau doctor'"
+    )]
+    public static partial void BackupHeld(this ILogger logger, RemotePartition partition, long first, long last);
+
+    [LoggerMessage(
+        9201,
+        LogLevel.Warning,
+        "The backup has encrypted secrets, and this broker lacks {Key}. "
+            + "It keeps them as they are, so changes of SCRAM users, delegation tokens and sensitive settings are not saved"
+    )]
+    public static partial void BackupCarriesSecrets(this ILogger logger, string key);
+
+    [LoggerMessage(9202, LogLevel.Error, "This cluster has lost its object store, and has neither a backup nor tiered storage: {Reason}")]
+    public static partial void StoreLost(this ILogger logger, string reason);
+
+    [LoggerMessage(
+        9203,
+        LogLevel.Warning,
+        "The backup keeps {Objects} objects that it does not need, because a salvage could not read everything. "
+            + "Delete the objects below {Prefix} to release them"
+    )]
+    public static partial void BackupKeepsSalvaged(this ILogger logger, int objects, string prefix);
+
+    [LoggerMessage(
+        9204,
+        LogLevel.Information,
+        "The topic {Topic} is restored from {Source}, by the plan {Plan} with {Shortfalls} shortfalls"
+    )]
+    public static partial void TopicRestorePlanned(this ILogger logger, string topic, string source, string plan, int shortfalls);
+
+    [LoggerMessage(
+        9205,
+        LogLevel.Warning,
+        "All replicas of {Topic}-{Partition} are empty. One was elected, and gets what the object store has; any later records are lost"
+    )]
+    public static partial void EmptyPartitionElected(this ILogger logger, string topic, int partition);
+
+    [LoggerMessage(
+        9207,
+        LogLevel.Warning,
+        "The log of {Partition} is from a directory that the cluster had given up, and the partition has gone on without it. "
+            + "The log is put aside, and the partition is filled from the backup"
+    )]
+    public static partial void ReturnedLogOutdated(this ILogger logger, RemotePartition partition);
+
+    [LoggerMessage(
+        9209,
+        LogLevel.Warning,
+        "The offsets {From} to {To} of {Partition} have come back with a volume, and the backup does not have these records. "
+            + "They are kept in a -stray folder in {Directory}, which 'moldau log dump --records' prints"
+    )]
+    public static partial void ReturnedRecordsUnsaved(this ILogger logger, RemotePartition partition, long from, long to, string directory);
+
+    [LoggerMessage(
+        9210,
+        LogLevel.Warning,
+        "The backup of {Partition} ends within {Count} transactions whose outcome is lost. "
+            + "They are aborted in this partition, and may be committed in others"
+    )]
+    public static partial void RefillAborted(this ILogger logger, RemotePartition partition, int count);
+
+    [LoggerMessage(
+        9211,
+        LogLevel.Warning,
+        "At its shutdown this broker has not saved all records of {Count} partitions, such as {Partition}. "
+            + "Keep its disks until a leader has saved them"
+    )]
+    public static partial void LastRoundIncomplete(this ILogger logger, int count, TopicPartition partition);
+
+    [LoggerMessage(
+        9220,
+        LogLevel.Warning,
+        "moldau.backup.window.ms has gone from {BeforeMs} to {WindowMs}. "
+            + "In {Minutes} min the restore points outside the new window are deleted, unless it is set back"
+    )]
+    public static partial void BackupWindowShortened(this ILogger logger, long beforeMs, long windowMs, long minutes);
+
+    [LoggerMessage(
+        9221,
+        LogLevel.Warning,
+        "The object store belongs to this cluster again. The newest state of the cluster {Other} is a restore point now, and all "
+            + "partitions are saved again"
+    )]
+    public static partial void BackupTakenBack(this ILogger logger, string other);
 }

@@ -21,7 +21,10 @@ internal sealed class RegistrationRequestFactory(
 {
     private static readonly KeyValuePair<string, LevelRange> Failover = new(FeatureCatalog.FastFailover, new LevelRange(0, 1));
 
-    private static readonly KeyValuePair<string, LevelRange> Points = new(FeatureCatalog.RestorePoints, new LevelRange(0, 1));
+    private static readonly KeyValuePair<string, LevelRange> Points = new(
+        FeatureCatalog.RestorePoints,
+        new LevelRange(0, FeatureCatalog.GapRecordsLevel)
+    );
 
     private static IEnumerable<KeyValuePair<string, LevelRange>> Features =>
         FeatureCatalog.Supported.Append(

@@ -89,6 +89,9 @@ public static class FeatureCatalog
     /// </summary>
     public const string RestorePoints = "moldau.restore.points";
 
+    /// <summary>The level of <see cref="RestorePoints"/> from which a broker records outages and restores of deleted topics.</summary>
+    public const short GapRecordsLevel = 2;
+
     /// <summary>All features except metadata.version, ordered by name.</summary>
     public static readonly ImmutableArray<Feature> All =
     [

@@ -73,12 +73,17 @@ public static class BackupCodec
             writer.WriteVarlong(point.BeganMs);
             writer.WriteBytes(Encode(point.Metadata), compact: true);
             WriteLogs(writer, point.Logs);
+            // At the end, where earlier releases do not look.
+            writer.WriteBool(point.HasGapRecords);
         });
 
     /// <summary>Decodes a restore point.</summary>
     public static RestorePoint DecodePoint(string key, byte[] content) =>
         Open('P', key, content, (ref r) =>
             new RestorePoint(r.ReadVarlong(), DecodeMetadata(key, r.ReadBytes(compact: true)), ReadLogs(ref r))
+            {
+                HasGapRecords = r.Remaining > 0 && r.ReadBool(),
+            }
         );
 
     /// <summary>Encodes descriptions, for another broker.</summary>

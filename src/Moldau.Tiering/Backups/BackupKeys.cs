@@ -33,6 +33,9 @@ public static class BackupKeys
     /// <summary>The prefix of the marks for the times from which restore points were missed. Their keys tell all.</summary>
     public const string Outages = Root + "outages/";
 
+    /// <summary>The prefix of the records of <see cref="TopicReturns"/>.</summary>
+    public const string Returns = Root + "returns/";
+
     /// <summary>The prefix of the parts of restore points from which new topics are being filled.</summary>
     public const string Copies = Root + "copies/";
 
@@ -86,11 +89,14 @@ public static class BackupKeys
     /// <summary>Returns the key of the mark for an outage.</summary>
     public static string Outage(long sinceMs) => Outages + Number(sinceMs);
 
+    /// <summary>Returns the key of the record that a deleted topic is restored under its id.</summary>
+    public static string Return(long timeMs, Uuid topicId) => $"{Returns}{Number(timeMs)}-{Hex(topicId)}";
+
     /// <summary>Returns when an outage began; null for other keys.</summary>
-    public static long? TimeOfOutage(string key) =>
-        long.TryParse(key.Split('/')[^1], NumberStyles.None, CultureInfo.InvariantCulture, out long time) && Outage(time) == key
-            ? time
-            : null;
+    public static long? TimeOfOutage(string key) => TimeBelow(Outages, key);
+
+    /// <summary>Returns when a deleted topic was restored; null for other keys.</summary>
+    public static long? TimeOfReturn(string key) => TimeBelow(Returns, key);
 
     /// <summary>Returns the key of a bundle.</summary>
     public static string Bundle(BundleName name) => $"{Bundles}{Number(name.TimeMs)}-{name.Random:x16}";
@@ -112,11 +118,7 @@ public static class BackupKeys
     public static string? PathOfReleased(string key) => key.StartsWith(Released, StringComparison.Ordinal) ? key[Released.Length..] : null;
 
     /// <summary>Returns when a bundle or a list of garbage was begun; null for other keys.</summary>
-    public static long? TimeOf(string key) =>
-        (key.StartsWith(Bundles, StringComparison.Ordinal) || key.StartsWith(GarbageLists, StringComparison.Ordinal))
-        && long.TryParse(key[(key.LastIndexOf('/') + 1)..].Split('-')[0], NumberStyles.None, CultureInfo.InvariantCulture, out long time)
-            ? time
-            : null;
+    public static long? TimeOf(string key) => TimeBelow(Bundles, key) ?? TimeBelow(GarbageLists, key);
 
     /// <summary>
     /// Returns an id for an own segment or a catalog. It tells the version of the description for which the object is written.
@@ -149,6 +151,12 @@ public static class BackupKeys
             ? new OwnObject(topicId, partition, id, VersionOf(id))
             : null;
     }
+
+    private static long? TimeBelow(string prefix, string key) =>
+        key.StartsWith(prefix, StringComparison.Ordinal)
+        && long.TryParse(key[prefix.Length..].Split('-')[0], NumberStyles.None, CultureInfo.InvariantCulture, out long time)
+            ? time
+            : null;
 
     private static string Number(long value) => value.ToString("D20", CultureInfo.InvariantCulture);
 

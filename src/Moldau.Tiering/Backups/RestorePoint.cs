@@ -9,6 +9,9 @@ namespace Moldau.Tiering.Backups;
 /// <param name="Logs">The descriptions of the partitions. Each has its own <see cref="SavedLog.SavedAtMs"/>.</param>
 public sealed record RestorePoint(long BeganMs, SavedMetadata Metadata, ImmutableArray<SavedLog> Logs)
 {
+    /// <summary>Gets whether all brokers recorded outages and <see cref="TopicReturns"/>. Earlier releases do neither.</summary>
+    public bool HasGapRecords { get; init; }
+
     /// <summary>Returns the point that ends a history: the newest state of a backup, which has metadata and rounds.</summary>
     public static RestorePoint Of(BackupState state)
     {
@@ -25,14 +28,11 @@ public sealed record RestorePoint(long BeganMs, SavedMetadata Metadata, Immutabl
     public RestorePoint Only(Func<SavedTopic, bool> isWanted)
     {
         HashSet<Uuid> others = [.. Metadata.Topics.Where(topic => !isWanted(topic)).Select(static topic => topic.Id)];
-        return new RestorePoint(
-            BeganMs,
-            Metadata with
-            {
-                Topics = Metadata.Topics.RemoveAll(topic => others.Contains(topic.Id)),
-            },
-            Logs.RemoveAll(log => others.Contains(log.Partition.TopicId))
-        );
+        return this with
+        {
+            Metadata = Metadata with { Topics = Metadata.Topics.RemoveAll(topic => others.Contains(topic.Id)) },
+            Logs = Logs.RemoveAll(log => others.Contains(log.Partition.TopicId)),
+        };
     }
 
     /// <summary>Returns the point as the state of a backup with one round.</summary>

@@ -35,19 +35,22 @@ internal sealed class PlanScenario
     private PlanModel.Fault? outage,
         absence;
     private SimulatedNode? absent;
-    private long firstMs;
+    private long firstMs,
+        askedMs;
     private int numbers;
 
-    private PlanScenario(SimulatedWorld world)
+    private PlanScenario(SimulatedWorld world, Action<SimulatedObjectStore>? lie)
     {
         (this.world, random) = (world, world.Random.Fork());
         store = new SimulatedObjectStore(world.Driver.Scheduler, world.Seed) { Latency = TimeSpan.FromMilliseconds(5) };
+        lie?.Invoke(store);
         // The shorter window thins the points out after 40 s.
         windowMs = random.Pick([480_000, 3_600_000]);
-        model = new PlanModel((long)SavedCluster.Age.TotalMilliseconds + 500 + (windowMs < 3_600_000 ? windowMs / 96 : 0));
-        // A spike of latency can make a broker late for a point, at any time.
-        if (world.Weather.SpikePermille > 0)
-            model.Disturb(0);
+        model = new PlanModel(
+            new StoreReceipts(store, world.Driver.Scheduler.Time),
+            (long)SavedCluster.Age.TotalMilliseconds + 500 + (windowMs < 3_600_000 ? windowMs / 96 : 0),
+            hasSpikes: world.Weather.SpikePermille > 0
+        );
     }
 
     private long NowMs => cluster.NowMs;
@@ -61,9 +64,7 @@ internal sealed class PlanScenario
         using SimulatedWorld world = new(seed);
         world.Trace.Lines = lines;
         world.Weather.PacketBytesMax = Math.Max(world.Weather.PacketBytesMax, 1460);
-        var scenario = new PlanScenario(world);
-        lie?.Invoke(scenario.store);
-        world.Run(scenario.RunAsync, TimeSpan.FromMinutes(15));
+        world.Run(new PlanScenario(world, lie).RunAsync, TimeSpan.FromMinutes(15));
         return world.Trace.Hash;
     }
 
@@ -181,7 +182,10 @@ internal sealed class PlanScenario
 
     private async Task RestoreDeletedAsync()
     {
-        if (outage is not null || model.Topics.FindAll(static each => each.DeletedMs < long.MaxValue) is not [_, ..] deleted)
+        if (
+            outage is not null
+            || model.Topics.FindAll(static each => each is { DeletedMs: < long.MaxValue, ReturnedMs: long.MaxValue }) is not [_, ..] deleted
+        )
             return;
         ModelTopic? named = random.Chance(500) ? random.Pick(deleted) : null;
         string target = model.Live(Lines) is null && random.Chance(800) ? Lines : $"copy{numbers++}";
@@ -194,17 +198,12 @@ internal sealed class PlanScenario
         ModelTopic topic = deleted.Single(each => each.Id == plan.TopicId);
         Assert.Same(named ?? topic, topic);
         int[] ends = await ReadAsync(cluster, target, topic);
-        model.CheckDeleted(plan, topic, ends);
+        model.CheckDeleted(plan, askedMs, topic, ends);
         Assert.All(cluster.Images.Select(image => image.Topics.Find(target)?.Partition(0)).Where(static each => each is not null), each =>
             Assert.Equal(cluster.Nodes.Count, each!.Replicas.Length)
         );
-        if (target != Lines)
-            return;
-        // Earlier points have other records at the offsets that are used again.
-        firstMs = plan.Shortfalls.Count > 0 ? NowMs : firstMs;
-        (topic.CreatedMs, topic.DeletedMs) = (NowMs, long.MaxValue);
-        foreach ((List<ModelRecord> log, int end) in topic.Logs.Zip(ends))
-            log.RemoveRange(end, log.Count - end);
+        if (target == Lines)
+            model.Topics.Add(topic.Return(askedMs, NowMs, ends));
     }
 
     private async Task RestoreEarlierAsync()
@@ -214,20 +213,26 @@ internal sealed class PlanScenario
         RestorePlan? plan =
             store.IsDown ? null
             : outage is null ? await RestoreTopicAsync(target, wanted)
-            : (await cluster.PlanTopicAsync(target, wanted)).Plan;
+            : await PlanTopicAsync(target, wanted);
         if (plan is null || plan.PointMs < firstMs)
             return;
         BackupState point = await ReadPointAsync(plan.PointMs);
-        model.CheckTime(plan, timeMs, point, source, lost: null);
+        model.CheckTime(plan, askedMs, timeMs, point, source, lost: null);
         if (outage is null)
-            await RequireEndsAsync(cluster, target, model.Topics.Single(each => each.Id == plan.TopicId), point);
+            await RequireEndsAsync(cluster, target, model.At(plan.TopicId, plan.PointMs), point);
+    }
+
+    private async Task<RestorePlan?> PlanTopicAsync(string target, string wanted)
+    {
+        askedMs = NowMs;
+        return (await cluster.PlanTopicAsync(target, wanted)).Plan;
     }
 
     // Returns the plan that was carried out; null if there is none. A plan can change until it is accepted.
     private async Task<RestorePlan?> RestoreTopicAsync(string target, string wanted)
     {
         await cluster.RestartClientAsync();
-        while (await cluster.PlanTopicAsync(target, wanted) is ({ } plan, _))
+        while (await PlanTopicAsync(target, wanted) is { } plan)
         {
             string? given =
                 plan.Shortfalls.Count > 0 ? random.Pick([plan.Id, plan.Id, null, (plan with { ClusterId = "staging" }).Id]) : null;
@@ -255,15 +260,22 @@ internal sealed class PlanScenario
         if (restore.Plan.PointMs < firstMs)
             return;
         BackupState point = await ReadPointAsync(restore.Plan.PointMs);
-        model.CheckTime(restore.Plan, timeMs, point, name: null, await new BackupReader(store).RefreshAsync(BackupState.Empty, default));
+        model.CheckTime(
+            restore.Plan,
+            NowMs,
+            timeMs,
+            point,
+            name: null,
+            await new BackupReader(store).RefreshAsync(BackupState.Empty, default)
+        );
         string?[] wrong = [null, (restore.Plan with { ClusterId = "staging" }).Id];
         foreach (string? given in restore.Plan.Shortfalls.Count > 0 ? wrong : [])
             await Assert.ThrowsAsync<BackupException>(() => restore.RunAsync(given, default));
         if (!isStarted)
             return;
         SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, At, acceptsLoss: true);
-        foreach (ModelTopic topic in model.Topics.Where(topic => point.Metadata!.Topics.Any(each => each.Id == topic.Id)))
-            await RequireEndsAsync(restored, topic.Name, topic, point);
+        foreach (SavedTopic topic in point.Metadata!.Topics.Where(static each => each.Name is Lines or Single))
+            await RequireEndsAsync(restored, topic.Name, model.At(topic.Id, restore.Plan.PointMs), point);
     }
 
     // Writes a time as somebody in some zone would, and returns it as the command reads it.

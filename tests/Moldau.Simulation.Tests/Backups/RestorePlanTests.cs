@@ -1,10 +1,15 @@
+using System.Buffers.Binary;
 using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Tiering;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Metadata;
+using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Restore;
 using Moldau.Simulation.Tests.Nodes;
+using Moldau.Simulation.Tests.Rewinds;
 using Moldau.Tiering.Backups;
 using static Moldau.Simulation.Tests.Backups.BackupChecks;
 using static Moldau.Simulation.Tests.Backups.BackupTests;
@@ -82,23 +87,147 @@ public sealed class RestorePlanTests
             }
         );
 
+    /// <summary>Only the order of the restore tells the two apart, so that sweeps must keep it.</summary>
     [Fact]
-    public void The_end_of_a_topic_at_its_first_deletion_does_not_stand_for_its_second() =>
+    public void The_end_of_a_topic_at_its_first_deletion_does_not_stand_for_its_second_also_after_sweeps() =>
         Play(
             static async (world, store) =>
             {
-                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.PointAsync();
+                RefusePuts(store, BackupKeys.Points);
                 await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
                 (await cluster.RestoreTopicAsync("lines", "")).ThrowIfFailed();
                 RefusePuts(store, "");
                 await cluster.ProduceAsync("lines", 5, 5);
+                await cluster.PauseAsync(SavedCluster.Age);
+                long timeMs = cluster.NowMs;
                 await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
                 await cluster.Nodes[0].RestartAsync();
                 store.BeforeRequest = null;
                 await cluster.Nodes[0].ServingAsync();
-                await cluster.SavedAsync();
+                await cluster.PauseAsync(TwoSweeps);
 
-                Assert.Equal(5, (await cluster.PlanTopicAsync("lines", "")).Plan!.Shortfalls.Single().From);
+                RestorePlan[] plans = [(await cluster.PlanTopicAsync("lines", "")).Plan!, await PlanAsync(world, store, timeMs)];
+
+                Assert.All(plans, static plan => Assert.Equal([(5, null)], plan.Shortfalls.Select(static each => (each.From, each.To))));
+            }
+        );
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public void A_topic_that_has_returned_with_its_end_lacks_only_what_it_had_before_its_deletion(int unsaved) =>
+        Play(
+            async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, "moldau.backup.window.ms=60000");
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.PointAsync();
+                RefusePuts(store, "");
+                await cluster.ProduceAsync("lines", 5, unsaved);
+                await cluster.PauseAsync(SavedCluster.Age);
+                string before = new TopicAtTime("lines", cluster.NowMs, false).ToString();
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                store.BeforeRequest = null;
+                await cluster.PointAsync();
+                (await cluster.RestoreTopicAsync("lines", "")).ThrowIfFailed();
+                await AssertWritableAsync(cluster, Enumerable.Range(0, 5 + unsaved));
+                await cluster.PointAsync();
+
+                RestorePlan plan = (await cluster.PlanTopicAsync("copy", before)).Plan!;
+
+                Assert.Equal(unsaved > 0 ? [(5, 8)] : [], plan.Shortfalls.Select(static each => (each.From, each.To)));
+                string record = Assert.Single(await new BackupReader(store.Inner).ListAsync(BackupKeys.Returns, default));
+                await HalveAsync(store, record);
+                Assert.Contains(record, (await cluster.PlanTopicAsync("copy", before)).Plan!.FindObjection(null), StringComparison.Ordinal);
+                await cluster.PauseAsync(TimeSpan.FromSeconds(60) + TwoSweeps);
+                Assert.Null(store.Memory.Find(record));
+            }
+        );
+
+    [Fact]
+    public void A_recovery_of_the_metadata_is_not_taken_for_a_restore() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.PointAsync();
+                SimulatedNode node = cluster.Nodes[0];
+                await node.StopForGoodAsync();
+                await cluster.PauseAsync(SavedCluster.Age);
+                string during = new TopicAtTime("lines", cluster.NowMs, false).ToString();
+                (node.Properties[OperatedCluster.Recover], node.MayBeDamaged) = ("plan", true);
+                node.MayRefuse = refusal =>
+                {
+                    node.Properties[OperatedCluster.Recover] = refusal.Message.Split($"{OperatedCluster.Recover}=")[^1].Split('.')[0];
+                    return true;
+                };
+                await cluster.StartAgainAsync(node);
+                await cluster.PointAsync();
+                Assert.True((await SavedLogAsync(store)).Log.Version.LeaderEpoch > RestoredTopicId.EpochJump);
+
+                RestorePlan plan = (await cluster.PlanTopicAsync("copy", during)).Plan!;
+
+                Assert.Empty(plan.Shortfalls);
+                Assert.Contains("no change since this point", Assert.Single(plan.Notes), StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
+    public void A_point_with_the_description_from_before_a_take_over_lacks_nothing_of_an_idle_partition() =>
+        Play(
+            static async (world, store) =>
+            {
+                await (await SavedLinesAsync(world, store, 45)).LoseAsync();
+                SavedLog inherited = (await SavedLogAsync(store)).Log;
+                // Without its catalog, the new leader cannot describe the partition.
+                bool isTakenOver = false;
+                store.BeforeRequest = request =>
+                    (isTakenOver |= request is { Kind: StoreRequestKind.Put, Key: StoreClaim.Key }) && request.Key == inherited.Catalog
+                        ? throw new ObjectStoreException(ObjectStoreFailure.Unavailable, "refused")
+                        : Task.CompletedTask;
+                static RestoreOptions TakeOver(RestoreOptions options) => options with { TakesOver = true };
+                SavedCluster next = await SavedCluster.RestoreAsync(world, store, "new", 1, TakeOver, more: LongWindow);
+                await next.UntilAsync(() => next.Backup.Points.Report()?.ConsistentAgeMs is not null);
+                long timeMs = next.NowMs;
+                Assert.Equal(inherited.Version, (await SavedLogAsync(store)).Log.Version);
+                store.BeforeRequest = null;
+                await next.PointAsync();
+
+                Assert.Empty((await PlanAsync(world, store, timeMs)).Shortfalls);
+            }
+        );
+
+    [Fact]
+    public void A_point_of_an_earlier_release_is_restored_with_a_note_that_its_gaps_are_unknown() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.PauseAsync(3 * SavedCluster.Age);
+                long timeMs = cluster.NowMs;
+                string wanted = new TopicAtTime("lines", timeMs, false).ToString();
+                RestorePlan recorded = (await cluster.PlanTopicAsync("copy", wanted)).Plan!;
+                Assert.Contains("the cluster was idle", Assert.Single(recorded.Notes), StringComparison.Ordinal);
+                // Their points end before the last byte.
+                string key = (await new BackupReader(store.Inner).ListPointsAsync(default))[^1].Key;
+                byte[] earlier = store.Memory.Find(key)![..^1];
+                BinaryPrimitives.WriteUInt32BigEndian(earlier.AsSpan(^4), Protocol.Batches.Crc32C.Compute(earlier.AsSpan(..^4)));
+                await store.Inner.PutAsync(key, earlier, default);
+
+                RestorePlan plan = (await cluster.PlanTopicAsync("copy", wanted)).Plan!;
+
+                Assert.Contains("an earlier release", Assert.Single(plan.Notes), StringComparison.Ordinal);
+                (await cluster.RestoreTopicAsync("copy", wanted)).ThrowIfFailed();
+                Assert.Equal(5, (await cluster.ReadAsync("copy")).Count);
             }
         );
 
@@ -136,6 +265,24 @@ public sealed class RestorePlanTests
                 Assert.Equal(5, (await NumbersAsync(await RestoreAsync("idle", idleMs))).Count());
                 await cluster.PauseAsync(TimeSpan.FromSeconds(60) + TwoSweeps);
                 Assert.Empty(await new BackupReader(store.Inner).ListOutagesAsync(default));
+            }
+        );
+
+    [Fact]
+    public void A_broker_that_returns_and_takes_the_points_again_records_no_outage() =>
+        Play(
+            static async (world, store) =>
+            {
+                world.Weather.SpikePermille = 0;
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3, LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.Nodes[0].StopForGoodAsync();
+                long sinceMs = await cluster.PointAsync();
+
+                await cluster.StartAgainAsync(cluster.Nodes[0]);
+
+                await cluster.UntilAsync(() => cluster.Backup.Points.Report()?.ConsistentAgeMs is not null);
+                Assert.DoesNotContain(await new BackupReader(store.Inner).ListOutagesAsync(default), each => each > sinceMs);
             }
         );
 

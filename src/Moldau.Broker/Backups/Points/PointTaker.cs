@@ -28,11 +28,11 @@ internal sealed class PointTaker(
     private bool isReported;
 
     /// <summary>
-    /// Returns the brokers that do not take part in restore points. One that a restore has made, and that has never run, does not count.
+    /// Returns the brokers that lack a level of restore points. One that a restore has made, and that has never run, does not count.
     /// </summary>
-    public static IEnumerable<int> Absent(MetadataImage image) =>
+    public static IEnumerable<int> Absent(MetadataImage image, short level = 1) =>
         from broker in image.Cluster.Brokers.Values
-        where !broker.Listeners.IsEmpty && !broker.SupportedFeatures.ContainsKey(FeatureCatalog.RestorePoints)
+        where !broker.Listeners.IsEmpty && broker.SupportedFeatures.GetValueOrDefault(FeatureCatalog.RestorePoints).Max < level
         select broker.Id;
 
     /// <summary>Returns the restore points as this broker knows them; null unless it takes them. Thread-safe.</summary>
@@ -88,14 +88,12 @@ internal sealed class PointTaker(
     private static byte[] HashOf(RestorePoint point, bool isConsistent) =>
         SHA256.HashData(
             BackupCodec.Encode(
-                new RestorePoint(
-                    isConsistent ? 1 : 0,
-                    point.Metadata with
-                    {
-                        Offset = 0,
-                    },
-                    [.. point.Logs.Select(log => log.SavedAtMs == point.BeganMs ? log with { SavedAtMs = -1 } : log)]
-                )
+                point with
+                {
+                    BeganMs = isConsistent ? 1 : 0,
+                    Metadata = point.Metadata with { Offset = 0 },
+                    Logs = [.. point.Logs.Select(log => log.SavedAtMs == point.BeganMs ? log with { SavedAtMs = -1 } : log)],
+                }
             )
         );
 
@@ -119,7 +117,11 @@ internal sealed class PointTaker(
         }
 
         string? obstacle = attempt.FindObstacle(image);
-        BackupState state = obstacle is null ? writer.State : await services.Reader.RefreshAsync(writer.State, cancellation);
+        // The broker that took the points before tells of its last one only in its round for this attempt.
+        BackupState state =
+            obstacle is null && progress!.OldestMs is not null
+                ? writer.State
+                : await services.Reader.RefreshAsync(writer.State, cancellation);
         SavedMetadata saved = metadata.DescribePoint(state, image);
         IEnumerable<SavedLog?> logs =
             from topic in image.Topics.All
@@ -130,7 +132,9 @@ internal sealed class PointTaker(
         // What was read after the cuts may show a later mistake, so the point must not stand for the time before it.
         timeMs = obstacle is not null ? services.NowMs : timeMs;
         var name = new PointName(timeMs, obstacle is null || !saved.HasTransactions, PointName.HistoryOf(saved.ClusterId));
-        long oldestMs = await WriteAsync(name, new RestorePoint(beganMs, saved, [.. logs.OfType<SavedLog>()]), cancellation);
+        bool hasGapRecords = !Absent(image, FeatureCatalog.GapRecordsLevel).Any();
+        var point = new RestorePoint(beganMs, saved, [.. logs.OfType<SavedLog>()]) { HasGapRecords = hasGapRecords };
+        long oldestMs = await WriteAsync(name, point, state, cancellation);
         progress = progress! with
         {
             OldestMs = oldestMs,
@@ -140,7 +144,7 @@ internal sealed class PointTaker(
     }
 
     // Returns the time of the oldest point. An idle cluster writes none: its newest one stands for all times since.
-    private async Task<long> WriteAsync(PointName name, RestorePoint point, CancellationToken cancellation)
+    private async Task<long> WriteAsync(PointName name, RestorePoint point, BackupState state, CancellationToken cancellation)
     {
         List<PointName> points = await services.Reader.ListPointsAsync(cancellation);
         byte[] hash = HashOf(point, name.IsConsistent);
@@ -153,7 +157,7 @@ internal sealed class PointTaker(
         if (!isRepeated)
         {
             services.RequireRecent("a restore point", point.BeganMs);
-            await MarkOutageAsync(points, point.BeganMs, cancellation);
+            await MarkOutageAsync(points, state, point.BeganMs, cancellation);
             await services.PutAsync(name.Key, BackupCodec.Encode(point), cancellation);
             written = (name, hash);
         }
@@ -163,11 +167,11 @@ internal sealed class PointTaker(
     }
 
     // Before the point that ends an outage, so that no restore takes that time for an idle one. Later times are those of a wrong clock.
-    private async Task MarkOutageAsync(List<PointName> points, long beganMs, CancellationToken cancellation)
+    private async Task MarkOutageAsync(List<PointName> points, BackupState state, long beganMs, CancellationToken cancellation)
     {
         if (PointRules.Find(points, beganMs, allowsInconsistent: true) is not { } last)
             return;
-        long[] known = [last.TimeMs, services.PointsUpToMs, writer.State.PointsUpToMs];
+        long[] known = [last.TimeMs, services.PointsUpToMs, state.PointsUpToMs];
         long dueMs = known.Where(each => each <= beganMs).Max() + services.Options.IntervalMs;
         if (beganMs - dueMs > services.Options.IntervalMs / 2)
             await services.PutAsync(BackupKeys.Outage(dueMs), "outage\n"u8.ToArray(), cancellation);

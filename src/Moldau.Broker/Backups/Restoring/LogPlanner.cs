@@ -32,9 +32,7 @@ internal sealed class LogPlanner(BackupState state, BackupReader reader, Segment
     public async Task<LogSource> PlanAsync(RemotePartition partition, CancellationToken cancellation)
     {
         (SavedLog log, ImmutableArray<SavedSegment> catalog) = await ReadAsync(partition, cancellation);
-        return (
-            await CheckAsync([LogSource.Of(log, catalog, downloads: true)], new StepCounter(RestoreStep.Checking, 0, null), cancellation)
-        )[0];
+        return (await CheckAsync([LogSource.Of(log, catalog, downloads: true)], null, cancellation))[0];
     }
 
     /// <summary>Returns whether all records of a topic have to be on the disk.</summary>
@@ -71,14 +69,16 @@ internal sealed class LogPlanner(BackupState state, BackupReader reader, Segment
     /// <summary>Checks the segments that stay in the store for the logs of one topic, which share a listing.</summary>
     public async Task<ImmutableArray<LogSource>> CheckAsync(
         ImmutableArray<LogSource> logs,
-        StepCounter counter,
+        Action<long>? count,
         CancellationToken cancellation
     )
     {
         if (logs.All(static log => log.Remote.IsEmpty))
             return logs;
         string folder = SegmentKey.FolderOf(logs[0].Log.Partition);
-        Dictionary<string, long> sizes = await reader.ListSizesAsync(logs.Length == 1 ? folder : folder.Split('/')[0] + "/", cancellation);
+        var listed = await reader.ListObjectsAsync(logs.Length == 1 ? folder : folder.Split('/')[0] + "/", cancellation);
+        // Without the archived objects, so that the check tries to read them.
+        var sizes = listed.Where(static each => !each.IsArchived).ToDictionary(static each => each.Key, static each => each.SizeBytes);
         LogSource[] judged = [.. logs];
         await BackupReader.ForEachAsync(
             logs.Index(),
@@ -86,7 +86,7 @@ internal sealed class LogPlanner(BackupState state, BackupReader reader, Segment
             async each =>
             {
                 RemoteSegment[] segments = [.. each.Item.Remote.Select(static saved => saved.Segment)];
-                judged[each.Index] = Judge(each.Item, await check.RunAsync(segments, sizes, counter, cancellation), sizes);
+                judged[each.Index] = Judge(each.Item, await check.RunAsync(segments, sizes, count, cancellation), sizes);
             },
             cancellation
         );

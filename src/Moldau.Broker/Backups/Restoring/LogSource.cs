@@ -12,14 +12,8 @@ namespace Moldau.Broker.Backups.Restoring;
 /// <param name="Downloads">The segments after them.</param>
 internal sealed record LogSource(SavedLog Log, ImmutableArray<SavedSegment> Remote, ImmutableArray<SavedSegment> Downloads)
 {
-    /// <summary>
-    /// What the leader epoch of a restored partition is above the saved one. The lost cluster may have had later epochs, and clients that
-    /// know one of those ignore a leader of an earlier one.
-    /// </summary>
-    public const int EpochJump = 1000;
-
     /// <summary>Gets the leader epoch with which the partition begins.</summary>
-    public int LeaderEpoch => Log.Version.LeaderEpoch + EpochJump;
+    public int LeaderEpoch => Log.Version.LeaderEpoch + RestoredTopicId.EpochJump;
 
     /// <summary>Gets the first offset on the disk.</summary>
     public long LocalStart =>

@@ -28,6 +28,11 @@ internal sealed class PointChoice(
 {
     private readonly BackupState chosen = point.ToState();
     private readonly SortedDictionary<(Uuid, int), Doubt> doubts = [];
+    private readonly List<Shortfall> unreadable = [];
+    private TopicReturns returns = new([]);
+
+    // The last state of the point's cluster. No other one has deleted topics.
+    private BackupState? last;
 
     /// <summary>Gets the name of the only topic that is restored; null for the whole cluster.</summary>
     public string? Topic { get; init; }
@@ -48,6 +53,8 @@ internal sealed class PointChoice(
         // The partitions of a lost cluster have the times of their brokers.
         if (name.TakenOverMs == 0 || cause is not null)
             Suspect(point.Metadata.Topics, sinceMs => cause is not null || sinceMs < point.BeganMs);
+        if (cause is not null || doubts.Count > 0)
+            await ReadDeletionsAsync(cancellation);
         SavedMetadata? after = null;
         bool isPassed = cause is null;
         await foreach (BackupState later in ReadLaterAsync(() => !isPassed || doubts.Values.Any(static each => each.IsOpen), cancellation))
@@ -55,12 +62,7 @@ internal sealed class PointChoice(
             if (!isPassed)
             {
                 long laterMs = later.Cover()!.NewestAtMs;
-                // A topic can come and go between two points.
-                IEnumerable<SavedTopic> gone = IsOfNewest ? newest.Metadata!.Topics.Except(newest.Metadata.LiveTopics) : [];
-                Suspect(
-                    later.Metadata!.LiveTopics.Concat(gone.Where(each => each.DeletedAtMs > name.TimeMs && each.GrownAtMs <= laterMs)),
-                    static _ => true
-                );
+                Suspect(later.Metadata!.LiveTopics.Concat(Transient(laterMs)), static _ => true);
                 (after, isPassed) = (later.Metadata, laterMs >= timeMs);
             }
 
@@ -71,15 +73,29 @@ internal sealed class PointChoice(
         [
             .. doubts
                 .Values.OrderBy(static each => TopicNames.IsInternal(each.Partition.Topic))
-                .Select(each => ShortfallOf(each, cause))
+                .Select(each => ShortfallOf(BeforeReturn(each), cause))
                 .OfType<Shortfall>(),
             .. after is null ? [] : ChangesUpTo(after, cause!),
             .. SuccessorsChanges(),
+            .. unreadable,
         ];
-        return (found, found.Count == 0 && DescribeDistance(cause) is { } note ? [note] : []);
+        string?[] notes = [found.Count == 0 ? DescribeDistance(cause) : null, DescribeUnknown(cause)];
+        return (found, [.. notes.OfType<string>()]);
     }
 
     private static string Time(long ms) => PointName.Format(ms);
+
+    private static async Task<RestorePoint?> TryReadAsync(Task<RestorePoint?> reading)
+    {
+        try
+        {
+            return await reading;
+        }
+        catch (BackupException)
+        {
+            return null;
+        }
+    }
 
     // Each block of producer ids changes the records.
     private static byte[] SettingsOf(SavedMetadata metadata) =>
@@ -112,12 +128,32 @@ internal sealed class PointChoice(
                     doubts.TryAdd(
                         (topic.Id, number),
                         new Doubt(new(topic.Id, topic.Name, number), log?.EndOffset ?? 0, log?.SavedAtMs ?? 0)
-                        {
-                            RestoredEpoch = (log?.Version.LeaderEpoch ?? 0) + LogSource.EpochJump,
-                        }
                     );
             }
         }
+    }
+
+    // A topic can come and go between two points.
+    private IEnumerable<SavedTopic> Transient(long laterMs) =>
+        returns
+            .RestoredWithin(timeMs, long.MaxValue)
+            .Concat(last?.Metadata!.Topics ?? [])
+            .Where(each => each.DeletedAtMs > name.TimeMs && each.GrownAtMs <= laterMs)
+            .Concat(returns.RestoredWithin(name.TimeMs, timeMs));
+
+    private async Task ReadDeletionsAsync(CancellationToken cancellation)
+    {
+        List<RestorePoint> records = [];
+        foreach (string key in await reader.ListAsync(BackupKeys.Returns, cancellation))
+        {
+            if (await TryReadAsync(reader.TryReadPointAsync(key, cancellation)) is { } record)
+                records.Add(record);
+            else if (BackupKeys.TimeOfReturn(key) > timeMs)
+                unreadable.Add(new(ShortfallKind.Damaged, "", $"A topic that was restored later may lack records: {key} is damaged."));
+        }
+
+        returns = new TopicReturns(records.FindAll(record => record.Metadata.ClusterId == point.Metadata.ClusterId));
+        last = IsOfNewest ? newest : (await TryReadAsync(reader.ReadEndAsync(point.Metadata.ClusterId, cancellation)))?.ToState();
     }
 
     // The states of the same cluster, from the last one up to the time on.
@@ -126,18 +162,9 @@ internal sealed class PointChoice(
         long fromMs = Math.Max(name.TimeMs + 1, PointRules.Find(points, timeMs, allowsInconsistent: true)?.TimeMs ?? 0);
         foreach (PointName each in points.Where(each => each.TimeMs >= fromMs && each.History == name.History).TakeWhile(_ => isNeeded()))
         {
-            RestorePoint later;
-            try
-            {
-                later = await reader.ReadPointAsync(each, cancellation);
-            }
-            catch (BackupException)
-            {
-                // The next one has the same records, and more.
-                continue;
-            }
-
-            yield return later.ToState();
+            // The point after a damaged one has the same records, and more.
+            if (await TryReadAsync(reader.ReadPointAsync(each, cancellation)!) is { } later)
+                yield return later.ToState();
         }
 
         if (IsOfNewest && isNeeded())
@@ -149,21 +176,27 @@ internal sealed class PointChoice(
         HashSet<Uuid> live = [.. later.Metadata!.LiveTopics.Select(static topic => topic.Id)];
         foreach (Doubt doubt in doubts.Values.Where(static each => each.IsOpen))
         {
-            // Only the newest state has deleted topics.
             doubt.IsDeleted = !live.Contains(doubt.Partition.TopicId);
-            BackupState state = doubt.IsDeleted && IsOfNewest ? newest : later;
+            BackupState state = doubt.IsDeleted ? last ?? later : later;
             if (state.Find(doubt.Partition.TopicId, doubt.Partition.Partition) is not { } found)
                 continue;
-            // A topic that was deleted and has returned under its id may have lost its end, which its new log does not show.
-            if (found.Log.Version.LeaderEpoch >= doubt.RestoredEpoch)
-            {
-                doubt.IsDeleted = true;
-                continue;
-            }
-
             doubt.To = Math.Max(doubt.To, found.Log.EndOffset);
-            doubt.IsBounded = state.SavedAtMs(found) >= timeMs || (doubt.IsDeleted && found.Log.Status == SavedLogStatus.Final);
+            doubt.IsBounded = state.SavedAtMs(found) >= timeMs || (doubt.IsDeleted && returns.IsEnd(found.Log));
         }
+    }
+
+    // Later states have the new log of a topic that was restored since the time. Only the record tells where the deleted one had ended.
+    private Doubt BeforeReturn(Doubt doubt)
+    {
+        if (returns.FindAfter(doubt.Partition.TopicId, timeMs) is not { } record)
+            return doubt;
+        SavedLog? deleted = record.Logs.FirstOrDefault(log => log.Partition == doubt.Partition);
+        return doubt with
+        {
+            To = Math.Clamp(deleted?.EndOffset ?? 0, doubt.From, doubt.IsBounded ? doubt.To : long.MaxValue),
+            IsBounded = deleted?.Status == SavedLogStatus.Final || deleted?.SavedAtMs >= timeMs,
+            IsDeleted = true,
+        };
     }
 
     private Shortfall? ShortfallOf(Doubt doubt, string? cause)
@@ -234,17 +267,23 @@ internal sealed class PointChoice(
         : Next is null && IsOfNewest && newest.Cover()!.CompleteAtMs is var endMs && timeMs - endMs > newest.TargetAgeMs
             ? $"The backup ends at {Time(endMs)}. Whatever the cluster has accepted since then is missing."
         : cause is not null ? $"The backup shows no change since this point, although {cause}."
-        : timeMs - name.TimeMs > newest.TargetAgeMs
+        : point.HasGapRecords && timeMs - name.TimeMs > newest.TargetAgeMs
             ? "The backup has recorded no outage between this point and that time: the cluster was idle"
                 + (Next is { } next ? $", or the points in between have been thinned out. The next one is {next}." : ".")
         : null;
 
+    private string? DescribeUnknown(string? cause) =>
+        !point.HasGapRecords
+        && name.TakenOverMs == 0
+        && (cause is not null || doubts.Count > 0 || timeMs - name.TimeMs > newest.TargetAgeMs)
+            ? "At this point a broker ran an earlier release, which records neither outages nor restores of deleted topics. The backup "
+                + "may therefore not show all that was written between the point and that time."
+                + (Next is { } next ? $" The next point is {next}." : "")
+            : null;
+
     // A partition of which the point may lack records.
     private sealed record Doubt(RemotePartition Partition, long From, long SinceMs)
     {
-        // The lowest leader epoch that a later restore of the topic gives it.
-        public required int RestoredEpoch { get; init; }
-
         public long To { get; set; } = From;
 
         // Whether no record from To on can be from before the time.

@@ -21,36 +21,30 @@ internal sealed class SegmentCheck(SegmentObjects objects)
     /// <summary>Returns the fault of each segment; null for one without.</summary>
     /// <param name="segments">The segments of a partition, oldest first.</param>
     /// <param name="sizes">The sizes that a listing has shown. It lacks the objects in the stores of origins.</param>
-    /// <param name="counter">Counts the segments.</param>
+    /// <param name="count">Counts the segments.</param>
     /// <param name="cancellation">Ends the reads.</param>
     /// <exception cref="ObjectStoreException">The store has failed.</exception>
     public async Task<SegmentFault?[]> RunAsync(
         RemoteSegment[] segments,
         IReadOnlyDictionary<string, long> sizes,
-        StepCounter counter,
+        Action<long>? count,
         CancellationToken cancellation
     )
     {
         var faults = new SegmentFault?[segments.Length];
-        await CheckFirstAsync(segments.Length, counter);
+        await CheckFirstAsync(segments.Length, count);
         // The retention of a running cluster deletes the oldest segments meanwhile. A second look finds them gone in that order.
         await CheckFirstAsync(Array.FindLastIndex(faults, static fault => fault is not null) + 1, null);
         return faults;
 
-        Task CheckFirstAsync(int count, StepCounter? progress) =>
-            BackupReader.ForEachAsync(
-                Enumerable.Range(0, count),
-                BackupReader.RequestsAtOnce,
-                async index =>
-                {
-                    await slots.RunAsync(
-                        async () => faults[index] = await FindFaultAsync(segments[index], sizes, cancellation),
-                        cancellation
-                    );
-                    progress?.Add(1);
-                },
-                cancellation
-            );
+        Task CheckFirstAsync(int first, Action<long>? progress) =>
+            BackupReader.ForEachAsync(Enumerable.Range(0, first), BackupReader.RequestsAtOnce, i => CheckAsync(i, progress), cancellation);
+
+        async Task CheckAsync(int index, Action<long>? progress)
+        {
+            await slots.RunAsync(async () => faults[index] = await FindFaultAsync(segments[index], sizes, cancellation), cancellation);
+            progress?.Invoke(1);
+        }
     }
 
     /// <summary>Checks one segment, without a listing.</summary>

@@ -46,7 +46,7 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
     }
 
     /// <summary>Gets what counts the downloaded bytes.</summary>
-    public StepCounter? Progress { get; init; }
+    public Action<long>? Progress { get; init; }
 
     /// <summary>Gets what reads the records, and adds some after them.</summary>
     public ILogSupplement? Supplement { get; init; }
@@ -95,7 +95,7 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
     public async Task AppendAsync(ReadOnlyMemory<byte> batches)
     {
         await OnDiskAsync(() => Append(batches));
-        Progress?.Add(batches.Length);
+        Progress?.Invoke(batches.Length);
     }
 
     /// <summary>Returns the producers whose transactions are open after the download.</summary>

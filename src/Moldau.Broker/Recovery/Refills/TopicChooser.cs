@@ -16,7 +16,7 @@ namespace Moldau.Broker.Recovery.Refills;
 /// <param name="Plan">The plan.</param>
 /// <param name="Source">The topic in the backup.</param>
 /// <param name="Metadata">The metadata that have it.</param>
-/// <param name="Logs">The descriptions of its partitions.</param>
+/// <param name="Logs">The descriptions of its partitions. Those that have the end of a deleted log are final.</param>
 /// <param name="IsCopy">Whether the new topic gets another id.</param>
 internal sealed record TopicChoice(RestorePlan Plan, SavedTopic Source, SavedMetadata Metadata, ImmutableArray<SavedLog> Logs, bool IsCopy)
 {
@@ -135,7 +135,9 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
                 ErrorCode.InvalidRequest,
                 $"An earlier topic of that name had more records than the last one.{deleted} Choose one with --id."
             );
-        ImmutableArray<SavedLog> logs = [.. state.LogsOf(found)];
+        SavedLog Marked(SavedLog log) =>
+            unsaved.Exists(each => each.Partition == log.Partition.Partition) ? log : log with { Status = SavedLogStatus.Final };
+        ImmutableArray<SavedLog> logs = [.. state.LogsOf(found).Select(Marked)];
         var plan = new RestorePlan(
             clusterId,
             $"the topic '{found.Name}' with the id {Describe(state, found)}",
@@ -195,8 +197,7 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
             MayRead = bytes => Task.FromResult(Interlocked.Add(ref leftBytes, -bytes) >= 0),
         };
         List<BackupFault> faults = [];
-        foreach (SavedLog[] some in logs.Chunk(BackupReader.RequestsAtOnce))
-            faults.AddRange((await Task.WhenAll(some.Select(log => audit.RunAsync(log, cancellation)))).SelectMany(static found => found));
+        await BackupReader.ReadEachAsync(logs, log => audit.RunAsync(log, cancellation), (_, found) => faults.AddRange(found));
         return faults.ConvertAll(static each => new RestoreDamage(each.Partition, each.Reason, each.From, each.To).ToShortfall());
     }
 
@@ -235,26 +236,21 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
     private async Task<List<Shortfall>> FindUnsavedAsync(BackupState state, SavedTopic topic, CancellationToken cancellation)
     {
         string key = BackupKeys.Copy(topic.Id);
-        HashSet<((Uuid, int), LogVersion)> used =
-            await services.Reader.GetAsync(key, cancellation) is { } order && BackupCodec.IsIntact(order)
-                ? [.. BackupCodec.DecodePoint(key, order).Logs.Select(static log => (log.Key, log.Version))]
-                : [];
+        byte[]? order = await services.Reader.GetAsync(key, cancellation);
+        var earlier = new TopicReturns(order is not null && BackupCodec.IsIntact(order) ? [BackupCodec.DecodePoint(key, order)] : []);
         return
         [
             .. from number in Enumerable.Range(0, SavedTopic.HasSavedRecords(topic.Name) ? topic.Partitions : 0)
             let saved = state.Find(topic.Id, number)
-            where saved?.Log.Status != SavedLogStatus.Final || used.Contains((saved.Log.Key, saved.Log.Version))
+            where saved is null || !earlier.IsEnd(saved.Log)
             let partition = new RemotePartition(topic.Id, topic.Name, number)
             let end = saved?.Log.EndOffset ?? 0
             let savedMs = saved is null ? 0 : state.SavedAtMs(saved)
-            select Shortfall.Of(
-                ShortfallKind.Unsaved,
-                partition,
-                end,
-                null,
-                $"{partition} lacks any offsets from {end} on: its leader has not saved the end of the log at the deletion, and the backup "
-                    + (savedMs == 0 ? "had not caught up with it." : $"has it only up to {PointName.Format(savedMs)}.")
-            ),
+            let cause = saved?.Log.Status == SavedLogStatus.Final
+                ? "an earlier restore of the topic was begun from that end, and the backup has nothing of its result"
+                : "its leader has not saved the end of the log at the deletion, and the backup "
+                    + (savedMs == 0 ? "had not caught up with it" : $"has it only up to {PointName.Format(savedMs)}")
+            select Shortfall.Of(ShortfallKind.Unsaved, partition, end, null, $"{partition} lacks any offsets from {end} on: {cause}."),
         ];
     }
 }

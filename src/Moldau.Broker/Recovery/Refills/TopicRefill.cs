@@ -4,6 +4,7 @@ using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Scheduling;
+using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Replication.Opening;
@@ -127,7 +128,7 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         // The markers of open transactions get the epoch in which the partition returns.
         source = source with
         {
-            Log = source.Log with { Version = new LogVersion(refill.Change.After!.LeaderEpoch - LogSource.EpochJump, 0) },
+            Log = source.Log with { Version = new LogVersion(refill.Change.After!.LeaderEpoch - RestoredTopicId.EpochJump, 0) },
         };
         var filler = new SavedLogWriter(source, [refill.Log], services.Scheduler)
         {

@@ -1,5 +1,4 @@
 using Moldau.Broker.Backups;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Controllers;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
@@ -43,7 +42,7 @@ internal sealed class TopicReturn(BackupServices services, TopicChooser chooser)
             return new ApiError(ErrorCode.InvalidRequest, objection);
         SavedTopic source = choice.Source;
         Uuid id = choice.IsCopy ? TopicAtTime.NewId(RandomIds.Next(services.Scheduler), choice.Plan.PointMs) : source.Id;
-        int epoch = choice.Logs.Select(static log => log.Version.LeaderEpoch).Append(0).Max() + LogSource.EpochJump;
+        int epoch = choice.Logs.Select(static log => log.Version.LeaderEpoch).Append(0).Max() + RestoredTopicId.EpochJump;
         (topic.NumPartitions, topic.ReplicationFactor, topic.Assignments) = (source.Partitions, choice.Replicas, []);
         topic.Configs =
         [
@@ -71,16 +70,27 @@ internal sealed class TopicReturn(BackupServices services, TopicChooser chooser)
     // of a copy find its records there.
     private async Task OrderAsync(Uuid topicId, TopicChoice choice, CancellationToken cancellation)
     {
-        string key = BackupKeys.Copy(topicId);
-        // A topic that was deleted while it was being copied still needs that order.
-        if (choice.Logs.Length < choice.Source.Partitions && (await services.Reader.ListAsync(key, cancellation)).Count > 0)
-            return;
-        var only = new SavedMetadata
+        (string key, long nowMs) = (BackupKeys.Copy(topicId), services.NowMs);
+        RestorePoint Record(SavedTopic topic) =>
+            new(
+                nowMs,
+                new SavedMetadata
+                {
+                    ClusterId = choice.Metadata.ClusterId,
+                    Offset = choice.Metadata.Offset,
+                    Topics = [topic],
+                },
+                choice.Logs
+            );
+        // Unlike the order, this record stays for as long as earlier restore points.
+        if (!choice.IsCopy)
         {
-            ClusterId = choice.Metadata.ClusterId,
-            Offset = choice.Metadata.Offset,
-            Topics = [choice.Source with { DeletedAtMs = null }],
-        };
-        await services.PutAsync(key, BackupCodec.Encode(new RestorePoint(services.NowMs, only, choice.Logs)), cancellation);
+            byte[] content = BackupCodec.Encode(Record(choice.Source with { DeletedAtMs = choice.Source.DeletedAtMs ?? nowMs }));
+            await services.PutAsync(BackupKeys.Return(nowMs, topicId), content, cancellation);
+        }
+
+        // A topic that was deleted while it was being copied still needs that order.
+        if (choice.Logs.Length == choice.Source.Partitions || (await services.Reader.ListAsync(key, cancellation)).Count == 0)
+            await services.PutAsync(key, BackupCodec.Encode(Record(choice.Source with { DeletedAtMs = null })), cancellation);
     }
 }

@@ -1,7 +1,7 @@
-using Moldau.Broker.Backups.Restoring;
 using Moldau.ObjectStores;
 using Moldau.Operations.Formats;
 using Moldau.Output;
+using Moldau.Restore;
 
 namespace Moldau.Commands.Stores;
 

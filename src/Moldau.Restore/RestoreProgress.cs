@@ -1,4 +1,4 @@
-namespace Moldau.Broker.Backups.Restoring;
+namespace Moldau.Restore;
 
 /// <summary>Specifies the steps of a restore, and what each of them counts.</summary>
 internal enum RestoreStep
