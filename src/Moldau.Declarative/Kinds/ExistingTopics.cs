@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Protocol;
+using RestoredTopicId = Moldau.Metadata.RestoredTopicId;
 using TopicNames = Moldau.Metadata.TopicNames;
 
 namespace Moldau.Declarative.Kinds;
@@ -19,6 +20,13 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
     /// <summary>Returns whether a topic is one of Kafka itself.</summary>
     public static bool IsOfKafka(string name) =>
         TopicNames.IsInternal(name) || name is TopicNames.RemoteLogMetadata or TopicNames.ClusterMetadata;
+
+    /// <summary>
+    /// Returns what consent to a change of a topic is bound to. A restored topic has its old id, and the consent that has deleted it must
+    /// not do so again. Its leader epochs differ by more than the elections between a plan and its run.
+    /// </summary>
+    public string IdOf(string name) =>
+        $"{all[name].Id} {all[name].Partitions.Select(static each => each.LeaderEpoch).Append(0).Max() / RestoredTopicId.EpochJump}";
 
     /// <param name="target">The cluster.</param>
     /// <param name="needsConfigs">Selects the topics whose configs are read.</param>

@@ -219,7 +219,7 @@ internal sealed class TopicKind : ResourceKind
         planner.Add(
             new ResourceChange(ChangeAction.Update, Noun, topic.Name)
             {
-                Id = $"{existing.All[topic.Name].Id}",
+                Id = existing.IdOf(topic.Name),
                 Fields = fields,
                 Risks = risks,
             },
@@ -260,7 +260,7 @@ internal sealed class TopicKind : ResourceKind
                 planner.Problems.Add(new ResourceException($"deleting the topic '{name}' needs delete on it"));
             var change = new ResourceChange(ChangeAction.Delete, Noun, name)
             {
-                Id = $"{existing.All[name].Id}",
+                Id = existing.IdOf(name),
                 Risks = ["all its records are deleted"],
             };
             planner.Add(change, async () =>

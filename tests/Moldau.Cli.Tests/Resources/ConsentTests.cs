@@ -78,6 +78,19 @@ public sealed class ConsentTests
     }
 
     [Fact]
+    public async Task The_code_that_has_deleted_a_topic_does_not_delete_it_again_after_its_restore()
+    {
+        await using ManagedNode node = await ManagedNode.StartAsync(hasBackup: true);
+        const string Kept = "topics: {kept: }";
+        await node.PlanAsync("topics: {kept: , billing-invoices: }");
+        string[] job = [.. PruneBilling, "--consent", await CodeAsync(node, Kept, PruneBilling)];
+        Assert.Single(Deletions(await node.PlanAsync(Kept, job)));
+        (await node.RunAsync(null, "topic", "restore", "billing-invoices")).Succeeded();
+
+        Assert.Equal(2, (await node.ApplyAsync(Kept, job)).ExitCode);
+    }
+
+    [Fact]
     public void A_plan_that_deletes_something_without_an_id_has_no_code()
     {
         var change = new ResourceChange(ChangeAction.Delete, "user", "alice") { Id = null, Risks = ["its password cannot be restored"] };

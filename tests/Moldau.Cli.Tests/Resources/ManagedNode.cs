@@ -13,11 +13,14 @@ internal sealed class ManagedNode : TemporaryNode
     public string Registry => $"http://127.0.0.1:{registry}";
 
     /// <summary>Starts a node without topics, whose clients are super users, or else may do what no ACL covers.</summary>
-    public static async Task<ManagedNode> StartAsync(bool isSuperUser = true)
+    public static async Task<ManagedNode> StartAsync(bool isSuperUser = true, bool hasBackup = false)
     {
         var node = new ManagedNode();
+        Dictionary<string, string> backup = hasBackup
+            ? new() { ["moldau.store"] = Directory.CreateDirectory(node.PathOf("store")).FullName, ["moldau.backup.enable"] = "true" }
+            : [];
         await node.LaunchAsync(
-            new Dictionary<string, string>
+            new Dictionary<string, string>(backup)
             {
                 ["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                 [isSuperUser ? "super.users" : "allow.everyone.if.no.acl.found"] = isSuperUser ? "User:ANONYMOUS" : "true",
