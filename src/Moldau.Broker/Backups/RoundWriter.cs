@@ -72,7 +72,6 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         var header = new RoundHeader(nodeId, run, lastTimeMs = Math.Max(given?.TimeMs ?? services.NowMs, lastTimeMs + 1))
         {
             Traits = new WriterTraits(services.Options.IntervalMs, Protections, isLast),
-            PointsUpToMs = services.PointsUpToMs,
         };
         ReleaseExpiredFinals(services.NowMs);
         bool isConfirmed = await Leadership.CatchUpAsync(cancellation, patience / 2);
@@ -89,7 +88,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         SaveResult[] ended;
         lock (gate)
             ended = [.. finished];
-        var round = new BackupRound(header with { MetadataOffset = state.Metadata!.Offset }, [.. Changes(cuts, ended, header).Values]);
+        var round = new BackupRound(Completed(header), [.. Changes(cuts, ended, header).Values]);
         services.RequireRecent("a round", header.TimeMs);
         await services.PutAsync(header.Key, BackupCodec.Encode(round), cancellation);
         state = state.With(round);
@@ -158,6 +157,14 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         lock (gate)
             finals.ForEach(static rest => rest.Dispose());
     }
+
+    // The rounds of an earlier run are collected, so their time of the points is carried on, unless it is that of a wrong clock.
+    private RoundHeader Completed(RoundHeader header) =>
+        header with
+        {
+            MetadataOffset = state.Metadata!.Offset,
+            PointsUpToMs = Math.Max(services.PointsUpToMs, state.PointsUpToMs <= header.TimeMs ? state.PointsUpToMs : 0),
+        };
 
     private SavedLog? StoredOf(HostedPartition partition) =>
         state.Find(partition.TopicId, partition.Name.Partition) is { } found ? found.Log with { SavedAtMs = state.SavedAtMs(found) } : null;

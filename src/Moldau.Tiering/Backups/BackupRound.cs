@@ -23,7 +23,7 @@ public sealed record RoundHeader(int NodeId, Uuid Run, long TimeMs)
     /// <summary>Gets the offset of the metadata that the store had for this round; 0 if its writer does not tell.</summary>
     public long MetadataOffset { get; init; }
 
-    /// <summary>Gets when the writer last took a restore point, or found the newest one unchanged; 0 if it has not.</summary>
+    /// <summary>Gets when a broker last took a restore point, or found the newest one unchanged; 0 if the writer does not know.</summary>
     public long PointsUpToMs { get; init; }
 
     /// <summary>Gets the key of the round's object.</summary>

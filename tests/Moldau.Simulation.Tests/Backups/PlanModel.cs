@@ -46,7 +46,8 @@ internal sealed class PlanModel(StoreReceipts receipts, long resolutionMs, bool 
     /// <param name="lost">The newest state of a cluster that is lost. What it lacks is the unsaved tail, and no shortfall.</param>
     public void CheckTime(RestorePlan plan, long askedMs, long timeMs, BackupState restored, string? name, BackupState? lost)
     {
-        RequireFault(plan, plan.PointMs, timeMs);
+        // That a point was found unchanged reaches the store with the next round, which a later fault can prevent.
+        RequireFault(plan, plan.PointMs, timeMs + 2 * IntervalMs);
         foreach (
             ModelTopic topic in Topics.Where(each => (name ?? each.Name) == each.Name && each.DeletedMs > timeMs && each.CreatedMs < timeMs)
         )

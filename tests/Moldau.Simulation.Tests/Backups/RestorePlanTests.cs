@@ -287,6 +287,27 @@ public sealed class RestorePlanTests
         );
 
     [Fact]
+    public void An_outage_that_begins_with_a_restart_does_not_include_the_idle_time_before_it() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                long idleMs = await cluster.PointAsync() + 3_000;
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                RefusePuts(store, BackupKeys.Points);
+                await cluster.Nodes[0].RestartAsync();
+                await cluster.ProduceAsync("lines", 0, 5);
+                // Until the rounds of the first run are collected.
+                await cluster.PauseAsync(3 * SavedCluster.Age);
+                store.BeforeRequest = null;
+                await cluster.PointAsync();
+
+                Assert.Empty((await PlanAsync(world, store, idleMs)).Shortfalls);
+            }
+        );
+
+    [Fact]
     public void The_plan_of_a_cluster_names_the_losses_of_each_topic_that_had_a_name() =>
         Play(
             static async (world, store) =>
