@@ -90,30 +90,23 @@ internal sealed class LogFile(FileHandleCache cache, string path)
     /// <exception cref="DiskException">The flush failed, or writes were lost while the file was closed.</exception>
     public void Flush()
     {
-        OpenFile file = Acquire();
-        try
+        using OpenFile file = Acquire();
+        UnflushedWrites covered;
+        int unwatched;
+        lock (gate)
         {
-            UnflushedWrites covered;
-            int unwatched;
-            lock (gate)
-            {
-                covered = flushing = flushing.And(written);
-                (written, unwatched) = (default, unwatchedEnd);
-            }
-
-            file.File.Flush();
-            if (!covered.Before(unwatched).AreIn(file.File))
-                throw new DiskException(DiskFailure.Flush, Path, $"{Path}: the disk has lost writes while the file was closed");
-            lock (gate)
-            {
-                unwatchedEnd = 0;
-                if (flushing == covered)
-                    flushing = default;
-            }
+            covered = flushing = flushing.And(written);
+            (written, unwatched) = (default, unwatchedEnd);
         }
-        finally
+
+        file.File.Flush();
+        if (!covered.Before(unwatched).AreIn(file.File))
+            throw new DiskException(DiskFailure.Flush, Path, $"{Path}: the disk has lost writes while the file was closed");
+        lock (gate)
         {
-            file.Release();
+            unwatchedEnd = 0;
+            if (flushing == covered)
+                flushing = default;
         }
     }
 

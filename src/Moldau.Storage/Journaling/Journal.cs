@@ -290,18 +290,11 @@ internal sealed class Journal
         int before = frame.Length;
         try
         {
-            OpenFile file = segment.Log.Acquire();
-            try
-            {
-                Span<byte> copy = frame.Add(partition, log, segment.BaseOffset, from.Position, bytes);
-                // The flush in place tells what became of bytes that were lost while the file was closed.
-                if (file.Read(from.Position, copy) == bytes && (!segment.Log.MayHaveLost(from.Position) || AreIntact(copy, from.Offset)))
-                    return true;
-            }
-            finally
-            {
-                file.Release();
-            }
+            using OpenFile file = segment.Log.Acquire();
+            Span<byte> copy = frame.Add(partition, log, segment.BaseOffset, from.Position, bytes);
+            // The flush in place tells what became of bytes that were lost while the file was closed.
+            if (file.Read(from.Position, copy) == bytes && (!segment.Log.MayHaveLost(from.Position) || AreIntact(copy, from.Offset)))
+                return true;
         }
         catch (FileNotFoundException)
         {

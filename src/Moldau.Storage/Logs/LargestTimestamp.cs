@@ -64,18 +64,11 @@ internal static class LargestTimestamp
     {
         if (largest.Offset < start || !segment.Find(largest.Offset, out BatchPlace place))
             return null;
-        OpenFile file = segment.Log.Acquire();
-        try
-        {
-            var walk = new BatchWalker(file, place.Position, place.End, stackalloc byte[RecordBatchLayout.HeaderBytes]);
-            return walk.MoveNext() && BatchSearch.Largest(file, walk, start) is { } found && found.TimestampMs == largest.TimestampMs
-                ? found
-                : null;
-        }
-        finally
-        {
-            file.Release();
-        }
+        using OpenFile file = segment.Log.Acquire();
+        var walk = new BatchWalker(file, place.Position, place.End, stackalloc byte[RecordBatchLayout.HeaderBytes]);
+        return walk.MoveNext() && BatchSearch.Largest(file, walk, start) is { } found && found.TimestampMs == largest.TimestampMs
+            ? found
+            : null;
     }
 
     private static TimestampedOffset? ByHeaders(LogSegment segment, long start)
@@ -86,31 +79,24 @@ internal static class LargestTimestamp
         TimestampedOffset? cut = null;
         int best = -1;
         long largest = -1;
-        OpenFile file = segment.Log.Acquire();
-        try
+        using OpenFile file = segment.Log.Acquire();
+        var walk = new BatchWalker(file, first.Position, segment.Size, window);
+        while (walk.MoveNext())
         {
-            var walk = new BatchWalker(file, first.Position, segment.Size, window);
-            while (walk.MoveNext())
-            {
-                if (walk.Header.Count == 0 || walk.Header.MaxTimestamp <= largest)
-                    continue;
-                // If the log starts within a batch, its records have to be read.
-                bool isCut = walk.Header.BaseOffset < start;
-                if (isCut)
-                    cut = BatchSearch.Largest(file, walk, start);
-                else
-                    best = walk.Position;
-                largest = isCut ? cut?.TimestampMs ?? -1 : walk.Header.MaxTimestamp;
-            }
+            if (walk.Header.Count == 0 || walk.Header.MaxTimestamp <= largest)
+                continue;
+            // If the log starts within a batch, its records have to be read.
+            bool isCut = walk.Header.BaseOffset < start;
+            if (isCut)
+                cut = BatchSearch.Largest(file, walk, start);
+            else
+                best = walk.Position;
+            largest = isCut ? cut?.TimestampMs ?? -1 : walk.Header.MaxTimestamp;
+        }
 
-            if (best < 0)
-                return cut;
-            walk = new BatchWalker(file, best, segment.Size, window);
-            return walk.MoveNext() ? BatchSearch.Largest(file, walk, start) : null;
-        }
-        finally
-        {
-            file.Release();
-        }
+        if (best < 0)
+            return cut;
+        walk = new BatchWalker(file, best, segment.Size, window);
+        return walk.MoveNext() ? BatchSearch.Largest(file, walk, start) : null;
     }
 }

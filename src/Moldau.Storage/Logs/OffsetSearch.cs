@@ -60,22 +60,15 @@ internal static class OffsetSearch
 
     private static long? TimestampAt(LogSegment segment, int position, long end)
     {
-        OpenFile file = segment.Log.Acquire();
-        try
+        using OpenFile file = segment.Log.Acquire();
+        var walk = new BatchWalker(file, position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
+        while (walk.MoveNext() && walk.Header.BaseOffset < end)
         {
-            var walk = new BatchWalker(file, position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            while (walk.MoveNext() && walk.Header.BaseOffset < end)
-            {
-                if (walk.Header.FirstRecordTimestamp is { } found)
-                    return found;
-            }
+            if (walk.Header.FirstRecordTimestamp is { } found)
+                return found;
+        }
 
-            return null;
-        }
-        finally
-        {
-            file.Release();
-        }
+        return null;
     }
 
     // Returns a position before which no record is wanted. An index entry counts only if its batch confirms it.
@@ -98,24 +91,17 @@ internal static class OffsetSearch
 
     private static TimestampedOffset? InSegment(LogSegment segment, long targetMs, long start)
     {
-        OpenFile file = segment.Log.Acquire();
-        try
+        using OpenFile file = segment.Log.Acquire();
+        int position = ConfirmedStart(segment, file, targetMs, start);
+        var walk = new BatchWalker(file, position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
+        while (walk.MoveNext())
         {
-            int position = ConfirmedStart(segment, file, targetMs, start);
-            var walk = new BatchWalker(file, position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            while (walk.MoveNext())
-            {
-                if (walk.Header.MaxTimestamp < targetMs || walk.Header.LastOffset < start)
-                    continue;
-                if (BatchSearch.AtOrAfter(file, walk, targetMs, start) is { } found)
-                    return found;
-            }
+            if (walk.Header.MaxTimestamp < targetMs || walk.Header.LastOffset < start)
+                continue;
+            if (BatchSearch.AtOrAfter(file, walk, targetMs, start) is { } found)
+                return found;
+        }
 
-            return null;
-        }
-        finally
-        {
-            file.Release();
-        }
+        return null;
     }
 }

@@ -113,16 +113,9 @@ internal readonly record struct SegmentRead(long From, int BytesMax, long UpperB
     {
         if (!isRecent && segment.Verified.Contains(first.Position, end))
         {
-            OpenFile file = segment.Log.Acquire();
-            try
-            {
-                // If the last page has left the cache, the file forgets what was verified.
-                file.ReadCached(end - 1, stackalloc byte[1]);
-            }
-            finally
-            {
-                file.Release();
-            }
+            using OpenFile file = segment.Log.Acquire();
+            // If the last page has left the cache, the file forgets what was verified.
+            file.ReadCached(end - 1, stackalloc byte[1]);
         }
 
         if (first.BaseOffset > Math.Max(From, segment.BaseOffset) && !log.Config.Compact)
