@@ -45,7 +45,7 @@ internal readonly record struct ReadRange(
 /// <param name="Error">NONE, or why there are no records.</param>
 /// <param name="Records">A region of a file, which stays open until it is sent or <see cref="Release"/> is called.</param>
 /// <param name="LogStart">The log start offset at the time of the read.</param>
-internal readonly record struct PartitionRead(ErrorCode Error, RecordBytes Records, long LogStart)
+internal readonly record struct PartitionRead(ErrorCode Error, RecordBytes Records, long LogStart) : IDisposable
 {
     /// <summary>Gets the aborted transactions that reach into the records, with <see cref="AbortedLookup.All"/>.</summary>
     public IReadOnlyList<AbortedTransaction>? Aborted { get; init; }
@@ -58,4 +58,6 @@ internal readonly record struct PartitionRead(ErrorCode Error, RecordBytes Recor
 
     /// <summary>Releases the region of records that will not be sent.</summary>
     public void Release() => Records.Region?.File.Release();
+
+    void IDisposable.Dispose() => Release();
 }

@@ -99,7 +99,7 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
 
     private ReplicaRecords Read(PartitionLog log, in ReplicaRange range, bool atLeastOneBatch)
     {
-        PartitionRead read = LocalReads.ReadBlocking(
+        using PartitionRead read = LocalReads.ReadBlocking(
             log,
             new ReadRange(range.From, log.LogEndOffset, range.MaxBytes, atLeastOneBatch) { IsValidated = true }
         );
@@ -116,10 +116,6 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
         {
             // The log was truncated, or the disk has failed, which the region reports to its directory.
             return Result(log, ErrorCode.KafkaStorageError);
-        }
-        finally
-        {
-            read.Release();
         }
     }
 

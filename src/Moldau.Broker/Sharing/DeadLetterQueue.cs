@@ -140,19 +140,12 @@ internal sealed class DeadLetterQueue(
             return batch!;
         }
 
-        PartitionRead read = await ReadOriginalsAsync(source.Log, dead.FirstOffset, cancellation);
-        try
-        {
-            await source.Log.Memory.DecompressAsync(
-                copy => source.Log.RunBlockingAsync(threads, copy),
-                () => Write(DeadLetterOriginals.Copy(read, dead.FirstOffset, dead.LastOffset))
-            );
-            return batch!;
-        }
-        finally
-        {
-            read.Release();
-        }
+        using PartitionRead read = await ReadOriginalsAsync(source.Log, dead.FirstOffset, cancellation);
+        await source.Log.Memory.DecompressAsync(
+            copy => source.Log.RunBlockingAsync(threads, copy),
+            () => Write(DeadLetterOriginals.Copy(read, dead.FirstOffset, dead.LastOffset))
+        );
+        return batch!;
 
         void Write(DeadLetterOriginals originals) => batch = DeadLetterBatch.Write(source, dead, cause, originals, extent, nowMs);
     }

@@ -16,20 +16,7 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : IFile
 
     public SafeFileHandle Handle => handle;
 
-    public long Length
-    {
-        get
-        {
-            try
-            {
-                return RandomAccess.GetLength(handle);
-            }
-            catch (Exception failure) when (DiskErrors.IsUntranslated(failure))
-            {
-                throw DiskErrors.From(failure, path);
-            }
-        }
-    }
+    public long Length => DiskErrors.Translate(path, () => RandomAccess.GetLength(handle));
 
     public int Read(long position, Span<byte> target)
     {
@@ -55,17 +42,7 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : IFile
         }
     }
 
-    public void SetLength(long length)
-    {
-        try
-        {
-            RandomAccess.SetLength(handle, length);
-        }
-        catch (Exception failure) when (DiskErrors.IsUntranslated(failure))
-        {
-            throw DiskErrors.From(failure, path);
-        }
-    }
+    public void SetLength(long length) => DiskErrors.Translate(path, () => RandomAccess.SetLength(handle, length));
 
     public void Flush()
     {

@@ -32,22 +32,7 @@ internal sealed class RetryingFile(RetryingFileSystem owner, IFile file) : IFile
         }
     }
 
-    public void SetLength(long length)
-    {
-        for (int attempt = 0; ; attempt++)
-        {
-            try
-            {
-                file.SetLength(length);
-                return;
-            }
-            catch (DiskException failure)
-            {
-                if (!owner.ShouldRetry(failure, attempt))
-                    throw;
-            }
-        }
-    }
+    public void SetLength(long length) => owner.Run(() => file.SetLength(length));
 
     public void Flush() => file.Flush();
 

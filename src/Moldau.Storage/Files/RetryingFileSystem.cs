@@ -35,25 +35,13 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
     public IReadOnlyList<string> ListDirectories(string directory) =>
         Run((files, directory), static call => call.files.ListDirectories(call.directory));
 
-    public void CreateDirectory(string path) => Run((files, path), static call =>
-        {
-            call.files.CreateDirectory(call.path);
-            return true;
-        });
+    public void CreateDirectory(string path) => Run(() => files.CreateDirectory(path));
 
     public void DeleteFile(string path) => files.DeleteFile(path);
 
-    public void DeleteDirectory(string path) => Run((files, path), static call =>
-        {
-            call.files.DeleteDirectory(call.path);
-            return true;
-        });
+    public void DeleteDirectory(string path) => Run(() => files.DeleteDirectory(path));
 
-    public void Rename(string from, string to) => Run((files, from, to), static call =>
-        {
-            call.files.Rename(call.from, call.to);
-            return true;
-        });
+    public void Rename(string from, string to) => Run(() => files.Rename(from, to));
 
     public long FileLength(string path) => files.FileLength(path);
 
@@ -65,11 +53,7 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
 
     public long TotalBytes(string directory) => files.TotalBytes(directory);
 
-    public void FlushDirectory(string directory) => Run((files, directory), static call =>
-        {
-            call.files.FlushDirectory(call.directory);
-            return true;
-        });
+    public void FlushDirectory(string directory) => Run(() => files.FlushDirectory(directory));
 
     public IDisposable Lock(string path) => Run((files, path), static call => call.files.Lock(call.path));
 
@@ -86,6 +70,13 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
             scheduler.Pause(TimeSpan.FromMilliseconds(1 << (2 * (attempt - 1))));
         return true;
     }
+
+    /// <summary>Runs an operation, and repeats it while <see cref="ShouldRetry"/> says so.</summary>
+    internal void Run(Action operation) => Run(operation, static operation =>
+        {
+            operation();
+            return true;
+        });
 
     private T Run<TCall, T>(TCall call, Func<TCall, T> operation)
     {

@@ -84,7 +84,7 @@ internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpo
 
     private CoordinatorRead Copy(long start, int bytesMax)
     {
-        PartitionRead read = partition.ReadBlocking(new ReadRange(start, partition.LogEndOffset, bytesMax) { IsValidated = true });
+        using PartitionRead read = partition.ReadBlocking(new ReadRange(start, partition.LogEndOffset, bytesMax) { IsValidated = true });
         try
         {
             return new CoordinatorRead(read.Error, read.Error == ErrorCode.None ? read.Records.ToMemory() : default, read.LogStart);
@@ -92,10 +92,6 @@ internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpo
         catch (DiskException shortage) when (shortage.Failure is DiskFailure.Exhausted or DiskFailure.InUse)
         {
             return new CoordinatorRead(ErrorCode.KafkaStorageError, default, read.LogStart);
-        }
-        finally
-        {
-            read.Release();
         }
     }
 }

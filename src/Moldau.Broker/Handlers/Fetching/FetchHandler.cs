@@ -60,10 +60,10 @@ internal sealed class FetchHandler(
         : AnyReplica is not null && AnyReplicaFetch.Serves(context.Request, context.Access) ? FetchAnyReplicaAsync(AnyReplica, context)
         : FetchAsync(context);
 
-    private static async ValueTask FetchAnyReplicaAsync(AnyReplicaFetch fetch, RequestContext<FetchRequest, FetchResponse> context) =>
+    private static async ValueTask FetchAnyReplicaAsync(AnyReplicaFetch fetch, Context context) =>
         context.ResponseBytesHint = await fetch.AnswerAsync(context.Request, context.Version, context.Response);
 
-    private async ValueTask FetchAsync(RequestContext<FetchRequest, FetchResponse> context)
+    private async ValueTask FetchAsync(Context context)
     {
         if (context.Request.IsolationLevel is not (ReadUncommitted or ReadCommitted))
         {
@@ -111,14 +111,14 @@ internal sealed class FetchHandler(
     }
 
     // A refused request has used its thread.
-    private void Charge(RequestContext<FetchRequest, FetchResponse> context)
+    private void Charge(Context context)
     {
         if (quota.LimitsFetches && FetchSessionLookup.ReplicaId(context.Request) < 0)
             context.Response.ThrottleTimeMs = quota.RecordFetch(context, 0);
     }
 
     // Before v13, Kafka repeats an error of the whole request for each partition.
-    private static void Refuse(RequestContext<FetchRequest, FetchResponse> context, ErrorCode error)
+    private static void Refuse(Context context, ErrorCode error)
     {
         context.Response.ErrorCode = (short)error;
         if (context.Version >= FirstVersionWithTopicIds)
@@ -177,7 +177,7 @@ internal sealed class FetchHandler(
         return access.Check(ApiKey.Fetch, ResourceType.Cluster, Access.ClusterName) == ErrorCode.None ? null : Access.None;
     }
 
-    private async ValueTask ReadAsync(RequestContext<FetchRequest, FetchResponse> context, FetchPlan plan, FetchOrigin origin)
+    private async ValueTask ReadAsync(Context context, FetchPlan plan, FetchOrigin origin)
     {
         int maxBytes = Math.Min(context.Request.MaxBytes, fetchMaxBytes());
         if (quota.LimitsFetches && !origin.IsFollower)

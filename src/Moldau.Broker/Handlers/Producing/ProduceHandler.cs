@@ -64,7 +64,9 @@ internal sealed class ProduceHandler(
             pending.Verified = await verification.VerifyAsync(context);
         if (threads.DelayOf(context.Request, context.Version >= FirstVersionWithTopicIds) is not AppendDelay.None and var delay)
         {
-            await AppendDelayedAsync(context, pending, AppendsOf(context, pending), delay);
+            List<PostponedAppend> all = [];
+            AppendAll(context, pending, all);
+            await AppendDelayedAsync(context, pending, all, delay);
         }
         else
         {
@@ -108,43 +110,28 @@ internal sealed class ProduceHandler(
         }
     }
 
-    private List<PostponedAppend> AppendsOf(RequestContext<ProduceRequest, ProduceResponse> context, PendingAppends pending)
-    {
-        List<PostponedAppend> appends = [];
-        AppendAll(context, pending, appends);
-        return appends;
-    }
-
     // Separate method, so that the inline path allocates no closure.
-    private Task AppendDelayedAsync(
-        RequestContext<ProduceRequest, ProduceResponse> context,
-        PendingAppends pending,
-        List<PostponedAppend> appends,
-        AppendDelay delay
-    ) =>
+    private Task AppendDelayedAsync(Context context, PendingAppends pending, List<PostponedAppend> appends, AppendDelay delay) =>
         threads.RunDelayedAsync(
             delay,
             appends,
-            append => Append(context, append.Topic, append.Data, append.Answer, pending, mayBlock: true),
+            append => Append(context, append.Batch, pending, mayBlock: true),
             append => RefuseForMemory(context, append, pending)
         );
 
-    private void RefuseForMemory(RequestContext<ProduceRequest, ProduceResponse> context, PostponedAppend append, PendingAppends pending)
+    private void RefuseForMemory(Context context, PostponedAppend append, PendingAppends pending)
     {
-        append.Answer.ErrorCode = (short)ErrorCode.MessageTooLarge;
-        append.Answer.ErrorMessage =
+        (_, ProduceRequest.PartitionProduceData data, ProduceResponse.PartitionProduceResponse answer) = append.Batch;
+        answer.ErrorCode = (short)ErrorCode.MessageTooLarge;
+        answer.ErrorMessage =
             $"the decompressed records need more than the {append.Partition!.Memory.DecompressedBytesMax} bytes that the memory of this node allows";
-        Report(context, append.Topic, append.Data, append.Answer);
-        append.Data.Records = RecordBytes.Null;
+        Report(context, append.Batch);
+        data.Records = RecordBytes.Null;
         pending.HasFailure = true;
     }
 
     // Instead of appending to the partitions, adds them to a list if there is one.
-    private void AppendAll(
-        RequestContext<ProduceRequest, ProduceResponse> context,
-        PendingAppends pending,
-        List<PostponedAppend>? postponed = null
-    )
+    private void AppendAll(Context context, PendingAppends pending, List<PostponedAppend>? postponed = null)
     {
         foreach (ProduceRequest.TopicProduceData topic in context.Request.TopicData)
         {
@@ -159,28 +146,22 @@ internal sealed class ProduceHandler(
                 ProduceResponse.PartitionProduceResponse partition = answer.PartitionResponses.Add();
                 partition.Index = data.Index;
                 partition.BaseOffset = -1;
+                var batch = new Batch(topic, data, partition);
                 if (postponed is null)
-                    Append(context, topic, data, partition, pending);
+                    Append(context, batch, pending);
                 else
-                    postponed.Add(new PostponedAppend(PartitionOf(context.Version, topic, data.Index), topic, data, partition));
+                    postponed.Add(Postpone(context, batch));
             }
         }
     }
 
-    private void Append(
-        RequestContext<ProduceRequest, ProduceResponse> context,
-        ProduceRequest.TopicProduceData topic,
-        ProduceRequest.PartitionProduceData data,
-        ProduceResponse.PartitionProduceResponse answer,
-        PendingAppends pending,
-        bool mayBlock = false
-    )
+    private void Append(Context context, in Batch batch, PendingAppends pending, bool mayBlock = false)
     {
         bool isDone = false;
         try
         {
             // Batches behind one that needs memory are postponed too, since they may be for the same partition.
-            isDone = (mayBlock || !pending.NeedsMemory) && TryAppendRecords(context, topic, data, answer, pending, mayBlock);
+            isDone = (mayBlock || !pending.NeedsMemory) && TryAppendRecords(context, batch, pending, mayBlock);
         }
         catch (DecompressionLimitException) when (!mayBlock)
         {
@@ -189,30 +170,24 @@ internal sealed class ProduceHandler(
 
         if (!isDone)
         {
-            (pending.Postponed ??= []).Add(new PostponedAppend(PartitionOf(context.Version, topic, data.Index), topic, data, answer));
+            (pending.Postponed ??= []).Add(Postpone(context, batch));
             return;
         }
 
         // The records are slices of the request's frame, which the connection reuses. The request object is kept for reuse and must not
         // refer to them.
-        data.Records = RecordBytes.Null;
-        pending.HasFailure |= answer.ErrorCode != (short)ErrorCode.None;
+        batch.Data.Records = RecordBytes.Null;
+        pending.HasFailure |= batch.Answer.ErrorCode != (short)ErrorCode.None;
     }
 
     // Returns false if the append has to wait for the disk and may not.
-    private bool TryAppendRecords(
-        RequestContext<ProduceRequest, ProduceResponse> context,
-        ProduceRequest.TopicProduceData topic,
-        ProduceRequest.PartitionProduceData data,
-        ProduceResponse.PartitionProduceResponse answer,
-        PendingAppends pending,
-        bool mayBlock
-    )
+    private bool TryAppendRecords(Context context, in Batch batch, PendingAppends pending, bool mayBlock)
     {
-        ErrorCode error = Check(context, topic, data, pending.Verified, out IPartition? hosted);
+        (_, ProduceRequest.PartitionProduceData data, ProduceResponse.PartitionProduceResponse answer) = batch;
+        ErrorCode error = Check(context, batch, pending.Verified, out IPartition? hosted);
         if (error != ErrorCode.None)
         {
-            Refuse(context, topic, data, answer, error, hosted, pending.Verified);
+            Refuse(context, batch, error, hosted, pending.Verified);
             return true;
         }
 
@@ -232,7 +207,7 @@ internal sealed class ProduceHandler(
         answer.LogStartOffset = HasLogStart(result.Error, data.Records.Memory.Span) ? result.LogStartOffset : -1;
         if (result.Error == ErrorCode.None)
         {
-            pending.Add(hosted, answer, result.LastOffset + 1, result.LeaderEpoch);
+            pending.Add(new Appended(hosted, answer, result.LastOffset + 1, result.LeaderEpoch));
             if (!result.IsDuplicate && context.Connection.Usage is { } usage)
                 StoredBatch.Count(usage, hosted, result, data.Records.Length, codec, context.Request.Acks);
             return true;
@@ -240,24 +215,17 @@ internal sealed class ProduceHandler(
 
         AddErrorDetails(answer, result);
         if (result.Error == ErrorCode.NotLeaderOrFollower)
-            AddLeader(context, topic, answer);
-        Report(context, topic, data, answer, result.Reason);
+            AddLeader(context, batch);
+        Report(context, batch, result.Reason);
         return true;
     }
 
-    private void Refuse(
-        RequestContext<ProduceRequest, ProduceResponse> context,
-        ProduceRequest.TopicProduceData topic,
-        ProduceRequest.PartitionProduceData data,
-        ProduceResponse.PartitionProduceResponse answer,
-        ErrorCode error,
-        IPartition? hosted,
-        VerifiedPartitions? verified
-    )
+    private void Refuse(Context context, in Batch batch, ErrorCode error, IPartition? hosted, VerifiedPartitions? verified)
     {
+        (_, ProduceRequest.PartitionProduceData data, ProduceResponse.PartitionProduceResponse answer) = batch;
         answer.ErrorCode = (short)error;
         if (error == ErrorCode.NotLeaderOrFollower)
-            AddLeader(context, topic, answer);
+            AddLeader(context, batch);
         // This error makes producers send the batch again while the coordinator changes.
         bool isUnconfirmed = error == ErrorCode.NotEnoughReplicas && verified?.ErrorOf(hosted!.Name) == error;
         answer.ErrorMessage = error switch
@@ -269,17 +237,12 @@ internal sealed class ProduceHandler(
             _ => null,
         };
         if (!isUnconfirmed)
-            Report(context, topic, data, answer);
+            Report(context, batch);
     }
 
-    private void Report(
-        RequestContext<ProduceRequest, ProduceResponse> context,
-        ProduceRequest.TopicProduceData topic,
-        ProduceRequest.PartitionProduceData data,
-        ProduceResponse.PartitionProduceResponse answer,
-        string? reasonOfLog = null
-    )
+    private void Report(Context context, in Batch batch, string? reasonOfLog = null)
     {
+        (ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data, var answer) = batch;
         var error = (ErrorCode)answer.ErrorCode;
         if (outcomes is null || RefusedBatch.IsRoutine(error))
             return;
@@ -308,16 +271,10 @@ internal sealed class ProduceHandler(
             _ => true,
         };
 
-    private ErrorCode Check(
-        RequestContext<ProduceRequest, ProduceResponse> context,
-        ProduceRequest.TopicProduceData topic,
-        ProduceRequest.PartitionProduceData data,
-        VerifiedPartitions? verified,
-        out IPartition? hosted
-    )
+    private ErrorCode Check(Context context, in Batch batch, VerifiedPartitions? verified, out IPartition? hosted)
     {
-        hosted = null;
-        ErrorCode error = Find(context.Version, topic, data.Index, out string? name, out hosted);
+        ProduceRequest.PartitionProduceData data = batch.Data;
+        ErrorCode error = Find(context.Version, batch.Topic, data.Index, out string? name, out hosted);
         if (name is not null && context.Check(ResourceType.Topic, name) is not ErrorCode.None and var refusal)
             return refusal;
         if (context.Request.Acks is < -1 or > 1)
@@ -345,11 +302,10 @@ internal sealed class ProduceHandler(
         return hasEnoughReplicas ? ErrorCode.None : ErrorCode.NotEnoughReplicas;
     }
 
-    // Null if this node does not have the partition.
-    private IPartition? PartitionOf(short version, ProduceRequest.TopicProduceData topic, int partition)
+    private PostponedAppend Postpone(Context context, in Batch batch)
     {
-        Find(version, topic, partition, out _, out IPartition? hosted);
-        return hosted;
+        Find(context.Version, batch.Topic, batch.Data.Index, out _, out IPartition? hosted);
+        return new PostponedAppend(hosted, batch);
     }
 
     // An id without a topic has no name, and is answered as such to everybody.
@@ -375,24 +331,16 @@ internal sealed class ProduceHandler(
         }
     }
 
-    private void AddLeader(
-        RequestContext<ProduceRequest, ProduceResponse> context,
-        ProduceRequest.TopicProduceData topic,
-        ProduceResponse.PartitionProduceResponse answer
-    ) =>
+    private void AddLeader(Context context, in Batch batch) =>
         AddLeader(
             context,
-            answer,
+            batch.Answer,
             context.Version >= FirstVersionWithTopicIds
-                ? partitions.LeaderOf(topic.TopicId, answer.Index)
-                : partitions.LeaderOf(topic.Name, answer.Index)
+                ? partitions.LeaderOf(batch.Topic.TopicId, batch.Data.Index)
+                : partitions.LeaderOf(batch.Topic.Name, batch.Data.Index)
         );
 
-    private void AddLeader(
-        RequestContext<ProduceRequest, ProduceResponse> context,
-        ProduceResponse.PartitionProduceResponse answer,
-        (BrokerId Leader, LeaderEpoch Epoch) known
-    )
+    private void AddLeader(Context context, ProduceResponse.PartitionProduceResponse answer, (BrokerId Leader, LeaderEpoch Epoch) known)
     {
         if (context.Version < FirstVersionWithLeader)
             return;
@@ -417,7 +365,7 @@ internal sealed class ProduceHandler(
     // Sequential waits take no longer than the slowest partition. The log has already requested the flushes; see LogEvents for how they
     // complete the wait.
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask WaitForCommitAsync(RequestContext<ProduceRequest, ProduceResponse> context, PendingAppends pending)
+    private async ValueTask WaitForCommitAsync(Context context, PendingAppends pending)
     {
         var timeout = TimeSpan.FromMilliseconds(Math.Max(0, context.Request.TimeoutMs));
         long deadline = purgatory.DeadlineAfter(timeout);
@@ -454,15 +402,24 @@ internal sealed class ProduceHandler(
         }
     }
 
-    private readonly record struct PostponedAppend(
-        IPartition? Partition,
+    /// <summary>Represents the records for one partition, and their part of the response.</summary>
+    private readonly record struct Batch(
         ProduceRequest.TopicProduceData Topic,
         ProduceRequest.PartitionProduceData Data,
         ProduceResponse.PartitionProduceResponse Answer
-    ) : IDelayedAppend
+    );
+
+    private readonly record struct PostponedAppend(IPartition? Partition, Batch Batch) : IDelayedAppend
     {
-        public int CompressedBytes => UnvalidatedBatch.IsCompressed(Data.Records.Memory.Span) ? Data.Records.Length : 0;
+        public int CompressedBytes => UnvalidatedBatch.IsCompressed(Batch.Data.Records.Memory.Span) ? Batch.Data.Records.Length : 0;
     }
+
+    private readonly record struct Appended(
+        IPartition Partition,
+        ProduceResponse.PartitionProduceResponse Answer,
+        long End,
+        LeaderEpoch Epoch
+    );
 
     /// <summary>
     /// Represents the successful appends of a request, which must be committed before an acks=all response. Reused with the request
@@ -470,12 +427,7 @@ internal sealed class ProduceHandler(
     /// </summary>
     private sealed class PendingAppends
     {
-        private readonly List<(
-            IPartition Partition,
-            ProduceResponse.PartitionProduceResponse Answer,
-            long End,
-            LeaderEpoch Epoch
-        )> appends = [];
+        private readonly List<Appended> appends = [];
 
         public bool HasFailure { get; set; }
 
@@ -495,13 +447,12 @@ internal sealed class ProduceHandler(
 
         public int Count => appends.Count;
 
-        public (IPartition Partition, ProduceResponse.PartitionProduceResponse Answer, long End, LeaderEpoch Epoch) this[int index] =>
-            appends[index];
+        public Appended this[int index] => appends[index];
 
-        public void Add(IPartition partition, ProduceResponse.PartitionProduceResponse answer, long end, LeaderEpoch epoch)
+        public void Add(in Appended append)
         {
-            appends.Add((partition, answer, end, epoch));
-            HasKafkaReplica |= partition.HasKafkaReplica;
+            appends.Add(append);
+            HasKafkaReplica |= append.Partition.HasKafkaReplica;
         }
 
         public void Clear()

@@ -24,7 +24,7 @@ internal sealed class OwnDiskSource(TieredPartition tiered) : IRepairSource
 
     private static RepairRead Read(PartitionLog log, long offset, int maxBytes)
     {
-        PartitionRead read = LocalReads.ReadBlocking(log, new ReadRange(offset, log.LogEndOffset, maxBytes) { IsValidated = true });
+        using PartitionRead read = LocalReads.ReadBlocking(log, new ReadRange(offset, log.LogEndOffset, maxBytes) { IsValidated = true });
         try
         {
             return read.Error switch
@@ -37,10 +37,6 @@ internal sealed class OwnDiskSource(TieredPartition tiered) : IRepairSource
         catch (IOException failure)
         {
             return RepairRead.Unreachable(failure.Message.TrimEnd('.'));
-        }
-        finally
-        {
-            read.Release();
         }
     }
 }
