@@ -60,19 +60,16 @@ internal sealed class NodeContext(
     /// <summary>Gets the network.</summary>
     public ITransport Transport => transport;
 
-    /// <summary>Gets the file system.</summary>
     public IFileSystem Files => files;
 
     /// <summary>Gets the scheduler, which also provides time and random bytes.</summary>
     public IScheduler Scheduler => scheduler;
 
-    /// <summary>Gets the memory budget.</summary>
     public MemoryBudget Memory { get; init; } = new();
 
     /// <summary>Gets what the cache of cold reads and the requests that use it know of each other.</summary>
     public ColdCacheUse ColdCache { get; } = new();
 
-    /// <summary>Gets the node's logger.</summary>
     public NodeLogger Logger => logger;
 
     /// <summary>Gets the action that stops the node after a fatal error.</summary>
@@ -105,10 +102,8 @@ internal sealed class NodeContext(
     /// <summary>Gets the purgatory, which expires waiting requests at their deadlines.</summary>
     public Purgatory Purgatory { get; } = new(scheduler.Time);
 
-    /// <summary>Gets the metrics of requests.</summary>
     public RequestMetrics Requests { get; } = new(scheduler.Time);
 
-    /// <summary>Gets the events of the node.</summary>
     public EventLog Events { get; } = new(options.NodeId, scheduler.Time, logger);
 
     /// <summary>Gets what counts the requests of clients, and records their events.</summary>

@@ -27,7 +27,6 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
     private int unflushed;
     private long bytesAhead;
 
-    /// <summary>Gets the number of partitions.</summary>
     public int Count
     {
         get
@@ -54,7 +53,6 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
             partitions[partition.Key] = partition;
     }
 
-    /// <summary>Removes a partition.</summary>
     public void Remove(FollowedPartition partition)
     {
         lock (gate)

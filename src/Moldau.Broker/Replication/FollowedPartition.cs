@@ -23,16 +23,13 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
         flushMs;
     private int bytesAhead;
 
-    /// <summary>Gets the partition.</summary>
     public HostedPartition Partition => partition;
 
     /// <summary>Gets the key in requests and responses.</summary>
     public ReplicaKey Key { get; } = new(partition.TopicId, partition.Name.Partition);
 
-    /// <summary>Gets the leader.</summary>
     public BrokerId Leader => leader;
 
-    /// <summary>Gets the epoch of the leader.</summary>
     public LeaderEpoch Epoch => epoch;
 
     /// <summary>Gets or sets the time in milliseconds before which the partition is not fetched, after an error.</summary>

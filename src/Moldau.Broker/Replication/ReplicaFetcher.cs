@@ -80,7 +80,6 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     /// <summary>Starts the loop.</summary>
     public void Start() => running = services.Scheduler.Start("replica fetcher", RunAsync);
 
-    /// <summary>Adds a partition.</summary>
     public void Add(FollowedPartition partition)
     {
         partition.Fetcher = this;

@@ -55,10 +55,8 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
     private readonly List<bool> kept = [];
     private readonly RecordBatchBuilder builder = new(new RecordBatchOptions());
 
-    /// <summary>Gets the number of records read.</summary>
     public long RecordsRead { get; private set; }
 
-    /// <summary>Gets the number of records kept.</summary>
     public long RecordsKept { get; private set; }
 
     /// <summary>Gets the number of records without a key. A compacted log should have none, and they are dropped.</summary>

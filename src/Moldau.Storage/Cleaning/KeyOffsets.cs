@@ -37,7 +37,6 @@ internal sealed class KeyOffsets
     /// <summary>Gets the maximum number of keys.</summary>
     public int CountMax { get; }
 
-    /// <summary>Gets the number of keys.</summary>
     public int Count { get; private set; }
 
     /// <summary>Gets the memory of the tables. May be read by any thread.</summary>

@@ -31,7 +31,6 @@ internal sealed class LogCleaner(LogStore store)
     /// <summary>Gets the logs that are being cleaned. A repair takes its log from there, since it uses the same file names.</summary>
     public DirtyLogs Logs => dirty;
 
-    /// <summary>Starts the cleaner.</summary>
     public void Start()
     {
         lock (gate)

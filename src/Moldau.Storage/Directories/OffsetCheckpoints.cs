@@ -61,7 +61,6 @@ internal static class OffsetCheckpoints
     /// <summary>Writes the start offsets of tiered logs, and of those that do not start with their first segment.</summary>
     public static void WriteLogStarts(LogDirectory directory, LogStore store) => Write(directory, store, OffsetCheckpointFile.LogStart);
 
-    /// <summary>Writes the high watermarks.</summary>
     public static void WriteHighWatermarks(LogDirectory directory, LogStore store) =>
         Write(directory, store, OffsetCheckpointFile.HighWatermark);
 

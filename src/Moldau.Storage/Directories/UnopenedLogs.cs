@@ -11,7 +11,6 @@ internal sealed class UnopenedLogs
 {
     private readonly ConcurrentDictionary<TopicPartition, FoundLog> logs = new();
 
-    /// <summary>Gets the partitions.</summary>
     public ICollection<TopicPartition> Partitions => logs.Keys;
 
     /// <summary>Returns whether a partition has such a log.</summary>

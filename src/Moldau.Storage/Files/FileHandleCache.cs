@@ -33,7 +33,6 @@ internal sealed class FileHandleCache(IFileSystem files, int capacity = Limits.C
     /// <summary>Gets or sets the action that is called when a region of a file could not be sent, with the path of the file.</summary>
     public Action<string, IOException> ReadFailed { get; set; } = static (_, _) => { };
 
-    /// <summary>Gets the number of cached files.</summary>
     public int Count
     {
         get

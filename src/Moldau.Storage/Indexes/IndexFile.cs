@@ -22,7 +22,6 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
     /// <summary>Gets whether entries are missing in the file.</summary>
     public bool HasPending => view.Pending > 0 || !view.Exists;
 
-    /// <summary>Gets the path of the file.</summary>
     public string Path => path;
 
     /// <summary>Gets the current view.</summary>
@@ -227,6 +226,5 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
 /// <summary>The exception for an index that does not match its log file. It is rebuilt.</summary>
 internal sealed class IndexException(string path, string reason) : IOException($"{path}: {reason}")
 {
-    /// <summary>Gets the path of the index file.</summary>
     public string Path { get; } = path;
 }

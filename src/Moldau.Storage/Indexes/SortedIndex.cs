@@ -5,7 +5,6 @@ namespace Moldau.Storage.Indexes;
 internal abstract class SortedIndex<T>(IndexFile file)
     where T : struct
 {
-    /// <summary>Gets the file.</summary>
     public IndexFile File => file;
 
     /// <summary>Gets the last entry, or <see cref="Start"/>.</summary>
@@ -21,7 +20,6 @@ internal abstract class SortedIndex<T>(IndexFile file)
     /// <summary>Gets what stands for the start of the segment, before the first entry.</summary>
     protected abstract T Start { get; }
 
-    /// <summary>Returns an entry.</summary>
     public abstract T Entry(IndexFile.Reader reader, int index);
 
     /// <summary>Returns the last of some first entries; <see cref="Start"/> for none.</summary>

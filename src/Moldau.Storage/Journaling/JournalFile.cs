@@ -96,7 +96,6 @@ internal sealed class JournalFile(LogDirectory directory, int number)
         Volatile.Write(ref erasedDeletions, seen);
     }
 
-    /// <summary>Closes the file.</summary>
     public void Close()
     {
         file?.Dispose();

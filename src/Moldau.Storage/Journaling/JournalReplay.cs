@@ -30,7 +30,6 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
     /// <summary>Gets whether the directory has <see cref="ProvenEnds"/>, which the caller removes when the logs are open.</summary>
     public bool HasStoredEnds { get; private set; }
 
-    /// <summary>Gets the directory.</summary>
     public LogDirectory Directory => directory;
 
     /// <summary>Replays the journal if there is one. A directory that fails goes offline, and keeps its journal.</summary>

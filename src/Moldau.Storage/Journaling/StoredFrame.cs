@@ -18,7 +18,6 @@ internal readonly record struct StoredFrame(int Position, ReadOnlyMemory<byte> B
     /// <summary>Gets the version of the format.</summary>
     public int Version => BinaryPrimitives.ReadInt32BigEndian(Bytes.Span[JournalFrame.VersionAt..]);
 
-    /// <summary>Gets the generation.</summary>
     public JournalGeneration Generation => GenerationOf(Bytes.Span);
 
     /// <summary>Gets the position after the frame.</summary>

@@ -20,7 +20,6 @@ internal sealed class StoredJournalFile
         this.bytes = bytes;
     }
 
-    /// <summary>Gets the path.</summary>
     public string Path { get; }
 
     /// <summary>Gets the intact frames of the current generation, in order.</summary>

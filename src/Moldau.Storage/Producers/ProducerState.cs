@@ -11,7 +11,6 @@ internal readonly record struct ProducedBatch(int LastSequence, long LastOffset,
     /// <summary>Gets the first sequence number. Numbers wrap from the largest int32 to 0.</summary>
     public int FirstSequence => (int)(((long)LastSequence - OffsetDelta) & int.MaxValue);
 
-    /// <summary>Gets the first offset.</summary>
     public long FirstOffset => LastOffset - OffsetDelta;
 }
 

@@ -22,7 +22,6 @@ internal sealed class ProducerStateTable
     /// <summary>Gets or sets the offset up to which batches have been applied.</summary>
     public long EndOffset { get; set; }
 
-    /// <summary>Gets the number of producers.</summary>
     public int Count => producers?.Count ?? 0;
 
     /// <summary>Gets an estimate of the memory that the table takes.</summary>

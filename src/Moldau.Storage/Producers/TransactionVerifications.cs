@@ -16,7 +16,6 @@ internal sealed class TransactionVerifications
     private readonly Dictionary<long, Verification> pending = [];
     private long lastGuard;
 
-    /// <summary>Gets the number of verifications.</summary>
     public int Count => pending.Count;
 
     /// <summary>Returns whether a producer is being verified.</summary>

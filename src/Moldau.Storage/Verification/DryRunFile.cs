@@ -15,7 +15,6 @@ internal sealed class DryRunContent(DryRunFileSystem owner, string? source, long
     /// <summary>Gets the file on the disk with the data that was not written; null for a file that was created in the run.</summary>
     public string? Source => source;
 
-    /// <summary>Gets the length of the file.</summary>
     public long Length { get; private set; } = length;
 
     /// <summary>Gets whether the file was written.</summary>

@@ -24,7 +24,6 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, FindingLi
     /// <summary>Gets the size of the segments.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Gets the end offset.</summary>
     public long EndOffset { get; private set; }
 
     /// <summary>Gets the checksums of the segments whose batches are all intact, by base offset.</summary>

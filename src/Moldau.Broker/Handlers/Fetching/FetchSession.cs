@@ -63,7 +63,6 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower)
         return target;
     }
 
-    /// <summary>Removes a partition.</summary>
     public void Remove(string? topic, Uuid topicId, int partition)
     {
         if (byKey.Remove(new FetchKey(UsesTopicIds ? null : topic, topicId, partition), out FetchTarget? target))

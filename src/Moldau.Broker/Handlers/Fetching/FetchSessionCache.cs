@@ -40,7 +40,6 @@ internal sealed class FetchSessionCache
         capacity = slots / 8 * 8;
     }
 
-    /// <summary>Gets the number of sessions.</summary>
     public int Count
     {
         get

@@ -16,7 +16,6 @@ internal sealed class FetchTarget
     /// <summary>Gets or sets the topic id; zero if the request has topic names.</summary>
     public Uuid TopicId { get; set; }
 
-    /// <summary>Gets or sets the partition number.</summary>
     public int Partition { get; set; }
 
     /// <summary>Gets or sets the offset to read from.</summary>

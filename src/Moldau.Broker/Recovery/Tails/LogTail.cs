@@ -55,7 +55,6 @@ internal sealed class LogTail
         eligible = [.. open.Where(broker => IsElectable(registration, broker))];
     }
 
-    /// <summary>Gets the log.</summary>
     public PartitionLog Log { get; }
 
     /// <summary>Gets the leader epoch when the comparison began. Leaders of later epochs have not counted on this replica.</summary>
