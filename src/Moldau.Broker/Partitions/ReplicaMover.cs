@@ -146,8 +146,7 @@ internal sealed class ReplicaMover(
 
             if (move.IsHeld && move.IsAnnounced)
                 await accepted.WaitAsync(MoveRetry);
-            int copied = 0;
-            await scheduler.RunBlockingOn(move.Target.Path, () => copied = move.Step((int)Math.Min(MoveStepBytes, Rate)));
+            int copied = await scheduler.ComputeOn(move.Target.Path, () => move.Step((int)Math.Min(MoveStepBytes, Rate)));
             stopped.Token.ThrowIfCancellationRequested();
             // If nothing was copied although the move is not complete, retention or the cleaner has removed the files that were being read.
             if (copied == 0 && !move.IsWaiting && move.Outcome == MoveOutcome.Copied)

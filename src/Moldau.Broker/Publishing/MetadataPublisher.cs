@@ -128,8 +128,7 @@ internal sealed class MetadataPublisher(
         try
         {
             stopped.ThrowIfCancellationRequested();
-            IReadOnlyList<PartitionChange> opened = [];
-            await Scheduler.RunBlockingOn(OwnThreads, () => opened = partitions!.OpenPostponed(cache.Image));
+            IReadOnlyList<PartitionChange> opened = await Scheduler.ComputeOn(OwnThreads, () => partitions!.OpenPostponed(cache.Image));
             foreach (IMetadataObserver observer in observers)
                 observer.PartitionsOpened(opened);
             partitions!.Published();

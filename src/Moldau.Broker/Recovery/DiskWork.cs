@@ -7,10 +7,6 @@ namespace Moldau.Broker.Recovery;
 internal static class DiskWork
 {
     /// <summary>Runs work on the threads of a log's directory, and returns its result.</summary>
-    public static async Task<T> OnDiskOfAsync<T>(this IScheduler scheduler, PartitionLog log, Func<T> work)
-    {
-        T result = default!;
-        await scheduler.RunBlockingOn(log.Directory.Path, () => result = work());
-        return result;
-    }
+    public static Task<T> OnDiskOfAsync<T>(this IScheduler scheduler, PartitionLog log, Func<T> work) =>
+        scheduler.ComputeOn(log.Directory.Path, work);
 }

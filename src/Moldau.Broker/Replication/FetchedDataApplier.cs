@@ -197,8 +197,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     // Half of that is a margin for clocks that differ.
     private async Task<bool> MayMissDeletionsAsync(PartitionLog log)
     {
-        TimestampedOffset? newest = null;
-        await scheduler.RunBlockingOn(log.Directory.Path, () => newest = log.OffsetOfMaxTimestamp());
+        TimestampedOffset? newest = await scheduler.ComputeOn(log.Directory.Path, () => log.OffsetOfMaxTimestamp());
         long ageMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds() - (newest?.TimestampMs ?? -1);
         return newest is not { TimestampMs: >= 0 } || Math.Abs(ageMs) >= log.Config.DeleteRetentionMs / 2;
     }

@@ -76,12 +76,7 @@ internal sealed class TieredPartition : BackgroundLoop
     public Task<bool> IsCopyDueAsync(long offset) => copier.IsDueAsync(offset);
 
     /// <summary>Runs work that may wait for the disk of the log.</summary>
-    public async Task<T> OnDiskAsync<T>(Func<T> work)
-    {
-        T result = default!;
-        await Services.Scheduler.RunBlockingOn(Log.Directory.Path, () => result = work());
-        return result;
-    }
+    public Task<T> OnDiskAsync<T>(Func<T> work) => Services.Scheduler.ComputeOn(Log.Directory.Path, work);
 
     /// <summary>Starts work beside the turns, which is cancelled when the term ends.</summary>
     public void RunBeside(Func<CancellationToken, Task> work)

@@ -18,12 +18,8 @@ internal sealed class AuditFile(string path, IFileSystem files, IScheduler sched
 
     public bool IsWithin(ResourceType type, string name) => false;
 
-    public async Task<bool> TryWriteAsync(IReadOnlyList<AuditEntry> entries, int missing)
-    {
-        bool isWritten = false;
-        await scheduler.RunBlockingOn(path, () => isWritten = TryAppend(entries, missing));
-        return isWritten;
-    }
+    public Task<bool> TryWriteAsync(IReadOnlyList<AuditEntry> entries, int missing) =>
+        scheduler.ComputeOn(path, () => TryAppend(entries, missing));
 
     public void Close() { }
 

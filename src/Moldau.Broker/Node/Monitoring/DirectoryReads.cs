@@ -18,7 +18,7 @@ internal sealed class DirectoryReads(IScheduler scheduler)
         {
             if (last.TryGetValue(directory, out Task? before) && !before.IsCompleted)
                 continue;
-            Task<T> begun = RunAsync(directory, read);
+            Task<T> begun = scheduler.ComputeOn(directory, read);
             last[directory] = begun;
             running.Add(begun);
         }
@@ -33,12 +33,5 @@ internal sealed class DirectoryReads(IScheduler scheduler)
         }
 
         return results;
-    }
-
-    private async Task<T> RunAsync<T>(string directory, Func<T> read)
-    {
-        T result = default!;
-        await scheduler.RunBlockingOn(directory, () => result = read());
-        return result;
     }
 }

@@ -35,12 +35,8 @@ internal sealed class NodeMonitor(
     private WeakReference<TextBuffer>? spare;
 
     /// <inheritdoc cref="NodeHealth.Problems"/>
-    public async Task<IReadOnlyList<string>> FindProblemsAsync(bool excludesDisks)
-    {
-        IReadOnlyList<string> problems = [];
-        await scheduler.RunBlockingOn(OwnThreads, () => problems = findProblems(excludesDisks));
-        return problems;
-    }
+    public Task<IReadOnlyList<string>> FindProblemsAsync(bool excludesDisks) =>
+        scheduler.ComputeOn(OwnThreads, () => findProblems(excludesDisks));
 
     /// <summary>Updates the metrics that come from disks, other threads or nodes, as far as they answer in time.</summary>
     public async Task RefreshMetricsAsync()

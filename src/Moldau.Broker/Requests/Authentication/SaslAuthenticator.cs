@@ -86,8 +86,7 @@ internal sealed class SaslAuthenticator(SaslListenerOptions options, ScramAccoun
         if (now.Find(SaslMechanisms.OAuthBearer)?.Tokens is not { } rules)
             return;
         SignedTokens tokens = TokensOf(rules);
-        (string Reason, bool HasKeys)? problem = null;
-        await scheduler.RunBlockingOn(IssuerThreads, () => problem = tokens.CheckKeys());
+        (string Reason, bool HasKeys)? problem = await scheduler.ComputeOn(IssuerThreads, () => tokens.CheckKeys());
         if (problem is (var failure, true))
             logger.TokenKeysOutdated(now.Listener, failure);
         else if (problem is (var missing, false))

@@ -21,12 +21,7 @@ internal sealed class ScratchFile(IFile file, string folder, Func<bool> hasSpace
     public Task RunAsync(Action work) => scheduler.RunBlockingOn(folder, work);
 
     /// <summary>Runs work on the threads of the folder, and returns its result.</summary>
-    public async Task<T> RunAsync<T>(Func<T> work)
-    {
-        T result = default!;
-        await scheduler.RunBlockingOn(folder, () => result = work());
-        return result;
-    }
+    public Task<T> RunAsync<T>(Func<T> work) => scheduler.ComputeOn(folder, work);
 
     /// <summary>Appends bytes, and returns their region.</summary>
     /// <exception cref="IOException">The disk has failed or is short of space.</exception>
