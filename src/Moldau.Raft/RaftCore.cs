@@ -127,7 +127,7 @@ public sealed class RaftCore
         switch (request)
         {
             // Neither is answered: the other quorum would follow a higher epoch of this one.
-            case RaftVoteRequest { Voter: { } voter } vote when discovery.IsOfOtherQuorum(voter):
+            case RaftVoteRequest { Voter: { } voter, LogEnd.Offset: > 0 } vote when discovery.IsOfOtherQuorum(voter):
                 quorum.Effects.Add(new RefuseSecondQuorum(vote.Candidate.Id, voter.DirectoryId));
                 return;
             case RaftBeginEpochRequest { Voter: { } voter } begin when discovery.IsOfOtherQuorum(voter):

@@ -146,10 +146,10 @@ internal sealed class RaftEffectExecutor(
             case RefuseSecondQuorum second:
                 throw new MetadataLogCorruptException(
                     snapshots.Folder,
-                    $"this node was formatted as the only voter of a cluster that exists: node {second.PeerId} has its earlier disk "
-                        + $"{second.DirectoryId} as a voter. --standalone is for the first start of a cluster only. Empty the log directories, "
-                        + "remove the voter with 'moldau cluster voters remove', format with --no-initial-controllers, start the node, and add "
-                        + "it with 'moldau cluster voters add'"
+                    $"two quorums have this cluster id: this node is the only voter of one, and node {second.PeerId} has it as a voter with "
+                        + $"another disk, {second.DirectoryId}. --standalone is for the first start of a cluster only, and so is "
+                        + "--initial-controllers. Find out which side has the data, and empty only the other. Format its nodes with "
+                        + "--no-initial-controllers, start them, and replace their voters with 'moldau cluster voters remove' and 'add'"
                 );
             case SendRequest sent:
                 messenger.Send(sent);

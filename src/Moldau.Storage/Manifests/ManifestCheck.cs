@@ -51,7 +51,7 @@ internal static class ManifestCheck
             if (cleanedTo > recorded.CleanedTo)
             {
                 log.CleanedTo = Math.Max(0, log.CleanedTo);
-                RecordedSegment[] suspects = [.. Suspects(log, recorded).Where(each => each.BaseOffset < cleanedTo)];
+                RecordedSegment[] suspects = [.. Suspects(log, recorded, SegmentNames.OffsetsIn(names, SegmentNames.Log), cleanedTo)];
                 recorded = Outdated(log, $"the log was compacted to offset {cleanedTo} since") with { Segments = suspects };
             }
         }
@@ -165,18 +165,21 @@ internal static class ManifestCheck
 
     // A segment that still is what an outdated manifest says may have come back with it, and so may the one that was active then. Nothing
     // tells it from one that the cleaner has left unchanged. With a size of 0 it counts as damaged, also at the next start.
-    private static IEnumerable<RecordedSegment> Suspects(LogState log, Manifest outdated)
+    private static IEnumerable<RecordedSegment> Suspects(LogState log, Manifest outdated, List<long> logs, long cleanedTo)
     {
-        foreach (RecordedSegment segment in outdated.Segments.Where(each => log.Files.FileExists(PathOf(log, each.BaseOffset))))
+        // The folder has to confirm the checkpoint, which may be that of an earlier log of this name, or of a pass that a crash has ended.
+        bool isConfirmed =
+            logs.Contains(cleanedTo) && (outdated.End < cleanedTo || outdated.Segments.Any(each => !logs.Contains(each.NextOffset)));
+        foreach (RecordedSegment segment in outdated.Segments.Where(each => each.BaseOffset < cleanedTo && logs.Contains(each.BaseOffset)))
         {
-            if (segment.Size > 0 && !IsUnchanged(log, segment))
-                continue;
-            yield return segment with
-            {
-                Size = 0,
-                Checksum = null,
-            };
-            if (segment.NextOffset == outdated.End && log.Files.FileExists(PathOf(log, outdated.End)))
+            bool isSuspect = isConfirmed && segment.Size > 0 && IsUnchanged(log, segment);
+            if (isSuspect || segment.Size == 0)
+                yield return segment with
+                {
+                    Size = 0,
+                    Checksum = null,
+                };
+            if (isSuspect && segment.NextOffset == outdated.End && outdated.End < cleanedTo && logs.Contains(outdated.End))
                 yield return new RecordedSegment(outdated.End, outdated.End + 1, 0, null);
         }
     }

@@ -115,6 +115,19 @@ public sealed class ManifestTests
         }
     }
 
+    [Theory]
+    [InlineData(8)]
+    [InlineData(1000)]
+    public async Task A_checkpoint_of_the_cleaner_that_is_ahead_of_a_true_manifest_condemns_nothing(long cleanedTo)
+    {
+        await (await WriteAsync(disk, "a")).Store.Close();
+        OffsetCheckpointFile.Write(disk, "/data", OffsetCheckpointFile.Cleaner, [new(new TopicPartition("t", 0), cleanedTo)]);
+
+        await using TestStore store = await TestStore.Open(disk, "/data", CompactedLog.Config);
+
+        Assert.Empty(DamageOf(store));
+    }
+
     [Fact]
     public async Task Yesterdays_manifest_does_not_delete_a_log_that_has_started_over_below_it()
     {

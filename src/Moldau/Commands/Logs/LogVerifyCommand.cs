@@ -83,8 +83,10 @@ internal static class LogVerifyCommand
             new VerifyProgressLine(line, total)
         );
         line.End();
-        IEnumerable<Finding?> promised = directories.Select(each => PromisedMetadata.FindLoss(OfflineNode.Files, each, report.Findings));
-        return report with { Findings = [.. promised.OfType<Finding>(), .. report.Findings] };
+        return report with
+        {
+            Findings = [.. PromisedMetadata.FindLosses(OfflineNode.Files, directories, report.Findings), .. report.Findings],
+        };
     }
 
     private static void Write(VerifyReport report)

@@ -15,10 +15,19 @@ internal static class PromisedMetadata
 {
     private const string Recovery = "the quorum repairs it; the only voter does not start";
 
-    /// <summary>Returns the loss of a directory; null if it has none, or if the findings have damage in these files. Blocking.</summary>
-    public static Finding? FindLoss(IFileSystem files, string directory, IEnumerable<Finding> findings)
+    /// <summary>Returns the losses in the directories of a node, unless the findings have damage in these files. Blocking.</summary>
+    public static IEnumerable<Finding> FindLosses(IFileSystem files, string[] directories, IEnumerable<Finding> findings)
     {
-        string folder = Path.Join(directory, $"{TopicNames.ClusterMetadata}-0"),
+        // The promises stay behind if an operator moves the folder.
+        string[] homes = Array.FindAll(directories, each => files.DirectoryExists(FolderIn(each)));
+        return (homes.Length > 0 ? homes : directories).Select(each => FindLoss(files, each, findings)).OfType<Finding>();
+    }
+
+    private static string FolderIn(string directory) => Path.Join(directory, $"{TopicNames.ClusterMetadata}-0");
+
+    private static Finding? FindLoss(IFileSystem files, string directory, IEnumerable<Finding> findings)
+    {
+        string folder = FolderIn(directory),
             properties = Path.Join(directory, MetaProperties.FileName);
         if (
             findings.Any(each => each.IsDamage && (each.Damage.Path == properties || Path.GetDirectoryName(each.Damage.Path) == folder))
