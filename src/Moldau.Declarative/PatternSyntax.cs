@@ -21,10 +21,8 @@ internal sealed record AclProblem(string Reason, bool IsRefused);
 /// </remarks>
 internal static partial class PatternSyntax
 {
-    /// <summary>The reason for refusing the syntax of other tools.</summary>
-    public const string IsOtherSyntax = "a pattern is a name with * for any text: no regular expression, quotes, braces or second kind";
-
     private const string UserPrefix = "User:",
+        IsOtherSyntax = "a pattern is a name with * for any text: no regular expression, quotes, braces or second kind",
         IsList = "a pattern is not a list: give each by itself",
         IsInvisible = "the name has an invisible character, such as a no-break space";
 
@@ -46,8 +44,13 @@ internal static partial class PatternSyntax
         return kind == "topic" ? RejectTopic(names.Replace("*", "").Replace("?", "")) : null;
     }
 
-    /// <summary>Returns whether a name has brackets or braces, which real names have as well as the patterns of other tools.</summary>
-    public static bool HasBrackets(string name) => name.AsSpan().ContainsAny("[]{}");
+    /// <summary>
+    /// Returns why an exception for all kinds would protect nothing; null if it can match a topic, or looks like the name of a user.
+    /// </summary>
+    public static string? RejectException(string names) =>
+        IsDistinguishedName(names) || names.Contains('@') || names.All(static each => char.IsLetterOrDigit(each) || "._-/*?".Contains(each))
+            ? null
+            : $"it can match no topic, and {IsOtherSyntax}. For another kind, write !KIND:NAMES";
 
     /// <summary>Returns the problem of a resource that was written as a pattern; null if it has none.</summary>
     public static AclProblem? OfResource(AclEntry entry)
@@ -97,6 +100,9 @@ internal static partial class PatternSyntax
         return reason is null ? null : new($"'{AclText.Of(entry)}' has no effect: {reason}", IsDeny(entry));
     }
 
+    // Real names have them as well as the patterns of other tools.
+    private static bool HasBrackets(string name) => name.AsSpan().ContainsAny("[]{}");
+
     // An allow ACL without an effect shows at the first request, and is common in existing files. A deny ACL would never show.
     private static bool IsDeny(AclEntry entry) => entry.Permission == AclPermission.Deny;
 
@@ -128,6 +134,8 @@ internal static partial class PatternSyntax
     private static partial Regex Invisible();
 
     // Also a range such as [0-9], and a variable that a template has left.
-    [GeneratedRegex("""^[!^\\'"]|\[\^|\[\w-\w|\\[dw.]|[${]\{|(^|[-_])\.\*|^(topic|group|user|User|transactional-id):""")]
+    [GeneratedRegex(
+        """^[!^\\'"]|\[\^|\[\w-\w|\\[dw.]|[${]\{|(^|[-_(])\.\*|[.)\]]\+|\.\*\)|\(\?|^(topic|group|user|User|transactional-id):"""
+    )]
     private static partial Regex OtherSyntax();
 }

@@ -15,6 +15,15 @@ internal sealed class ResourceFiles(IReadOnlyList<ResourceKind> kinds, Action<st
     /// <summary>The key that ties the files to a cluster.</summary>
     public const string PinKey = "cluster";
 
+    // The default of apache/kafka, and those in the compose files of Apache Kafka, Confluent and Bitnami.
+    private static readonly string[] CommonIds =
+    [
+        "5L6g3nShT-eMCtK--X86sw",
+        "4L6g3nShT-eMCtK--X86sw",
+        "MkU3OEVBNTcwNTJENDM2Qk",
+        "abcdefghijklmnopqrstuv",
+    ];
+
     private readonly YamlReader reader = new();
     private readonly ProblemList problems = new();
     private readonly List<(Place Place, string[] Ids)> pins = [];
@@ -32,6 +41,12 @@ internal sealed class ResourceFiles(IReadOnlyList<ResourceKind> kinds, Action<st
     /// Gets whether only a <c>KafkaUser</c> can declare an ACL here, so that ACLs belong to their users and not to their resources.
     /// </summary>
     public bool AclsFollowUsers => Strimzi.IsUsed && !hasOwnAcls;
+
+    /// <summary>Returns the warning for a pin that fits other clusters too; null if the id is not known to be common.</summary>
+    public static string? WarningOfPin(string clusterId) =>
+        CommonIds.Contains(clusterId)
+            ? $"many clusters have the id {clusterId}, from a Kafka image or its examples, so '{PinKey}' does not tell them apart"
+            : null;
 
     /// <summary>Gets the function that opens standard input; null if the path <c>-</c> is a file.</summary>
     public Func<Stream>? OpenInput { get; init; }

@@ -66,9 +66,7 @@ internal sealed class Scope
         string? problem =
             names.Length == 0 || (noun is not null && !Nouns.Contains(noun))
                 ? $"expected one NAMES or KIND:NAMES, where KIND is {string.Join(", ", Nouns)}"
-            // It would protect no topic.
-            : excludes && noun is null && PatternSyntax.HasBrackets(names) ? PatternSyntax.IsOtherSyntax
-            : PatternSyntax.Reject(noun, names);
+                : PatternSyntax.Reject(noun, names) ?? (excludes && noun is null ? PatternSyntax.RejectException(names) : null);
         return problem is null ? new Pattern(excludes, noun, names) : throw new FormatException($"'{text}': {problem}");
     }
 

@@ -180,7 +180,7 @@ internal sealed class ConfigKind : ResourceKind
             return null;
         ExistingTopics topics = await ExistingTopics.ReadAsync(planner.Target, static _ => false);
         string[] names = await topics.OfUsersAsync(Scope.Everything);
-        return string.Join(',', names.Select(topics.IdOf).Order(StringComparer.Ordinal));
+        return string.Join(',', names.Select(topics.IdOfRecords).Order(StringComparer.Ordinal));
     }
 
     private static bool IsAccessKey(string key) =>

@@ -2,7 +2,6 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Protocol;
-using RestoredTopicId = Moldau.Metadata.RestoredTopicId;
 using TopicNames = Moldau.Metadata.TopicNames;
 
 namespace Moldau.Declarative.Kinds;
@@ -20,13 +19,6 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
     /// <summary>Returns whether a topic is one of Kafka itself.</summary>
     public static bool IsOfKafka(string name) =>
         TopicNames.IsInternal(name) || name is TopicNames.RemoteLogMetadata or TopicNames.ClusterMetadata;
-
-    /// <summary>
-    /// Returns what consent to a change of a topic is bound to. A restored topic has its old id, and the consent that has deleted it must
-    /// not do so again. Its leader epochs differ by more than the elections between a plan and its run.
-    /// </summary>
-    public string IdOf(string name) =>
-        $"{all[name].Id} {all[name].Partitions.Select(static each => each.LeaderEpoch).Append(0).Max() / RestoredTopicId.EpochJump}";
 
     /// <param name="target">The cluster.</param>
     /// <param name="needsConfigs">Selects the topics whose configs are read.</param>
@@ -64,6 +56,13 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
     /// <exception cref="ResourceException">The caller may not read them.</exception>
     public IReadOnlyList<ConfigEntry> ConfigsOf(string topic) =>
         configs.GetValueOrDefault(topic) ?? throw new ResourceException($"reading the topic '{topic}' needs describe-configs on it");
+
+    /// <summary>
+    /// Returns what tells the records of a topic from later ones. A restore brings back the id, and shows only in higher leader epochs.
+    /// </summary>
+    public string IdOfRecords(string topic) =>
+        $"{all[topic].Id}:"
+        + string.Join(':', all[topic].Partitions.OrderBy(static each => each.Number).Select(static each => each.LeaderEpoch));
 
     /// <summary>Returns the lowest number of replicas that a partition has, or will have after its reassignment.</summary>
     public int ReplicasOf(string topic) =>

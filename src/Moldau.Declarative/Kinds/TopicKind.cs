@@ -209,6 +209,7 @@ internal sealed class TopicKind : ResourceKind
 
         List<FieldChange> fields = changes.ConvertAll(static each => each.Shown);
         List<string> risks = [.. RetentionRisks.OfTopic(changes, existing.ConfigsOf(topic.Name), broker)];
+        string id = risks.Count > 0 ? existing.IdOfRecords(topic.Name) : $"{existing.All[topic.Name].Id}";
         if (grows)
         {
             fields.Insert(0, new FieldChange("partitions", $"{partitions}", $"{topic.Partitions}"));
@@ -219,7 +220,7 @@ internal sealed class TopicKind : ResourceKind
         planner.Add(
             new ResourceChange(ChangeAction.Update, Noun, topic.Name)
             {
-                Id = existing.IdOf(topic.Name),
+                Id = id,
                 Fields = fields,
                 Risks = risks,
             },
@@ -260,7 +261,7 @@ internal sealed class TopicKind : ResourceKind
                 planner.Problems.Add(new ResourceException($"deleting the topic '{name}' needs delete on it"));
             var change = new ResourceChange(ChangeAction.Delete, Noun, name)
             {
-                Id = existing.IdOf(name),
+                Id = existing.IdOfRecords(name),
                 Risks = ["all its records are deleted"],
             };
             planner.Add(change, async () =>

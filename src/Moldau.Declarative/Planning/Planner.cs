@@ -55,6 +55,8 @@ internal sealed class Planner(ResourceTarget target, ResourceFiles files)
         foreach ((Place place, string[] ids) in files.Pins.Where(pin => !IsDevelopment && !pin.Ids.Contains(cluster)))
             Problems.Add(place.Error($"the file is for the cluster {string.Join(" or ", ids)}, and {target.Address} is in {cluster}"));
         Problems.ThrowIfAny();
+        if (!IsDevelopment && files.Pins is [var first, ..] && ResourceFiles.WarningOfPin(cluster) is { } warning)
+            target.Warn($"{first.Place}: {warning}");
         foreach (ResourceKind kind in files.Kinds)
             await kind.PlanAsync(this);
         foreach (var some in checks.Chunk(ChecksAtOnce))

@@ -62,7 +62,13 @@ internal static class ExportCommand
         ResourceTarget target = ResourceSession.TargetOf(session, registry);
         JsonObject document = await ResourceKind.ExportAsync(ResourceKind.All(new TableKind()), target, scope);
         if (session.Parsed.GetValue(Pin))
-            document.Insert(0, ResourceFiles.PinKey, (await target.DescribeAsync()).ClusterId);
+        {
+            string cluster = (await target.DescribeAsync()).ClusterId;
+            document.Insert(0, ResourceFiles.PinKey, cluster);
+            if (ResourceFiles.WarningOfPin(cluster) is { } warning)
+                Terminal.Warning(warning);
+        }
+
         using var text = new StreamWriter(output, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false));
         if (session.Json)
             JsonText.Write(document);
