@@ -36,6 +36,78 @@ public sealed class GivenSettingTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task A_value_that_an_existing_internal_topic_lacks_is_reported_unless_the_cluster_cannot_meet_it()
+    {
+        await using (NodeProcess first = await StartAsync("offsets.topic.num.partitions=2"))
+        {
+            await RunAsync("group", "describe", "any");
+            await UntilAsync(async () => (await RunAsync("topic", "describe", "__consumer_offsets")).ExitCode == 0);
+            await first.StopAsync();
+        }
+
+        await using NodeProcess node = await StartAsync(
+            "offsets.topic.num.partitions=2",
+            "offsets.topic.replication.factor=3",
+            "offsets.topic.segment.bytes=2000000"
+        );
+        const string Remedy = "moldau topic alter __consumer_offsets --config segment.bytes=2000000";
+        async Task<string[]> RemediesAsync() =>
+            [
+                .. (await ExamineAsync(setup.Bootstrap))
+                    .Findings.Where(static each => each.Rule == RuleNames.SettingOverridden)
+                    .SelectMany(CommandsOf),
+            ];
+        Assert.Equal([Remedy], await RemediesAsync());
+        Assert.Contains(Remedy, node.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("topic move", node.Log, StringComparison.Ordinal);
+        (await RunAsync(Remedy.Split(' ')[1..])).Succeeded();
+        await UntilAsync(async () => await RemediesAsync() is []);
+    }
+
+    [Theory]
+    [InlineData(
+        3,
+        2,
+        1,
+        1,
+        3,
+        "topic move __transaction_state --replicas 2,1,3",
+        "topic alter __transaction_state --config min.insync.replicas=2"
+    )]
+    [InlineData(3, 2, 1, 1, 1)]
+    [InlineData(3, 2, 3, 2, 3)]
+    [InlineData(1, 1, 3, 2, 3)]
+    [InlineData(1, 1, 1, 2, 1, "topic alter __transaction_state --config min.insync.replicas=1")]
+    public void Replicas_of_an_internal_topic_are_compared_with_those_given(
+        int givenFactor,
+        int givenMinIsr,
+        int factor,
+        int minIsr,
+        int brokers,
+        params string[] remedies
+    )
+    {
+        Dictionary<string, string> given = new()
+        {
+            ["transaction.state.log.replication.factor"] = $"{givenFactor}",
+            ["transaction.state.log.min.isr"] = $"{givenMinIsr}",
+        };
+        var topic = new InternalTopicState(
+            "__transaction_state",
+            [
+                [.. Enumerable.Range(2, factor)],
+            ],
+            _ => $"{minIsr}"
+        );
+        Assert.Equal(
+            remedies.Select(static each => $"moldau {each}"),
+            InternalTopicDifference
+                .Of(topic, key => given.GetValueOrDefault(key), [.. Enumerable.Range(1, brokers)])
+                .Select(static each => $"{each.Remedy.Command}")
+        );
+    }
+
+    [Fact]
     public async Task A_start_without_the_store_of_its_backup_is_reported_until_that_is_given_up()
     {
         string mark = Path.Join(setup.DataFolder, "moldau-backup"),

@@ -513,6 +513,18 @@ public static class EventCatalog
         DistinctBy = [Client, User, Address, Change, Entity],
     };
 
+    public static readonly EventKind UserDiffers = new(
+        1105,
+        "user-differs",
+        SubjectTypes.Principal,
+        "User {subject} {reason}: only the first start stores SCRAM users. If the variables are right, run '{remedy}'",
+        "At the start of a broker, a SCRAM user was not as [Bitnami's variables](kafka-images.md#variables) say."
+    )
+    {
+        IsWarning = true,
+        DistinctBy = [Reason],
+    };
+
     public static readonly EventKind BackupBehind = new(
         1120,
         "backup-behind",
@@ -690,6 +702,7 @@ public static class EventCatalog
         UserChanged,
         UserDeleted,
         QuotaChanged,
+        UserDiffers,
         BackupBehind,
         BackupVerified,
         BackupDamaged,

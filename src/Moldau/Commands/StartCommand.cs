@@ -183,6 +183,12 @@ internal static class StartCommand
         settings.CreateStoreFolder(configuration.Options);
         if (environment is not null && await environment.FormatAsync(configuration.Options, files, OfflineNode.Scheduler) is { } warning)
             Terminal.Warning(warning);
-        return await NodeRun.RunAsync(configuration, parsed.GetValue(Level), parsed.GetValue(Format), parsed.GetValue(Quiet));
+        return await NodeRun.RunAsync(
+            configuration,
+            environment?.ScramUsers ?? [],
+            parsed.GetValue(Level),
+            parsed.GetValue(Format),
+            parsed.GetValue(Quiet)
+        );
     }
 }

@@ -12,6 +12,9 @@ internal static partial class LogMessages
     [LoggerMessage(20, LogLevel.Information, "Windows stops the service")]
     public static partial void ServiceStopRequested(this ILogger logger);
 
+    [LoggerMessage(453, LogLevel.Warning, "{Given} is not in force, because {InForce}. {Remedy}")]
+    public static partial void InternalTopicDiffers(this ILogger logger, string given, string inForce, string remedy);
+
     [LoggerMessage(451, LogLevel.Warning, "The place {Place} for tables fails a test read: {Reason}")]
     public static partial void TablePlaceUnusable(this ILogger logger, string place, string reason);
 

@@ -3,13 +3,20 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker;
 using Moldau.Hosting;
 using Moldau.Output;
+using Moldau.Starting.Images;
 
 namespace Moldau.Starting;
 
 /// <summary>Runs a node in this process until a signal stops it, or Windows its service.</summary>
 internal static class NodeRun
 {
-    public static async Task<int> RunAsync(NodeConfiguration configuration, LogLevel minimumLevel, LogFormat format, bool quiet)
+    public static async Task<int> RunAsync(
+        NodeConfiguration configuration,
+        GivenUser[] users,
+        LogLevel minimumLevel,
+        LogFormat format,
+        bool quiet
+    )
     {
         foreach (string warning in configuration.Warnings)
             Terminal.Warning(warning);
@@ -34,6 +41,8 @@ internal static class NodeRun
         progress.End();
         BrokerNode node = nodes.Find(1)!;
         StoppedBackup.Report(node);
+        InternalTopicReport.Write(node, logger);
+        GivenUser.Report(users, node);
         StartupGarbage.Collect();
         var notice = new SystemdNotifier(Environment.GetEnvironmentVariable("NOTIFY_SOCKET"));
         notice.Ready();

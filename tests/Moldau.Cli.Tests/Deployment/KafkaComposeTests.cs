@@ -76,6 +76,60 @@ public sealed class KafkaComposeTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task Users_that_differ_from_the_variables_and_a_pin_of_a_common_cluster_id_are_reported()
+    {
+        var setup = new NodeSetup(cli.PathOf(MoldauCli.NewName("users")), FreePorts.NextPair());
+        int sasl = FreePorts.NextPair();
+        Task<NodeProcess> StartAsync(string users, string passwords) =>
+            NodeProcess.StartedAsync(
+                new Image(
+                    "bitnami/kafka",
+                    [
+                        "KAFKA_CFG_NODE_ID=0",
+                        "KAFKA_CFG_PROCESS_ROLES=controller,broker",
+                        $"KAFKA_CFG_CONTROLLER_QUORUM_VOTERS={VotersOf([setup])}",
+                        "KAFKA_KRAFT_CLUSTER_ID=abcdefghijklmnopqrstuv",
+                        $"KAFKA_CFG_LOG_DIRS={setup.DataFolder}",
+                        $"KAFKA_CFG_LISTENERS=PLAINTEXT://{setup.Bootstrap},CONTROLLER://127.0.0.1:{setup.Port + 1},IN://127.0.0.1:{sasl}",
+                        "KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,IN:SASL_PLAINTEXT",
+                        "KAFKA_CFG_CONTROLLER_LISTENER_NAMES=CONTROLLER",
+                        "KAFKA_CFG_SASL_ENABLED_MECHANISMS=SCRAM-SHA-256",
+                        $"KAFKA_CLIENT_USERS={users}",
+                        $"KAFKA_CLIENT_PASSWORDS={passwords}",
+                    ]
+                ),
+                setup,
+                Cancellation
+            );
+        async Task<Finished> CommandAsync(string? input, params string[] words) =>
+            (await RunAsync(input, [.. words, "--bootstrap", setup.Bootstrap])).Succeeded();
+        await using (NodeProcess first = await StartAsync("same,changed,removed", "a,b,c"))
+        {
+            await CommandAsync("secret", "user", "add", "commanded");
+            Finished export = await CommandAsync(null, "export", "--pin", "--scope", "topic:*");
+            Assert.All([export, await CommandAsync(export.Output, "apply", "-f", "-")], static each =>
+                Assert.Contains("does not tell them apart", each.Errors, StringComparison.Ordinal)
+            );
+            Assert.DoesNotContain("moldau user", first.Log, StringComparison.Ordinal);
+            await first.StopAsync();
+        }
+
+        await using NodeProcess node = await StartAsync("same,changed,added", "a,other,d");
+        string[] remedies =
+        [
+            "user add changed --mechanism SCRAM-SHA-256",
+            "user add added --mechanism SCRAM-SHA-256",
+            "user delete removed",
+        ];
+        string findings = (await RunAsync(null, "doctor", "--json", "--bootstrap", setup.Bootstrap)).Output;
+        foreach (string report in (string[])[node.Log, findings])
+        {
+            Assert.All(remedies, remedy => Assert.Contains($"moldau {remedy}", report, StringComparison.Ordinal));
+            Assert.DoesNotMatch("user (add same|delete commanded)", report);
+        }
+    }
+
+    [Fact]
     [Trait("category", "long")]
     public async Task Three_nodes_with_Bitnamis_variables_and_SASL_continue_the_directories_of_Apache_Kafka()
     {

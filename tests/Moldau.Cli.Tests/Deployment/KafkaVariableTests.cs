@@ -50,13 +50,19 @@ public sealed class KafkaVariableTests
     [InlineData("KAFKA_ZOOKEEPER_CONNECT=zookeeper:2181", "ZooKeeper is not supported")]
     [InlineData("KAFKA_CFG_ZOOKEEPER_CONNECT=zookeeper:2181", "ZooKeeper is not supported")]
     [InlineData("KAFKA_NODE_ID_COMMAND=hostname", "no shell")]
-    [InlineData("KAFKA_LOG_RETENTION_HOUR=-1", "did you mean log.retention.hours")]
-    [InlineData("KAFKA_SSL_CLIENT_AUT=required", "did you mean ssl.client.auth")]
+    [InlineData("KAFKA_LOG_RETENTION_HOUR=-1", "did you mean the key log.retention.hours")]
+    [InlineData("KAFKA_SSL_CLIENT_AUT=required", "did you mean the key ssl.client.auth")]
     [InlineData("KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS=CONFLUENT", "Confluent Server")]
     [InlineData("KAFKA_AUTHORIZER_CLASS_NAME=com.example.Authorizer", "authorizer.class.name")]
     [InlineData("KAFKA_LOG_RETENTION_HOURS=forever", "log.retention.hours")]
     [InlineData("KAFKA_CFG_LOG_RETENTION_HOURS=1", "only Bitnami's image reads it")]
     [InlineData("KAFKA_CFG_LOG_DIRS=/bitnami/kafka/data", "only Bitnami's image reads it")]
+    [InlineData("KAFKA_AUTHORIZER_CLASS=kafka.security.authorizer.AclAuthorizer", "no key authorizer.class")]
+    [InlineData("KAFKA_LOG_RETENTION_DAYS=30", "no key log.retention.days")]
+    [InlineData("KAFKA_SSL_ENABLED=true", "no key ssl.enabled")]
+    [InlineData("KAFKA_SASL_REQUIRED=true", "no key sasl.required")]
+    [InlineData("KAFKA_RETENTION_MS=-1", "did you mean log.retention.ms")]
+    [InlineData("KAFKA_CLEANUP_POLICY=compact", "did you mean log.cleanup.policy")]
     public void A_variable_for_security_or_data_that_cannot_take_effect_stops_the_start_with_its_name(string variable, string reason)
     {
         string message = Assert.Throws<ConfigException>(() => Load(Apache, variable)).Message;
@@ -69,8 +75,60 @@ public sealed class KafkaVariableTests
     {
         NodeConfiguration loaded = Load(Apache, "KAFKA_DEFAULT_REPLICATION_FACTOR=1", "KAFKA_CFG_DEFAULT_REPLICATION_FACTOR=3");
         Assert.Equal("1", loaded.Options.Values.Given["default.replication.factor"]);
-        Assert.Contains("cfg.default.replication.factor: no key of a Kafka 4 node, and ignored", loaded.Warnings);
+        Assert.Contains(loaded.Warnings, static each =>
+            each.StartsWith("KAFKA_CFG_DEFAULT_REPLICATION_FACTOR is", StringComparison.Ordinal)
+        );
         Assert.Contains("Different values", Refusal(Bitnami, "KAFKA_NODE_ID=2"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(Bitnami)]
+    [InlineData("KAFKA_CFG_NUM_PARTITIONS=2")]
+    public void Among_Bitnamis_variables_only_its_aliases_count_without_the_prefix(string others)
+    {
+        Assert.Contains(
+            "KAFKA_LOG_RETENTION_MS: other variables are for Bitnami's image",
+            Refusal(others, "KAFKA_CFG_LOG_RETENTION_HOURS=-1", "KAFKA_LOG_RETENTION_MS=60000"),
+            StringComparison.Ordinal
+        );
+        NodeConfiguration loaded = Load(
+            others,
+            "KAFKA_LOG_RETENTION_HOURS=5",
+            "KAFKA_LOG_ROLL_HOURS=1",
+            "KAFKA_MOLDAU_DURABILITY=pagecache"
+        );
+        IReadOnlyDictionary<string, string> given = loaded.Options.Values.Given;
+        Assert.Equal(
+            ("5", "pagecache", false),
+            (given["log.retention.hours"], given["moldau.durability"], given.ContainsKey("log.roll.hours"))
+        );
+        Assert.Contains(loaded.Warnings, static each => each.StartsWith("KAFKA_LOG_ROLL_HOURS is ignored", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(Apache, "KAFKA_CLEANUP_POLICY=delete")]
+    [InlineData(Apache, "KAFKA_RETENTION_MS=7200000", "KAFKA_LOG_RETENTION_HOURS=2")]
+    [InlineData(Apache, "KAFKA_SEGMENT_MS=5")]
+    [InlineData(Apache, "KAFKA_SSL_ENABLED=false")]
+    [InlineData(Apache, "KAFKA_SSL_KEYSTORE_FILENAME=node.jks")]
+    [InlineData(Bitnami, "KAFKA_SASL_MECHANISM=PLAIN")]
+    [InlineData(Bitnami, "KAFKA_MIN_INSYNC_REPLICAS=1")]
+    [InlineData(Bitnami, "KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER")]
+    [InlineData(Bitnami, "KAFKA_LOG_RETENTION_CHECK_INTERVALS_MS=1000")]
+    public void A_leftover_that_loses_nothing_gets_a_warning_with_its_name(string others, string variable, params string[] more) =>
+        Assert.Contains(Load([others, variable, .. more]).Warnings, each =>
+            each.StartsWith(variable.Split('=')[0], StringComparison.Ordinal)
+        );
+
+    [Fact]
+    public void Users_without_a_SASL_listener_for_clients_get_a_warning_that_the_broker_is_open()
+    {
+        bool Warns(string others) =>
+            Load(others, "KAFKA_CLIENT_USERS=ann", "KAFKA_CLIENT_PASSWORDS=one")
+                .Warnings.Any(static each => each.Contains("the broker is open", StringComparison.Ordinal));
+        Assert.True(Warns(Apache));
+        Assert.True(Warns(Bitnami.Replace("SASL_PLAINTEXT:SASL_PLAINTEXT", "SASL_PLAINTEXT:PLAINTEXT", StringComparison.Ordinal)));
+        Assert.False(Warns(Bitnami));
     }
 
     [Fact]
@@ -91,7 +149,7 @@ public sealed class KafkaVariableTests
             "KAFKA_SSL_ENABLED_MECHANISMS is ignored: did you mean the key sasl.enabled.mechanisms?",
             Load(Apache, Misspelled).Warnings
         );
-        Assert.Contains("did you mean sasl.enabled.mechanisms", Refusal(Bitnami, Misspelled), StringComparison.Ordinal);
+        Assert.Contains("did you mean the key sasl.enabled.mechanisms", Refusal(Bitnami, Misspelled), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -116,7 +174,7 @@ public sealed class KafkaVariableTests
             [
                 "KAFKA_NUM_PARTITION is ignored: did you mean the key num.partitions?",
                 "KAFKA_HEAP_OPTS, KAFKA_JMX_HOSTNAME: for Java, and ignored",
-                "confluent.license.topic.replication.factor: no key of a Kafka 4 node, and ignored",
+                "KAFKA_CONFLUENT_LICENSE_TOPIC_REPLICATION_FACTOR: for no key of a Kafka 4 node, and ignored",
             ],
             loaded.Warnings.Except(settings.Load().Warnings)
         );
@@ -138,12 +196,12 @@ public sealed class KafkaVariableTests
     }
 
     [Theory]
-    [InlineData("KAFKA_LISTENER_NAME_SASL__PLAINTEXT_SCRAM___SHA___512_SASL_JAAS_CONFIG")]
-    [InlineData("KAFKA_CFG_LISTENER_NAME_SASL_PLAINTEXT_SCRAM-SHA-512_SASL_JAAS_CONFIG")]
-    public void Underscores_and_the_escapes_of_a_properties_file_are_read_as_the_images_do(string variable)
+    [InlineData(Apache, "KAFKA_LISTENER_NAME_SASL__PLAINTEXT_SCRAM___SHA___512_SASL_JAAS_CONFIG")]
+    [InlineData(Bitnami, "KAFKA_CFG_LISTENER_NAME_SASL_PLAINTEXT_SCRAM-SHA-512_SASL_JAAS_CONFIG")]
+    public void Underscores_and_the_escapes_of_a_properties_file_are_read_as_the_images_do(string others, string variable)
     {
         var variables = new KafkaVariables(
-            [.. Parse(Bitnami), new(variable, "Module required \\\n  user=\"a\\\\b\"\npassword=\"c\";\n")],
+            [.. Parse(others), new(variable, "Module required \\\n  user=\"a\\\\b\"\npassword=\"c\";\n")],
             container
         );
         Assert.Equal(

@@ -8,7 +8,8 @@ namespace Moldau.Operations.Diagnosing.Rules;
 /// <summary>Finds what brokers were given at their start, or had before it, and that is not in force.</summary>
 internal static class GivenSettingRules
 {
-    public static IEnumerable<Finding> Apply(Evidence evidence) => [.. Overridden(evidence), .. StoppedBackups(evidence)];
+    public static IEnumerable<Finding> Apply(Evidence evidence) =>
+        [.. Overridden(evidence), .. InternalTopics(evidence), .. Users(evidence), .. StoppedBackups(evidence)];
 
     private static IEnumerable<Finding> Overridden(Evidence evidence) =>
         from broker in evidence.BrokerConfigs
@@ -38,6 +39,41 @@ internal static class GivenSettingRules
                         : ShellCommand.Of("config delete", "cluster", stored.Name)
                 ),
             ]
+        );
+
+    private static IEnumerable<Finding> InternalTopics(Evidence evidence)
+    {
+        int[] brokers = [.. evidence.View.Cluster.Brokers.Concat(evidence.View.Cluster.Fenced).Select(static each => each.Id)];
+        return from topic in evidence.View.Topics
+            where topic.IsInternal
+            let state = new InternalTopicState(topic.Name, [.. topic.Partitions.Select(static each => each.Replicas)], key =>
+                evidence.Settings.GetValueOrDefault((topic.Name, key))
+            )
+            from broker in evidence.BrokerConfigs
+            from difference in InternalTopicDifference.Of(
+                state,
+                key => broker.Entries.FirstOrDefault(entry => entry.Name == key && entry.Source == ConfigSource.StaticBroker)?.Value,
+                brokers
+            )
+            group (broker.Broker, Topic: topic.Name, Difference: difference) by difference.Given into same
+            let first = same.First()
+            select new Finding(
+                RuleNames.SettingOverridden,
+                Severity.Notice,
+                Subject.Topic(first.Topic),
+                $"Broker {first.Broker} was started with {same.Key}, but {first.Difference.InForce}: the key applies only to its creation.",
+                [first.Difference.Remedy]
+            );
+    }
+
+    private static IEnumerable<Finding> Users(Evidence evidence) =>
+        from each in evidence.EventsOf(EventCatalog.UserDiffers).DistinctBy(static each => (each.Subject, each.Text(EventField.Reason)))
+        select new Finding(
+            RuleNames.SettingOverridden,
+            Severity.Notice,
+            Subject.Broker(each.Node),
+            $"Broker {each.Node} has found at its start that user {each.Subject} {each.Text(EventField.Reason)}.",
+            [new Remedy($"If the variables are right, run: {each.Text(EventField.Remedy)}. The broker compares again at its next start.")]
         );
 
     // A broker keeps its events until it stops, and this one holds for that long.

@@ -5,8 +5,10 @@ namespace Moldau.Starting.Images;
 /// </summary>
 internal sealed class BitnamiRules(KafkaVariables variables)
 {
+    /// <summary>The password of users for whom no variable has one.</summary>
+    public const string DefaultPassword = "bitnami";
+
     private const string Origin = "Bitnami's defaults",
-        DefaultPassword = "bitnami",
         ConfigFolder = "/opt/bitnami/kafka/config/",
         JaasFile = "kafka_jaas.conf",
         Mechanisms = "sasl.enabled.mechanisms",
@@ -17,6 +19,40 @@ internal sealed class BitnamiRules(KafkaVariables variables)
         ("KAFKA_LOGS_DIRS", "log.dirs"),
         ("KAFKA_SEGMENT_BYTES", "log.segment.bytes"),
         ("KAFKA_MAX_MESSAGE_BYTES", "message.max.bytes"),
+    ];
+
+    // The keys whose variables the image also reads without CFG_.
+    private static readonly string[] Unprefixed =
+    [
+        "advertised.listeners",
+        "auto.create.topics.enable",
+        "broker.id",
+        "controller.quorum.voters",
+        "default.replication.factor",
+        "delete.topic.enable",
+        "inter.broker.listener.name",
+        "listener.security.protocol.map",
+        "listeners",
+        "log.dirs",
+        "log.flush.interval.messages",
+        "log.flush.interval.ms",
+        "log.retention.bytes",
+        "log.retention.hours",
+        "log.segment.bytes",
+        "message.max.bytes",
+        "node.id",
+        "num.io.threads",
+        "num.network.threads",
+        "num.partitions",
+        "num.recovery.threads.per.data.dir",
+        "offsets.topic.replication.factor",
+        "process.roles",
+        "socket.receive.buffer.bytes",
+        "socket.request.max.bytes",
+        "socket.send.buffer.bytes",
+        "ssl.endpoint.identification.algorithm",
+        "transaction.state.log.min.isr",
+        "transaction.state.log.replication.factor",
     ];
 
     // The image starts from Kafka's sample file.
@@ -31,9 +67,11 @@ internal sealed class BitnamiRules(KafkaVariables variables)
 
     private readonly Dictionary<(string Mechanism, string User), string> scram = [];
 
-    /// <summary>Gets the SCRAM users of a new cluster, as arguments of <c>--add-scram</c>.</summary>
-    public IEnumerable<string> ScramUsers =>
-        scram.Select(static each => $"{each.Key.Mechanism}=[name={each.Key.User},password={each.Value}]");
+    /// <summary>Gets the SCRAM users of a new cluster.</summary>
+    public IEnumerable<GivenUser> ScramUsers => scram.Select(static each => new GivenUser(each.Key.Mechanism, each.Key.User, each.Value));
+
+    /// <summary>Returns whether the variable for a key counts only with <c>CFG_</c>. Those for Moldau's keys are no leftovers.</summary>
+    public static bool NeedsPrefix(string key) => !Unprefixed.Contains(key) && !key.StartsWith("moldau.", StringComparison.Ordinal);
 
     /// <summary>
     /// Returns whether variables are meant for this image. Files for the others often have leftovers of it, which must not give them its
@@ -46,7 +84,7 @@ internal sealed class BitnamiRules(KafkaVariables variables)
             && (
                 variables.Has("KAFKA_CFG_PROCESS_ROLES")
                 || (variables.Has("KAFKA_CFG_CONTROLLER_LISTENER_NAMES") && !variables.Has("KAFKA_CONTROLLER_LISTENER_NAMES"))
-                || (variables.Has("KAFKA_CLIENT_USERS") && variables.Has("KAFKA_CLIENT_PASSWORDS"))
+                || variables.HasBitnamisUsers
             )
         );
 

@@ -60,6 +60,9 @@ internal sealed class KafkaEnvironment
             variables.Warnings.Add($"the scripts in {InitScripts} are not run, because the image has no shell");
     }
 
+    /// <summary>Gets the SCRAM users that the variables name.</summary>
+    public GivenUser[] ScramUsers => [.. bitnami?.ScramUsers ?? []];
+
     private bool IsWholeNode => variables[NodeKeys.ProcessRoles.Name] is not null;
 
     /// <summary>Returns the variables of this process if an option or the image asks for them; otherwise null.</summary>
@@ -135,7 +138,7 @@ internal sealed class KafkaEnvironment
                     : IsAlone(node) ? InitialQuorum.Standalone
                     : InitialQuorum.NoInitialControllers,
                 InitialControllers = initialControllers is null ? [] : InitialController.ParseList(initialControllers),
-                ScramCredentials = [.. bitnami?.ScramUsers ?? []],
+                ScramCredentials = [.. ScramUsers.Select(static each => $"{each.Mechanism}=[name={each.Name},password={each.Password}]")],
             }
         );
         return null;

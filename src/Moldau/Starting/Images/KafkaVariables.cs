@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Configuration.Providers;
 using Moldau.Metadata.Configuration;
 
@@ -11,11 +12,18 @@ namespace Moldau.Starting.Images;
 /// </summary>
 internal sealed partial class KafkaVariables
 {
+    /// <summary>Begins the key of a variable with Bitnami's prefix among those for another image.</summary>
+    public const string OnlyForBitnami = "cfg.";
+
+    /// <summary>Begins the key of a variable that Bitnami's image does not read, among those for that image.</summary>
+    public const string NotForBitnami = "no-cfg.";
+
     private const string Prefix = "KAFKA_",
         BitnamiPrefix = "KAFKA_CFG_";
 
     private readonly SortedDictionary<string, string> variables = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, (string Value, string Origin)> settings = new(StringComparer.Ordinal);
+    private readonly bool needsBitnamisPrefix;
 
     /// <summary>Initializes the variables.</summary>
     /// <exception cref="ConfigException">Two variables contradict each other, or a value cannot be read.</exception>
@@ -28,6 +36,9 @@ internal sealed partial class KafkaVariables
                 variables[name] = value;
         }
 
+        needsBitnamisPrefix =
+            !RuleOutBitnami
+            && (HasBitnamisUsers || variables.Keys.Any(static name => name.StartsWith(BitnamiPrefix, StringComparison.Ordinal)));
         // The names of listeners are needed to read the names of their keys.
         foreach (
             (string name, string value) in variables.OrderBy(static each => each.Key.Contains("_LISTENER_NAME_", StringComparison.Ordinal))
@@ -53,6 +64,9 @@ internal sealed partial class KafkaVariables
     public bool RuleOutBitnami =>
         Has("KAFKA_PROCESS_ROLES") && Has("KAFKA_CONTROLLER_LISTENER_NAMES") && !Has("KAFKA_CFG_CONTROLLER_LISTENER_NAMES");
 
+    /// <summary>Gets whether users and passwords are given as for Bitnami's image.</summary>
+    public bool HasBitnamisUsers => Has("KAFKA_CLIENT_USERS") && Has("KAFKA_CLIENT_PASSWORDS");
+
     /// <summary>Gets a sentence for each thing that the user should know.</summary>
     public List<string> Warnings { get; } = [];
 
@@ -73,6 +87,13 @@ internal sealed partial class KafkaVariables
 
     /// <summary>Gets the value of a key; null if it is not set.</summary>
     public string? this[string key] => settings.TryGetValue(key, out (string Value, string Origin) setting) ? setting.Value : null;
+
+    /// <summary>Returns whether a node reads a name.</summary>
+    public static bool IsKey(string name) =>
+        ConfigCatalog.Broker.TryGet(name, out _)
+        || ListenerPrefix.IsOfListener(name)
+        || ForeignKeys.IsOfPlugin(name)
+        || TableOptions.IsNestedKey(name);
 
     /// <summary>Returns whether a variable is set, and not empty.</summary>
     public bool Has(string variable) => variables.GetValueOrDefault(variable) is { Length: > 0 };
@@ -148,6 +169,7 @@ internal sealed partial class KafkaVariables
             .Select(static each => ListenerPrefix.Start + each.Listener.ToLowerInvariant())
             .Where(start => key.StartsWith($"{start.Replace('_', '.')}.", StringComparison.Ordinal))
             .MaxBy(static start => start.Length);
-        return listener is null ? key : listener + key[listener.Length..];
+        key = listener is null ? key : listener + key[listener.Length..];
+        return needsBitnamisPrefix && prefix == Prefix && IsKey(key) && BitnamiRules.NeedsPrefix(key) ? NotForBitnami + key : key;
     }
 }

@@ -1,34 +1,49 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
+using Moldau.Broker.Configuration;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Starting.Images;
 
 /// <summary>
-/// Sorts out the variables that name no key. Compose files are full of them, so they stop a start only if they concern security or data.
+/// Sorts out the variables that set no key. Compose files are full of them, so they stop a start only if they concern security or data,
+/// and ask for something that is not in force anyway.
 /// </summary>
 internal static partial class VariableChecks
 {
-    // What is left of Bitnami's prefix among the variables for another image.
-    private const string Leftover = "cfg.";
+    private const string Hours = "log.retention.hours";
+
+    // By precedence.
+    private static readonly (string Key, long Ms)[] RetentionUnits =
+    [
+        ("log.retention.ms", 1),
+        ("log.retention.minutes", 60_000),
+        (Hours, 3_600_000),
+    ];
+
+    private static readonly string[] OfUsers = ["KAFKA_CLIENT_USERS", "KAFKA_CLIENT_USERS_FILE", "KAFKA_BROKER_USER"];
 
     /// <summary>Removes the harmless ones.</summary>
     /// <exception cref="ConfigException">There are others.</exception>
     public static void Run(KafkaVariables variables)
     {
-        List<string> ofJava = [];
+        List<string> ofJava = [],
+            unknown = [];
         List<ConfigException> refused = [];
-        foreach ((string key, _, string variable) in variables.Settings.Where(static each => !IsKey(each.Key)))
+        Dictionary<string, string> all = variables.Settings.ToDictionary(static each => each.Key, static each => each.Value);
+        foreach ((string key, string value, string origin) in variables.Settings)
         {
-            string? meant = ForeignKeys.LikelyMeant(key);
-            if (ObjectionTo(key, meant, variables) is { } reason)
-                refused.Add(KafkaVariables.Refuse(variable, reason));
-            else if (OfJava().IsMatch(key))
-                ofJava.Add(variable);
-            else if (meant is not null)
-                variables.Warnings.Add($"{variable} is ignored: did you mean the key {meant}?");
-            else
+            if (KafkaVariables.IsKey(key) || StoreOptions.IsPluginKey(key, all))
                 continue;
             variables.Remove(key);
+            (string? reason, bool stops) = Judge(key, value, variables);
+            string name = origin.StartsWith("KAFKA_", StringComparison.Ordinal) ? origin : $"{key} in {origin}";
+            if (stops)
+                refused.Add(KafkaVariables.Refuse(name, reason!));
+            else if (reason is not null)
+                variables.Warnings.Add($"{name} is ignored: {reason}");
+            else
+                (OfJava().IsMatch(key) ? ofJava : unknown).Add(name);
         }
 
         if (refused.Count > 0)
@@ -37,29 +52,73 @@ internal static partial class VariableChecks
         ofJava.Remove("KAFKA_OPTS");
         if (ofJava.Count > 0)
             variables.Warnings.Add($"{string.Join(", ", ofJava)}: for Java, and ignored");
+        if (unknown.Count > 0)
+            variables.Warnings.Add($"{string.Join(", ", unknown)}: for no key of a Kafka 4 node, and ignored");
+        WarnIfOpen(variables);
     }
 
-    private static bool IsKey(string name) =>
-        ConfigCatalog.Broker.TryGet(name, out _) || ListenerPrefix.IsOfListener(name) || ForeignKeys.IsOfPlugin(name);
+    // Bitnami's image starts with such files, and they are common.
+    private static void WarnIfOpen(KafkaVariables variables)
+    {
+        string[] ofControllers = variables.ListOf("controller.listener.names");
+        if (
+            Array.Find(OfUsers, variables.Has) is { } users
+            && !variables.Listeners.Any(each =>
+                IsSasl(each.Protocol) && !ofControllers.Contains(each.Listener, StringComparer.OrdinalIgnoreCase)
+            )
+        )
+            variables.Warnings.Add($"{users} has no effect: no listener for clients has SASL, so the broker is open without a password");
+    }
 
-    private static string? ObjectionTo(string key, string? meant, KafkaVariables variables) =>
-        key is "zookeeper.connect" or $"{Leftover}zookeeper.connect"
-            ? "ZooKeeper is not supported. Migrate the cluster to KRaft with Apache Kafka 3.9 first"
-        : key.EndsWith(".command", StringComparison.Ordinal) && IsKey(key[..^".command".Length])
-            ? "the image has no shell to run it. Set the value itself"
-        : OfConfluentServer().IsMatch(key) ? "only Confluent Server has this feature"
-        : key.StartsWith(Leftover, StringComparison.Ordinal)
-        && Matters(key[Leftover.Length..], variables)
-        && variables[key[Leftover.Length..]] is null
-            ? "only Bitnami's image reads it, and the other variables are not for that image. Remove it, or leave out CFG_"
-        : meant is not null && Matters(meant, variables) ? $"there is no key {key}: did you mean {meant}?"
-        : null;
+    // Returns no reason for a variable that has nothing to do with a key.
+    private static (string? Reason, bool Stops) Judge(string key, string value, KafkaVariables variables)
+    {
+        bool Stops(string meant) => Matters(meant, variables) && !IsInForce(meant, value, variables);
+        if (key is "zookeeper.connect" or $"{KafkaVariables.OnlyForBitnami}zookeeper.connect")
+            return ("ZooKeeper is not supported. Migrate the cluster to KRaft with Apache Kafka 3.9 first", true);
+        if (key.EndsWith(".command", StringComparison.Ordinal) && KafkaVariables.IsKey(key[..^".command".Length]))
+            return ("the image has no shell to run it. Set the value itself", true);
+        if (OfConfluentServer().IsMatch(key))
+            return ("only Confluent Server has this feature", true);
+        if (After(KafkaVariables.OnlyForBitnami, key) is { } prefixed)
+            return (
+                "only Bitnami's image reads it, and the other variables are not for that image. Remove it, or leave out CFG_",
+                variables[prefixed] is null && Stops(prefixed)
+            );
+        if (After(KafkaVariables.NotForBitnami, key) is { } plain)
+            return ("other variables are for Bitnami's image, which does not read this one. Remove it, or write KAFKA_CFG_", Stops(plain));
+        if (ConfigCatalog.Topic.TryGet(key, out ConfigKey? ofTopics) && ofTopics.BrokerKeys is [var ofNodes, ..])
+            return ($"{key} is a key of topics: did you mean {ofNodes}?", Stops(ofNodes));
+        if (ForeignKeys.LikelyMeant(key) is { } near)
+            return ($"did you mean the key {near}?", Stops(near));
+        return InFamilyOfSecurityOrData().IsMatch(key) && !AsksNothingOfNodes().IsMatch(key) && value is not ("" or "false")
+            ? ($"it concerns security or data, and there is no key {key}", true)
+            : (null, false);
+    }
+
+    private static string? After(string prefix, string key) =>
+        key.StartsWith(prefix, StringComparison.Ordinal) ? key[prefix.Length..] : null;
 
     // The keys of SASL protect nothing on a node whose listeners do not use it.
     private static bool Matters(string key, KafkaVariables variables) =>
         key.StartsWith("sasl.", StringComparison.Ordinal) && variables["listeners"] is not null
-            ? variables.Listeners.Any(static each => each.Protocol.StartsWith("SASL_", StringComparison.Ordinal))
+            ? variables.Listeners.Any(static each => IsSasl(each.Protocol))
             : OfSecurityOrData().IsMatch(key);
+
+    private static bool IsSasl(string protocol) => protocol.StartsWith("SASL_", StringComparison.Ordinal);
+
+    private static bool IsInForce(string key, string value, KafkaVariables variables)
+    {
+        if (!RetentionUnits.Any(unit => unit.Key == key))
+            return value == (variables[key] ?? (ConfigCatalog.Broker.TryGet(key, out ConfigKey? known) ? known.DefaultText : null) ?? "");
+        string inForce = RetentionUnits.Select(static unit => unit.Key).FirstOrDefault(name => variables[name] is not null, Hours);
+        return MsOf(key, value) is { } ms && ms == MsOf(inForce, variables[inForce] ?? RetentionKeys.LogRetentionHours.DefaultText);
+    }
+
+    private static long? MsOf(string key, string? text) =>
+        long.TryParse(text, CultureInfo.InvariantCulture, out long number)
+            ? Math.Max(-1, number * Array.Find(RetentionUnits, unit => unit.Key == key).Ms)
+            : null;
 
     [GeneratedRegex(@"(^|\.)opts$|^(jmx|log4j|tools\.log4j)\.")]
     private static partial Regex OfJava();
@@ -69,7 +128,14 @@ internal static partial class VariableChecks
 
     [GeneratedRegex(
         @"ssl|sasl|auth|acl|super\.users|security|listener|log\.dir|retention\.(ms|minutes|hours|bytes)"
-            + @"|cleanup|insync|min\.isr|replication\.factor|unclean"
+            + @"|cleanup|compaction\.lag|insync|min\.isr|replication\.factor|unclean"
     )]
     private static partial Regex OfSecurityOrData();
+
+    [GeneratedRegex(@"^(authoriz\w+|authenticat\w+|acls?|ssl|sasl|(log\.)?(retention|cleanup))(\.|$)")]
+    private static partial Regex InFamilyOfSecurityOrData();
+
+    // The login of a client, the files that the images read only for a TLS listener, and how often retention runs.
+    [GeneratedRegex(@"^sasl\.(mechanisms?|user(name)?|password)$|^ssl\..*\.(filename|credentials)$|\.(check|interval)\.|\.opts$")]
+    private static partial Regex AsksNothingOfNodes();
 }
