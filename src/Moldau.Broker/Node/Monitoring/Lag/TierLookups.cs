@@ -68,9 +68,9 @@ internal sealed class TierLookups(IScheduler scheduler)
     private async Task<ReadOnlyMemory<byte>> ReadAsync(IPartition partition, long offset, CancellationToken cancellation)
     {
         var range = new ReadRange(offset, partition.HighWatermark, ReadBytes);
-        PartitionRead read = await partition.ReadAsync(range, threads);
-        if (read.Error == ErrorCode.OffsetMovedToTieredStorage)
-            read = await partition.ReadTierAsync(range, cancellation);
+        PartitionRead local = await partition.ReadAsync(range, threads);
+        using PartitionRead read =
+            local.Error == ErrorCode.OffsetMovedToTieredStorage ? await partition.ReadTierAsync(range, cancellation) : local;
         ReadOnlyMemory<byte> batches = default;
         try
         {
@@ -80,10 +80,6 @@ internal sealed class TierLookups(IScheduler scheduler)
         catch (IOException)
         {
             // The time stays unknown until a later scrape.
-        }
-        finally
-        {
-            read.Release();
         }
 
         return batches;
