@@ -191,9 +191,7 @@ public sealed class ConsentTests
         Finished drift = await node.ApplyAsync(Versions("long"), "--check");
         Assert.Equal(5, drift.ExitCode);
         Assert.StartsWith("? schema a: its latest version is 2", drift.Output, StringComparison.Ordinal);
-        Assert.Equal(1, (await node.ApplyAsync($"topics: {{other: }}\n{Versions("long")}")).ExitCode);
-        Assert.Equal(["No changes."], await node.PlanAsync("topics: {other: }\nschemas: {a: {}}"));
-        Assert.Equal(1, (await node.ApplyAsync(Versions("long"))).ExitCode);
+        Assert.Equal(0, (await node.ApplyAsync(Versions("long"))).ExitCode);
         Assert.Empty(Deletions(await node.PlanAsync(Versions("long"), "--prune", "--scope", "a", "--yes")));
         Assert.Equal(
             ["- schema a (version 2)"],

@@ -101,7 +101,7 @@ internal static class ApplyCommand
         {
             if (parsed.GetValue(Check))
                 return plan.Changes.Count + plan.Drift.Count > 0 ? ExitCode.Drift : ExitCode.Success;
-            if (DryRun.IsRequested(session))
+            if (plan.Changes.Count == 0 || DryRun.IsRequested(session))
                 return ExitCode.Success;
             return await HasConsentAsync(session, plan, () => PlanAsync(static _ => { }))
                 ? await ApplyAsync(session, plan)
@@ -165,11 +165,8 @@ internal static class ApplyCommand
             return code;
         }
 
-        if (!session.Json && plan.Changes.Count > 0)
+        if (!session.Json)
             Console.Out.WriteLine("Applied.");
-        if (plan.Drift.Count == 0 || session.Parsed.GetValue(Confirmation.Yes))
-            return ExitCode.Success;
-        Terminal.Error($"the cluster still differs from the files: {string.Join(". ", plan.Drift)}. --yes accepts that");
-        return ExitCode.Failure;
+        return ExitCode.Success;
     }
 }
