@@ -18,10 +18,9 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
 
     public bool ReservesDeviceNames => files.ReservesDeviceNames;
 
-    public IFile Open(string path, FileOpen mode) =>
-        new RetryingFile(this, Run((files, path, mode), static call => call.files.Open(call.path, call.mode)));
+    public IFile Open(string path, FileOpen mode) => new RetryingFile(this, Run(() => files.Open(path, mode)));
 
-    public IFile OpenUncached(string path) => Run((files, path), static call => call.files.OpenUncached(call.path));
+    public IFile OpenUncached(string path) => Run(() => files.OpenUncached(path));
 
     public int TryReadSmall(string path, Span<byte> target) => files.TryReadSmall(path, target);
 
@@ -29,11 +28,9 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
 
     public bool DirectoryExists(string path) => files.DirectoryExists(path);
 
-    public IReadOnlyList<string> ListFiles(string directory) =>
-        Run((files, directory), static call => call.files.ListFiles(call.directory));
+    public IReadOnlyList<string> ListFiles(string directory) => Run(() => files.ListFiles(directory));
 
-    public IReadOnlyList<string> ListDirectories(string directory) =>
-        Run((files, directory), static call => call.files.ListDirectories(call.directory));
+    public IReadOnlyList<string> ListDirectories(string directory) => Run(() => files.ListDirectories(directory));
 
     public void CreateDirectory(string path) => Run(() => files.CreateDirectory(path));
 
@@ -55,7 +52,7 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
 
     public void FlushDirectory(string directory) => Run(() => files.FlushDirectory(directory));
 
-    public IDisposable Lock(string path) => Run((files, path), static call => call.files.Lock(call.path));
+    public IDisposable Lock(string path) => Run(() => files.Lock(path));
 
     /// <summary>Reclaims what an operation lacked. Returns whether to try the operation again.</summary>
     internal bool ShouldRetry(DiskException failure, int attempt)
@@ -72,19 +69,20 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
     }
 
     /// <summary>Runs an operation, and repeats it while <see cref="ShouldRetry"/> says so.</summary>
-    internal void Run(Action operation) => Run(operation, static operation =>
+    internal void Run(Action operation) =>
+        Run(() =>
         {
             operation();
             return true;
         });
 
-    private T Run<TCall, T>(TCall call, Func<TCall, T> operation)
+    private T Run<T>(Func<T> operation)
     {
         for (int attempt = 0; ; attempt++)
         {
             try
             {
-                return operation(call);
+                return operation();
             }
             catch (DiskException failure)
             {
