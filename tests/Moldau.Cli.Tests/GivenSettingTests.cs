@@ -76,6 +76,7 @@ public sealed class GivenSettingTests(MoldauCli cli)
     )]
     [InlineData(3, 2, 1, 1, 1)]
     [InlineData(3, 2, 3, 2, 3)]
+    [InlineData(2, 2, 3, 2, 3)]
     [InlineData(1, 1, 3, 2, 3)]
     [InlineData(1, 1, 1, 2, 1, "topic alter __transaction_state --config min.insync.replicas=1")]
     public void Replicas_of_an_internal_topic_are_compared_with_those_given(

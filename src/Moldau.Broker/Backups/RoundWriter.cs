@@ -163,7 +163,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         header with
         {
             MetadataOffset = state.Metadata!.Offset,
-            PointsUpToMs = Math.Max(services.PointsUpToMs, state.PointsUpToMs <= header.TimeMs ? state.PointsUpToMs : 0),
+            PointsUpToMs = Math.Max(services.PointsUpToMs, state.PointsUpToMs <= services.NowMs ? state.PointsUpToMs : 0),
         };
 
     private SavedLog? StoredOf(HostedPartition partition) =>

@@ -34,13 +34,13 @@ internal sealed record InternalTopicDifference(string Given, string InForce, Rem
         InternalTopicDifference Difference(string suffix, string inForce, Remedy remedy) =>
             new($"{prefix}.{suffix}={Given(suffix)}", $"{topic.Name} has {inForce}", remedy);
 
-        // A node without a file has the number 1 without being given it. No command gives a topic more replicas than there are brokers.
-        if (Given("replication.factor") is > 1 and long factor && factor != fewest.Count && factor <= brokers.Length)
+        // A topic has more replicas during a move, or because an operator wants them. No command gives it more than there are brokers.
+        if (Given("replication.factor") is long factor && factor > fewest.Count && factor <= brokers.Length)
             yield return Difference(
                 "replication.factor",
                 $"the replication factor {fewest.Count}",
                 new Remedy(
-                    "Move it, and then spread its leaders with 'moldau cluster rebalance'.",
+                    "Move it, and then spread its replicas and leaders with 'moldau cluster rebalance'.",
                     ShellCommand.Of("topic move", topic.Name).With("--replicas", string.Join(',', fewest.Union(brokers).Take((int)factor)))
                 )
             );

@@ -61,13 +61,19 @@ internal static partial class VariableChecks
     private static void WarnIfOpen(KafkaVariables variables)
     {
         string[] ofControllers = variables.ListOf("controller.listener.names");
-        if (
-            Array.Find(OfUsers, variables.Has) is { } users
-            && !variables.Listeners.Any(each =>
-                IsSasl(each.Protocol) && !ofControllers.Contains(each.Listener, StringComparer.OrdinalIgnoreCase)
-            )
-        )
-            variables.Warnings.Add($"{users} has no effect: no listener for clients has SASL, so the broker is open without a password");
+        string[] protocols =
+        [
+            .. from each in variables.Listeners
+            where !ofControllers.Contains(each.Listener, StringComparer.OrdinalIgnoreCase)
+            select each.Protocol,
+        ];
+        if (Array.Find(OfUsers, variables.Has) is not { } users || protocols.Length == 0 || protocols.Any(IsSasl))
+            return;
+        // With TLS, certificates may be required instead.
+        string result = protocols.Contains("PLAINTEXT", StringComparer.OrdinalIgnoreCase)
+            ? ", so the broker is open without a password"
+            : "";
+        variables.Warnings.Add($"{users} has no effect: no listener for clients has SASL{result}");
     }
 
     // Returns no reason for a variable that has nothing to do with a key.
