@@ -108,7 +108,10 @@ internal sealed class PlanModel(StoreReceipts receipts, long resolutionMs, bool 
                 (each.TopicId, each.Partition, each.From) == (topic.Id, partition, end) && missing.Offset < (each.To ?? long.MaxValue)
             );
             if (!isNamed && (isOwed(missing) || topic.HasSinceMs(missing) < plan.CompleteAtMs))
-                throw new BrokenPromiseException($"{topic.Name}-{partition} lacks {missing}, which the plan does not name: {plan}");
+                throw new BrokenPromiseException(
+                    $"{topic.Name}-{partition} ({topic.Id}) lacks {missing}, which the plan of {plan.Chosen} does not name: "
+                        + string.Join(' ', [.. plan.Shortfalls.Select(static each => each.Text), .. plan.Notes])
+                );
         }
     }
 

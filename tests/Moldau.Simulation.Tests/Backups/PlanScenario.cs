@@ -120,8 +120,9 @@ internal sealed class PlanScenario
     private async Task WriteAsync()
     {
         // A power failure can take an empty log. Its only replica then waits out the outage (docs/adr/0039), which only this loop ends.
-        bool isSingleServed = absent is null && !(store.IsDown && model.Live(Single)!.Logs[0].Count == 0);
-        if (model.Live(isSingleServed && random.Chance(300) ? Single : Lines) is { } topic)
+        bool MayWait(ModelTopic topic) => store.IsDown && topic.Logs.Any(static log => log.Count == 0);
+        bool isSingleServed = absent is null && !MayWait(model.Live(Single)!);
+        if (model.Live(isSingleServed && random.Chance(300) ? Single : Lines) is { } topic && !(cluster.Nodes.Count == 1 && MayWait(topic)))
         {
             await using Producer producer = cluster.NewProducer();
             for (int count = 1 + random.Below(4); count > 0; count--)

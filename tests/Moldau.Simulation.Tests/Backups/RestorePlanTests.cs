@@ -269,6 +269,29 @@ public sealed class RestorePlanTests
         );
 
     [Fact]
+    public void A_topic_that_was_created_again_in_an_outage_that_goes_on_is_named() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.PointAsync();
+                store.BeforeRequest = static request =>
+                    request.Kind == StoreRequestKind.Put
+                        ? throw new ObjectStoreException(ObjectStoreFailure.Unavailable, "refused")
+                        : Task.CompletedTask;
+                await cluster.Client.Admin.Topics.DeleteAsync(["lines"]);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.PauseAsync(3 * SavedCluster.Age);
+
+                RestorePlan? plan = (await cluster.PlanTopicAsync("copy", new TopicAtTime("lines", cluster.NowMs, false).ToString())).Plan;
+
+                Uuid later = cluster.Images.First().Topics.Find("lines")!.Id;
+                Assert.Contains(plan!.Shortfalls, each => each.TopicId == later && each is { From: 0, To: null });
+            }
+        );
+
+    [Fact]
     public void A_broker_that_returns_and_takes_the_points_again_records_no_outage() =>
         Play(
             static async (world, store) =>

@@ -84,7 +84,7 @@ internal sealed class PointTaker(
         return isDone ? NextTurn.WhenWoken : AtNextInterval;
     }
 
-    // Equal for points between which nothing has changed.
+    // Equal for points between which nothing has changed. A partition that has fallen behind is a change.
     private static byte[] HashOf(RestorePoint point, bool isConsistent) =>
         SHA256.HashData(
             BackupCodec.Encode(
@@ -92,7 +92,7 @@ internal sealed class PointTaker(
                 {
                     BeganMs = isConsistent ? 1 : 0,
                     Metadata = point.Metadata with { Offset = 0 },
-                    Logs = [.. point.Logs.Select(log => log.SavedAtMs == point.BeganMs ? log with { SavedAtMs = -1 } : log)],
+                    Logs = [.. point.Logs.Select(log => log.SavedAtMs >= point.BeganMs ? log with { SavedAtMs = -1 } : log)],
                 }
             )
         );

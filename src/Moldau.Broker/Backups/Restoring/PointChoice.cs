@@ -37,10 +37,8 @@ internal sealed class PointChoice(
     /// <summary>Gets the name of the only topic that is restored; null for the whole cluster.</summary>
     public string? Topic { get; init; }
 
-    /// <summary>
-    /// Gets whether the cluster is known to run. The end of its backup is then an outage, and not the tail of a lost one.
-    /// </summary>
-    public bool IsRunning { get; init; }
+    /// <summary>Gets the topics of a cluster that runs; null for a lost one, whose backup ends with its tail and not with an outage.</summary>
+    public IEnumerable<SavedTopic>? Running { get; init; }
 
     private bool IsOfNewest => newest.Cover() is not null && newest.Metadata!.ClusterId == point.Metadata.ClusterId;
 
@@ -69,6 +67,8 @@ internal sealed class PointChoice(
             Settle(later);
         }
 
+        // The backup has not heard of a topic that was created in an outage that goes on.
+        Suspect(isPassed ? [] : Running ?? [], static _ => true);
         List<Shortfall> found =
         [
             .. doubts
@@ -203,7 +203,7 @@ internal sealed class PointChoice(
     {
         (RemotePartition partition, long from) = (doubt.Partition, doubt.From);
         // Beyond the end of its backup a lost cluster has its unsaved tail, which the plan gives as a time.
-        bool isEndKnown = doubt.IsBounded || !(doubt.IsDeleted || (IsRunning && IsOfNewest));
+        bool isEndKnown = doubt.IsBounded || !(doubt.IsDeleted || (Running is not null && IsOfNewest));
         if (isEndKnown && doubt.To == from)
             return null;
         ShortfallKind kind = cause is null ? ShortfallKind.Unsaved : ShortfallKind.NoPoint;

@@ -87,7 +87,12 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
         ImmutableArray<SavedLog> logs = [.. point.Logs.Where(log => log.Partition.TopicId == found.Id)];
         // A restore point needs no round, and so none that is damaged.
         BackupState state = await services.Reader.RefreshAsync(backup.State, static (_, _) => { }, cancellation);
-        var choice = new PointChoice(services.Reader, points, state, chosen, point, wanted.TimeMs) { Topic = found.Name, IsRunning = true };
+        IEnumerable<SavedTopic> running = PortableMetadata.TopicsOf(metadata.Image, metadata.Image.Topics.All);
+        var choice = new PointChoice(services.Reader, points, state, chosen, point, wanted.TimeMs)
+        {
+            Topic = found.Name,
+            Running = running,
+        };
         (List<Shortfall> shortfalls, List<string> notes) = await choice.CompareAsync(cancellation);
         if (PointRules.Interrupts(chosen, clusterId, points))
         {
