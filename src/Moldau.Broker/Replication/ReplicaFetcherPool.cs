@@ -107,11 +107,7 @@ internal sealed class ReplicaFetcherPool(
         if (hasStarted)
         {
             LocalReplicaChanges changes = delta.Topics().LocalChanges(nodeId);
-            foreach (PartitionChange change in changes.Deletes)
-                Update(new ReplicaKey(change.TopicId, change.Partition));
-            foreach (PartitionChange change in changes.Leaders)
-                Update(new ReplicaKey(change.TopicId, change.Partition));
-            foreach (PartitionChange change in changes.Followers)
+            foreach (PartitionChange change in changes.Deletes.Concat(changes.Leaders).Concat(changes.Followers))
                 Update(new ReplicaKey(change.TopicId, change.Partition));
         }
         else if (image.Cluster.Broker(nodeId)?.IncarnationId == incarnation)
