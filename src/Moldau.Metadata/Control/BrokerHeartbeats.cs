@@ -241,6 +241,9 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
         return lowest;
     }
 
+    /// <summary>Returns whether a broker runs in the process of this controller.</summary>
+    internal bool IsLocal(BrokerRegistration broker) => broker.IncarnationId == localBroker;
+
     /// <summary>
     /// Returns whether replicas may be placed on a broker: it is not shutting down. A fenced broker that was shut down may come back.
     /// </summary>
@@ -299,6 +302,5 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
 
     // The broker in this process is alive as long as the controller is. Without others that could take over, it would only fence itself,
     // after a pause of the process or of the disk that its heartbeats wait for.
-    private bool IsAloneInThisProcess(ClusterImage cluster, BrokerRegistration broker) =>
-        broker.IncarnationId == localBroker && cluster.Brokers.Count == 1;
+    private bool IsAloneInThisProcess(ClusterImage cluster, BrokerRegistration broker) => IsLocal(broker) && cluster.Brokers.Count == 1;
 }

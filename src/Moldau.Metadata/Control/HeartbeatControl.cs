@@ -120,7 +120,9 @@ internal sealed class HeartbeatControl(
                     return request.WantShutDown ? BrokerState.ShutdownNow : BrokerState.Fenced;
                 if (!request.WantShutDown || demotions.HoldsShutdown(broker.Id, nowMs))
                     return BrokerState.Unfenced;
-                return state.Index.Led(broker.Id) > 0 ? BrokerState.ControlledShutdown : BrokerState.ShutdownNow;
+                // This controller stops with its own broker, and may be the only one that can tell the leaders of the smaller ISRs.
+                bool isAwaited = heartbeats.IsLocal(broker) && state.Index.AnyInIsr(broker.Id, static _ => true);
+                return state.Index.Led(broker.Id) > 0 || isAwaited ? BrokerState.ControlledShutdown : BrokerState.ShutdownNow;
             default:
                 bool mayStop =
                     state.Index.Led(broker.Id) == 0 && session.ControlledShutdownOffset <= heartbeats.LowestActiveOffset(state.Cluster);

@@ -98,6 +98,20 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
+    public void The_broker_of_the_controller_waits_until_the_leaders_know_that_it_has_left_their_ISRs()
+    {
+        TestCluster two = new TestCluster(nodeId: 1, configure: static o => o with { LocalBroker = new Uuid(1, 1) }).With(1, 2);
+        two.CreateManually("t", [2, 1]);
+        two.Heartbeat(2);
+
+        Assert.False(two.Heartbeat(1, wantShutDown: true).ShouldShutDown);
+        Assert.Equal([2], two.Partition("t").Isr.AsEnumerable());
+        Assert.False(two.Heartbeat(1, wantShutDown: true).ShouldShutDown);
+        two.Heartbeat(2);
+        Assert.True(two.Heartbeat(1, wantShutDown: true).ShouldShutDown);
+    }
+
+    [Fact]
     public void A_fenced_broker_shuts_down_at_once()
     {
         cluster.Register(1);

@@ -106,7 +106,7 @@ internal sealed class OutageScenario
             await TopicKeeper.CreateAsync(world.Driver, client, new NewTopic(Newcomer.Topic, Newcomer.Partitions.Count, cluster.Replicas));
         }
 
-        registries = new RegistryWatch(world, ledger.Servers);
+        registries = new RegistryWatch(world, ledger.Servers, index => cluster.Nodes.Brokers[index].IsServing);
         newcomer = new Newcomer(world, registries);
         await ExpectServiceAsync("before the first outage", Serving());
     }

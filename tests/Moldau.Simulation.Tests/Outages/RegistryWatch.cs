@@ -7,7 +7,7 @@ namespace Moldau.Simulation.Tests.Outages;
 /// Runs a schema registry beside each of up to three brokers, for the whole scenario. None may deny an id that one of them has issued.
 /// Called from the driver.
 /// </summary>
-internal sealed class RegistryWatch(SimulatedWorld world, IReadOnlyList<string> servers)
+internal sealed class RegistryWatch(SimulatedWorld world, IReadOnlyList<string> servers, Func<int, bool> isRunning)
 {
     private readonly SimulatedRegistry[] registries =
     [
@@ -39,10 +39,10 @@ internal sealed class RegistryWatch(SimulatedWorld world, IReadOnlyList<string> 
         return true;
     }
 
-    /// <summary>Registers a schema at each registry. Returns what was not possible until a time; null if everything was.</summary>
+    /// <summary>Registers a schema at each registry whose node runs. Returns what was not possible until a time; null if all was.</summary>
     public async Task<string?> FindFailureAsync(long endTicks)
     {
-        foreach (SimulatedRegistry registry in registries)
+        foreach (SimulatedRegistry registry in registries.Where((_, index) => isRunning(index)))
         {
             while (!await RegisterAsync(registry))
             {
