@@ -30,8 +30,8 @@ internal static class ProducerReplay
     }
 
     /// <summary>
-    /// Loads the latest snapshot at or below an offset, above the log start and not before its local part. Damaged snapshots are deleted.
-    /// Returns the offset from which batches have to be applied.
+    /// Loads the latest snapshot at or below an offset, and not before the first segment: also one at the log start, whose open transactions
+    /// the markers after it abort. Damaged snapshots are deleted. Returns the offset from which batches have to be applied.
     /// </summary>
     public static long LoadSnapshot(LogState log, ProducerStateTable into, long atMost, long nowMs)
     {
@@ -39,7 +39,7 @@ internal static class ProducerReplay
         for (int i = log.Recovery.Snapshots.Count - 1; i >= 0; i--)
         {
             long offset = log.Recovery.Snapshots[i];
-            if (offset > atMost || offset <= log.LogStartOffset || offset < log.LocalStartOffset)
+            if (offset > atMost || offset < log.Segments[0].BaseOffset)
                 continue;
             if (SnapshotCheck.Load(log, offset) is not { } producers)
                 continue;

@@ -1,6 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Simulation.Disk;
+using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Logs;
@@ -162,6 +163,30 @@ public sealed class TransactionIndexTests
         disk.Kill();
         await using TestStore store = await TestStore.Open(disk, "/data", policy: FlushPolicy.PageCache);
         Assert.Equal([First, Second], store["t", 0].AbortedTransactions(Offset.Zero, store["t", 0].LogEndOffset));
+    }
+
+    [Fact]
+    public async Task After_a_crash_the_index_still_has_transactions_that_began_in_a_removed_segment()
+    {
+        await using (TestStore killed = await TestStore.Open(disk, "/data"))
+        {
+            PartitionLog log = killed.Create("t");
+            log.AppendAsLeader(TestBatch.Idempotent(1, 0, 0, 1, transactional: true), Client);
+            log.AppendAsLeader(TestBatch.Idempotent(2, 0, 0, 1, transactional: true), Client);
+            log.Roll();
+            log.AppendAsLeader(TestBatch.Marker(1, 0, commit: false), Coordinator);
+            LogFlush.Run(log.State, FlushScope.All);
+            OffsetCheckpoints.WriteRecoveryPoints(log.Directory, killed.Logs);
+            log.AppendAsLeader(TestBatch.Marker(2, 0, commit: false), Coordinator);
+            log.Roll();
+            log.SetHighWatermark(log.LogEndOffset);
+            Assert.Equal((ErrorCode.None, ErrorCode.None), (log.DeleteRecords((Offset)2), log.PersistLogStart()));
+        }
+
+        disk.Kill();
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        Assert.Equal([First, Second], store["t", 0].State.Segments[0].LoadedTransactions.ToArray());
+        Assert.Equal(0, store.Logs.Directories[0].DamagedFiles);
     }
 
     [Fact]
