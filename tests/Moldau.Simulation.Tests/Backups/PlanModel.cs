@@ -107,7 +107,12 @@ internal sealed class PlanModel(StoreReceipts receipts, long resolutionMs, bool 
             bool isNamed = plan.Shortfalls.Any(each =>
                 (each.TopicId, each.Partition, each.From) == (topic.Id, partition, end) && missing.Offset < (each.To ?? long.MaxValue)
             );
-            if (!isNamed && (isOwed(missing) || topic.HasSinceMs(missing) < plan.CompleteAtMs))
+            // A partition that was never saved has a note instead, and counts in that time from when the backup first saw it.
+            bool isNoted = plan.Notes.Any(note =>
+                note.Contains("had not caught up", StringComparison.Ordinal)
+                && note.Contains($"{topic.Name}-{partition}", StringComparison.Ordinal)
+            );
+            if (!isNamed && (isOwed(missing) || (topic.HasSinceMs(missing) < plan.CompleteAtMs && !isNoted)))
                 throw new BrokenPromiseException(
                     $"{topic.Name}-{partition} ({topic.Id}) lacks {missing}, which the plan of {plan.Chosen} does not name: "
                         + string.Join(' ', [.. plan.Shortfalls.Select(static each => each.Text), .. plan.Notes])
