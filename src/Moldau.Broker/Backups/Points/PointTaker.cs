@@ -117,7 +117,7 @@ internal sealed class PointTaker(
         }
 
         string? obstacle = attempt.FindObstacle(image);
-        // The broker that took the points before tells of its last one only in its round for this attempt.
+        // Read again: the previous taker of the points reports the time of its last point only in its round for this attempt.
         BackupState state =
             obstacle is null && progress!.OldestMs is not null
                 ? writer.State
