@@ -43,6 +43,9 @@ internal sealed class BrokerSession(TimeProvider time, ConfigValues values)
     /// </summary>
     public bool MayGetOldRequests => IsInterrupted || time.GetTimestamp() < Volatile.Read(ref oldUntil);
 
+    /// <summary>Gets or sets what is called when another broker seems to have crashed, whose successors the controller waits to hear.</summary>
+    public Action PeerLost { get; set; } = static () => { };
+
     private TimeSpan Interruption => isWatched ? ShortInterruption : certain;
 
     /// <summary>Called when the controller has accepted a heartbeat.</summary>

@@ -40,6 +40,12 @@ internal sealed class BrokerLifecycle(
     /// </summary>
     private static readonly TimeSpan MoveReport = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// When a heartbeat follows the loss of a leader. The controller replaces a crashed broker only by those that it has heard since: by
+    /// then it has seen the crash too, and brokers that fail together are gone.
+    /// </summary>
+    private static readonly TimeSpan AfterPeerLoss = TimeSpan.FromMilliseconds(50);
+
     /// <summary>Interval of heartbeats during a controlled shutdown. Short, because the response says when the broker may stop.</summary>
     private static readonly TimeSpan ShutdownPoll = TimeSpan.FromMilliseconds(20);
 
@@ -117,6 +123,7 @@ internal sealed class BrokerLifecycle(
         if (BeforeFirstHeartbeat is not null)
             await BeforeFirstHeartbeat(cancellation);
         loop = node.Scheduler.Start("heartbeat", HeartbeatLoopAsync);
+        node.Session.PeerLost = () => _ = IsWatched ? node.Scheduler.Start("early heartbeat", HurryAsync) : null;
         DirectoriesChanged();
         await node.Purgatory.WaitAsync(unfenced, long.MaxValue, cancellation);
         // The metadata batch that unfences the broker also returns its leaderships. Before it is published, clients would find partitions
@@ -244,6 +251,12 @@ internal sealed class BrokerLifecycle(
             HandleResponse(response, offline, sentAt);
             await PauseAsync(PauseAfter(response));
         }
+    }
+
+    private async Task HurryAsync()
+    {
+        await node.Scheduler.Delay(AfterPeerLoss);
+        EndPause();
     }
 
     // A replica that was moved from a directory is reported before the failure of the directory: otherwise the controller would take its

@@ -19,6 +19,9 @@ internal sealed record FollowerServices(
     /// <summary>Gets the memory for the responses of leaders.</summary>
     public MemoryShare Memory { get; init; } = new MemoryBudget().Replication;
 
+    /// <summary>Gets what is called when the connection to a leader has failed.</summary>
+    public Action LeaderLost { get; init; } = static () => { };
+
     /// <summary>Gets the monotonic time in milliseconds.</summary>
     public long NowMs => Scheduler.Time.MonotonicMs;
 }

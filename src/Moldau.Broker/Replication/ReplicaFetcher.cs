@@ -184,7 +184,10 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
             partitions.Disconnected();
             // Reset only here: the connection may be closed after the fetch for which that was decided.
             if (!Interlocked.Exchange(ref isExpedited, false) && !isStopping)
+            {
+                services.LeaderLost();
                 BackOff(failure.Message);
+            }
         }
         catch (OperationCanceledException) when (isStopping)
         {

@@ -77,6 +77,9 @@ internal sealed class FailureDetector(
         if (checks - session.HeardAtCheck is >= SilentChecks and < 2 * SilentChecks)
             session.PatientUntilCheck = checks + PatientChecks;
         (session.HeardAtCheck, session.IsRefused) = (checks, false);
+        // A suspect may have waited for this heartbeat.
+        if (nextSuspectMs != long.MaxValue)
+            nextSuspectMs = session.LastContactMs ?? nextSuspectMs;
     }
 
     /// <summary>Returns whether a broker seems to be gone, and would be fenced if its host refused a connection.</summary>

@@ -45,6 +45,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
         )
         {
             TierStarts = TierStarts,
+            LeaderLost = () => node.Session.PeerLost(),
             Memory = node.Memory.Replication,
         };
         fetchers = new ReplicaFetcherPool(
