@@ -8,6 +8,7 @@ using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Recovery.Refills;
+using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
@@ -96,6 +97,9 @@ public sealed class BrokerNode
     /// <summary>Gets what serves <c>moldau.metrics.listener</c>; null if the host of the node does not.</summary>
     internal ServeMonitor? ServeMonitor { get; init; }
 
+    /// <summary>Gets where built-in services take requests. They may register before the start.</summary>
+    internal ServiceDesk Services { get; } = new();
+
     private RunningNode Started => running ?? throw new InvalidOperationException("the node has not been started");
 
     /// <summary>Gets a part of the started node.</summary>
@@ -182,6 +186,7 @@ public sealed class BrokerNode
             SettingsInherited = restart.Cancel,
             IsRestarted = isRestarted,
             Memory = Memory,
+            Services = Services,
             RequestFilter = RequestFilter,
             ServeMonitor = ServeMonitor,
             StoreProviders = StoreProviders,

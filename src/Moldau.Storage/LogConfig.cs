@@ -33,6 +33,9 @@ public sealed record LogConfig
     /// </summary>
     internal long RollMs => Compact && MaxCompactionLagMs > 0 ? Math.Min(MaxCompactionLagMs, SegmentMs) : SegmentMs;
 
+    /// <summary>Gets who appends as the leader (<c>moldau.write.mode</c>).</summary>
+    public WriteMode WriteMode { get; init; }
+
     /// <summary>
     /// Gets <c>preallocate</c>: whether a new segment's file gets its full size at once. Unused space is truncated when the segment is
     /// closed.

@@ -195,7 +195,15 @@ public sealed class PartitionLog
     /// <exception cref="RecordFormatException">A batch is damaged, or offsets do not rise. Nothing was appended.</exception>
     /// <exception cref="UnexpectedAppendOffsetException">The first offset is below the log end. Nothing was appended.</exception>
     public AppendResult AppendAsFollower(ReadOnlyMemory<byte> records, int leaderEpoch = int.MaxValue) =>
-        GuardedAppends.AsFollower(this, records, leaderEpoch);
+        GuardedAppends.AsFollower(this, records, leaderEpoch, mode: null);
+
+    /// <summary>
+    /// Appends the batches of a mirror, which have their offsets and the leader epoch. The fence against a replaced writer: returns
+    /// FENCED_LEADER_EPOCH unless the epoch and the write mode are the current ones, and the first batch begins at the log end.
+    /// </summary>
+    /// <exception cref="RecordFormatException">A batch is damaged, or offsets do not rise. Nothing was appended.</exception>
+    public AppendResult AppendCopied(ReadOnlyMemory<byte> records, LeaderEpoch leaderEpoch, WriteMode mode) =>
+        GuardedAppends.AsFollower(this, records, leaderEpoch, mode);
 
     /// <summary>Returns batches from an offset up to an upper bound: the high watermark, the last stable offset, or the log end.</summary>
     /// <param name="from">The first offset. The batch that contains it is returned completely.</param>

@@ -51,8 +51,10 @@ public sealed class DependencyRuleTests
         ["Moldau.Tables"] = ["Moldau.Client", "Moldau.Client.Schemas", "Moldau.ObjectStores"],
         ["Moldau.Registry.Hosting"] = ["Moldau.Client", "Moldau.Registry"],
         ["Moldau.Declarative"] = ["Moldau.Client", "Moldau.Metadata"],
+        ["Moldau.Mirroring"] = ["Moldau.Client", "Moldau.Declarative"],
         ["Moldau.Operations"] =
         [
+            "Moldau.Mirroring",
             "Moldau.Client",
             "Moldau.Client.Schemas",
             "Moldau.Declarative",
@@ -77,6 +79,7 @@ public sealed class DependencyRuleTests
             "Moldau.Client",
         ],
         ["Moldau.Restore"] = ["Moldau.Broker"],
+        ["Moldau.Mirroring.Hosting"] = ["Moldau.Broker", "Moldau.Mirroring", "Moldau.Registry.Hosting"],
         ["Moldau.Aspire.Hosting"] = [],
         ["Moldau.Hosting"] = ["Moldau.Broker", "Moldau.Http", "Moldau.ObjectStores"],
         ["Moldau.Web"] = ["Moldau.Broker", "Moldau.Client", "Moldau.Hosting", "Moldau.Http", "Moldau.Registry", "Moldau.Registry.Hosting"],
@@ -89,6 +92,7 @@ public sealed class DependencyRuleTests
             "Moldau.Client.Schemas",
             "Moldau.Declarative",
             "Moldau.Hosting",
+            "Moldau.Mirroring.Hosting",
             "Moldau.ObjectStores.Azure",
             "Moldau.ObjectStores.S3",
             "Moldau.Operations",

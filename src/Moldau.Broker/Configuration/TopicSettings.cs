@@ -56,6 +56,10 @@ internal sealed class TopicSettings(DynamicConfig config)
         && TopicKeys.RemoteStorageEnable.Takes(text)
         && TopicKeys.RemoteStorageEnable.Parse(text);
 
+    /// <summary>Returns who writes to a topic.</summary>
+    public static WriteMode ModeOf(MetadataImage image, string topic) =>
+        ModeOf(image.Configs.Of(ConfigResource.Topic(topic)).GetValueOrDefault(TopicKeys.WriteMode.Name));
+
     /// <summary>Returns the defaults from the node's file, for logs that are opened before the metadata is available.</summary>
     public static LogConfig OfNode(IReadOnlyDictionary<string, string> file) => ToLog(new ConfigLayers(file).Topic(Nothing));
 
@@ -75,6 +79,11 @@ internal sealed class TopicSettings(DynamicConfig config)
         return (log, values.Get(TopicKeys.MinInsyncReplicas));
     }
 
+    private static WriteMode ModeOf(string? text) =>
+        text is "mirror" ? WriteMode.Mirror
+        : text is "sealed" ? WriteMode.Sealed
+        : WriteMode.Clients;
+
     private static LogConfig KeepingAll(LogConfig log) =>
         log with
         {
@@ -92,6 +101,7 @@ internal sealed class TopicSettings(DynamicConfig config)
         {
             SegmentBytes = values.Get(TopicKeys.InternalSegmentBytes) ?? values.Get(TopicKeys.SegmentBytes),
             SegmentMs = values.Get(TopicKeys.SegmentMs),
+            WriteMode = ModeOf(values.Get(TopicKeys.WriteMode)),
             Preallocate = values.Get(TopicKeys.Preallocate),
             SegmentJitterMs = values.Get(TopicKeys.SegmentJitterMs),
             SegmentIndexBytes = values.Get(TopicKeys.SegmentIndexBytes),

@@ -11,6 +11,7 @@ using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Quotas;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.Broker.Recovery.Sources;
+using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;
 using Moldau.Broker.Tiering;
@@ -108,6 +109,9 @@ internal sealed class NodeContext(
 
     /// <summary>Gets what counts the requests of clients, and records their events.</summary>
     public RequestOutcomes Outcomes => field ??= new RequestOutcomes(new ClientTable(scheduler.Time), Events);
+
+    /// <summary>Gets where built-in services take requests.</summary>
+    public ServiceDesk Services { get; init; } = new();
 
     /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
     public IRequestFilter? RequestFilter { get; init; }

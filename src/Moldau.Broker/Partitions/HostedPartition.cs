@@ -340,6 +340,15 @@ internal sealed class HostedPartition : IPartition
         return result;
     }
 
+    public AppendResult AppendCopied(ReadOnlyMemory<byte> records, LeaderEpoch epoch, WriteMode mode)
+    {
+        if (epoch < 0 || Volatile.Read(ref leadingEpoch) != epoch)
+            return Refusal(ErrorCode.NotLeaderOrFollower);
+        AppendResult result = Log.AppendCopied(records, epoch, mode);
+        Traffic.Appended(records.Length, result);
+        return result;
+    }
+
     public ErrorCode BeginVerification(ProducerId producer, short epoch, int sequence, bool hasOwnEpoch, out VerificationGuard guard) =>
         Log.BeginVerification(producer, epoch, sequence, hasOwnEpoch, out guard);
 
@@ -378,6 +387,11 @@ internal sealed class HostedPartition : IPartition
             before = HighWatermark;
         return before < 0 ? ErrorCode.OffsetOutOfRange : Log.DeleteRecords((Offset)before);
     }
+
+    public ErrorCode TrimCopied(long before, LeaderEpoch epoch) =>
+        CheckLeader(epoch) is not ErrorCode.None and var error ? error
+        : Log.DeleteRecords((Offset)before) is not ErrorCode.None and var refusal ? refusal
+        : PersistLogStart();
 
     public ErrorCode PersistLogStart() => Log.PersistLogStart();
 

@@ -81,6 +81,9 @@ internal interface IPartition
     /// <summary>As the other overload, in a given leader epoch: returns NOT_LEADER_OR_FOLLOWER in any other.</summary>
     AppendResult Append(Memory<byte> records, in AppendContext context);
 
+    /// <summary>As <see cref="PartitionLog.AppendCopied"/>, if this node leads in the epoch. May wait for the disk.</summary>
+    AppendResult AppendCopied(ReadOnlyMemory<byte> records, LeaderEpoch epoch, WriteMode mode);
+
     /// <summary>
     /// Returns whether all records below an offset, appended in a leader epoch, are committed: NONE, or the error with which a wait for it
     /// ends. Null if that is not decided yet.
@@ -164,6 +167,9 @@ internal interface IPartition
     /// offset is durable after <see cref="PersistLogStart"/>.
     /// </summary>
     ErrorCode DeleteRecords(long before);
+
+    /// <summary>Advances the log start of a mirror's partition durably, whatever its cleanup policy. Waits for the disk.</summary>
+    ErrorCode TrimCopied(long before, LeaderEpoch epoch);
 
     /// <inheritdoc cref="PartitionLog.PersistLogStart"/>
     ErrorCode PersistLogStart();

@@ -20,6 +20,9 @@ public static class ServiceTopics
     /// <summary>The number of partitions of <see cref="TableStatus"/>.</summary>
     public const int TableStatusPartitions = 16;
 
+    /// <summary>The topic of the definitions and positions of mirrors, to which no client can write.</summary>
+    internal const string Mirrors = "_moldau_mirrors";
+
     private const int Replicas = 3;
 
     /// <summary>
@@ -62,6 +65,7 @@ public static class ServiceTopics
             // Small segments, because readers go through the active one, which is never compacted.
             TableDefinitions => Define(name, 1, ("cleanup.policy", "compact"), ("segment.bytes", "1048576")),
             TableStatus => Define(name, TableStatusPartitions, ("cleanup.policy", "compact"), ("segment.bytes", "1048576")),
+            Mirrors => Define(name, 1, ("cleanup.policy", "compact"), ("segment.bytes", "8388608"), ("moldau.write.mode", "mirror")),
             // Its records have no keys, which compaction requires.
             _ when name == auditTopic => Define(name, 1, ("cleanup.policy", "delete")),
             _ => null,

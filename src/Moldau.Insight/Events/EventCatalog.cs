@@ -647,6 +647,54 @@ public static class EventCatalog
         "Records that were rejected or delivered too often get no dead letter, because the group has no dead letter topic any more."
     );
 
+    public static readonly EventKind MirrorChanged = OfChange(
+        1138,
+        "mirror-changed",
+        SubjectTypes.Cluster,
+        $"Mirror {{subject}}: {WhichClient} {{change}}",
+        "A mirror was created, changed, paused, resumed, continued, promoted, failed over or deleted."
+    );
+
+    public static readonly EventKind MirrorFailing = new(
+        1139,
+        "mirror-failing",
+        SubjectTypes.Cluster,
+        "Mirror {subject}: {reason}",
+        "A mirror cannot use its source, or cannot copy offsets, ACLs or schemas. It tries again."
+    )
+    {
+        IsWarning = true,
+        DistinctBy = [Reason],
+    };
+
+    public static readonly EventKind MirrorWaiting = OfMirror(
+        1140,
+        "mirror-waiting",
+        "Mirror {mirror} cannot copy {subject}[-{partition}]: {reason}",
+        "A topic or partition is not copied at the moment. The mirror tries again."
+    );
+
+    public static readonly EventKind MirrorStopped = OfMirror(
+        1141,
+        "mirror-stopped",
+        "Mirror {mirror} has stopped {subject}[-{partition} at offset {offset}]: {reason}. 'moldau mirror continue' shows how to go on",
+        "Going on would lose records or mix two histories, so the partition waits for the operator's consent."
+    );
+
+    public static readonly EventKind MirrorLoss = OfMirror(
+        1142,
+        "mirror-loss",
+        "Mirror {mirror}, {subject}-{partition}: {reason}",
+        "A mirror has left out offsets or aborted a transaction, after the operator's consent."
+    );
+
+    public static readonly EventKind MirrorLateWrites = OfMirror(
+        1143,
+        "mirror-late-writes",
+        "Mirror {mirror} has ended for {subject}, and the source has {records} further records of it",
+        "A producer has written to the source after a promotion, or a source has returned after a failover. The records are not copied."
+    );
+
     /// <summary>Gets all kinds, by id.</summary>
     public static IReadOnlyList<EventKind> All { get; } =
     [
@@ -715,6 +763,12 @@ public static class EventCatalog
         LeaderUnclean,
         RecordsUndelivered,
         DeadLettersDropped,
+        MirrorChanged,
+        MirrorFailing,
+        MirrorWaiting,
+        MirrorStopped,
+        MirrorLoss,
+        MirrorLateWrites,
     ];
 
     /// <summary>Returns whether every broker records an event, so that a reader of several reports finds it in each.</summary>
@@ -743,6 +797,9 @@ public static class EventCatalog
             IsWarning = true,
             DistinctBy = [Topic, Partition, FirstOffset, LastOffset],
         };
+
+    private static EventKind OfMirror(int id, string name, string template, string meaning) =>
+        new(id, name, SubjectTypes.Topic, template, meaning) { IsWarning = true, DistinctBy = [Partition, Reason] };
 
     private static EventKind OfTopic(int id, string name, string template, string meaning) =>
         OfChange(id, name, SubjectTypes.Topic, template, meaning);

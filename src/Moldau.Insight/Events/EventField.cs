@@ -57,6 +57,9 @@ public static class EventField
     /// <summary>The name of an Iceberg table.</summary>
     public const string Table = "table";
 
+    /// <summary>The name of a mirror.</summary>
+    public const string Mirror = "mirror";
+
     /// <summary>The number of a partition.</summary>
     public const string Partition = "partition";
 

@@ -71,6 +71,9 @@ public static class FeatureCatalog
     /// </summary>
     public const short MoldauWithTiering = 3;
 
+    /// <summary>The level of <see cref="MoldauVersion"/> with mirrors. Earlier nodes let clients write to mirror topics.</summary>
+    public const short MoldauWithMirrors = 4;
+
     /// <summary>
     /// Marks the nodes that take part in fast failover, like <see cref="MoldauVersion"/>. Such a controller asks the voters before it
     /// confirms a leadership. Such a broker relies on that, sends frequent heartbeats, and may be fenced before its session ends.

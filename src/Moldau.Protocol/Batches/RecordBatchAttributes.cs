@@ -47,6 +47,9 @@ public readonly record struct RecordBatchAttributes(short Value)
     /// </summary>
     public bool HasDeleteHorizon => (Value & DeleteHorizonBit) != 0;
 
+    /// <summary>Returns these attributes without a delete horizon.</summary>
+    public RecordBatchAttributes WithoutDeleteHorizon() => new((short)(Value & ~DeleteHorizonBit));
+
     /// <summary>Gets whether a reserved bit is set.</summary>
     public bool HasReservedBits => (Value & ~KnownBits) != 0;
 

@@ -46,6 +46,12 @@ public static class OwnTags
 
         /// <summary>A question about the restore of a topic, and its plan (docs/adr/0051).</summary>
         public static readonly OwnField RestorePlan = new(0x4D56);
+
+        /// <summary>The name of the built-in service that a request is for, in UTF-8 (docs/adr/0054).</summary>
+        public static readonly OwnField Service = new(0x4D57);
+
+        /// <summary>The request to that service, and its answer.</summary>
+        public static readonly OwnField ServiceMessage = new(0x4D58);
     }
 
     /// <summary>The fields of Metadata.</summary>
@@ -63,6 +69,13 @@ public static class OwnTags
     {
         /// <summary>Without data. A request asks whether topics are left out for lack of an ACL; a response says that they are.</summary>
         public static readonly OwnField HiddenTopics = new(0x4D60);
+    }
+
+    /// <summary>The fields of OffsetCommit.</summary>
+    public static class OffsetCommit
+    {
+        /// <summary>Without data. The offsets come from a mirror, and are refused for topics to which clients can write (docs/adr/0054).</summary>
+        public static readonly OwnField IsMirrored = new(0x4D4F);
     }
 
     /// <summary>The fields of ApiVersions.</summary>

@@ -14,6 +14,7 @@ internal static class FollowerAppend
         ReadOnlyMemory<byte> batches,
         in ReplicatedRecords found,
         int leaderEpoch,
+        WriteMode? mode,
         out bool rolled
     )
     {
@@ -28,6 +29,8 @@ internal static class FollowerAppend
                 return AppendResult.Fail(ErrorCode.NotLeaderOrFollower, "the log is closed", start);
             if (leaderEpoch < log.Fence)
                 return AppendResult.Fail(ErrorCode.FencedLeaderEpoch, $"leader epoch {log.Fence} has begun", start);
+            if (mode is not null && (mode != log.Config.WriteMode || found.FirstOffset != log.End.Offset))
+                return AppendResult.Fail(ErrorCode.FencedLeaderEpoch, "the log has another writer", start);
             if (found.BatchCount > 0)
             {
                 if (found.FirstOffset < log.End.Offset)

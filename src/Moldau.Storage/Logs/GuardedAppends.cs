@@ -49,8 +49,8 @@ internal static class GuardedAppends
         return result;
     }
 
-    /// <summary>See <see cref="PartitionLog.AppendAsFollower"/>.</summary>
-    public static AppendResult AsFollower(PartitionLog log, ReadOnlyMemory<byte> records, int leaderEpoch)
+    /// <summary>See <see cref="PartitionLog.AppendAsFollower"/>, and with a mode <see cref="PartitionLog.AppendCopied"/>.</summary>
+    public static AppendResult AsFollower(PartitionLog log, ReadOnlyMemory<byte> records, int leaderEpoch, WriteMode? mode)
     {
         if (!MayAppend(log.State, records.Length, log.SpaceUse))
             return Refuse(log.State);
@@ -61,7 +61,7 @@ internal static class GuardedAppends
         {
             FirstAppend.Prepare(log.State);
             LogState used;
-            do result = FollowerAppend.Append(used = log.State, records[..found.ValidBytes], found, leaderEpoch, out rolled);
+            do result = FollowerAppend.Append(used = log.State, records[..found.ValidBytes], found, leaderEpoch, mode, out rolled);
             while (result.Error == ErrorCode.NotLeaderOrFollower && used != log.State);
         }
         catch (IOException broken) when (broken is not UnexpectedAppendOffsetException and not RecordFormatException)

@@ -39,6 +39,8 @@ internal static class LeaderAppend
                 return AppendResult.Fail(ErrorCode.NotLeaderOrFollower, "the log is closed", start);
             if (context.LeaderEpoch < log.Fence)
                 return AppendResult.Fail(ErrorCode.NotLeaderOrFollower, $"leader epoch {log.Fence} has begun", start);
+            if (log.Config.WriteMode != WriteMode.Clients)
+                return AppendResult.Fail(ErrorCode.PolicyViolation, "only its mirror writes to this log", start);
             if (batch.Bytes.Length > log.Config.SegmentBytes)
                 return AppendResult.Fail(
                     ErrorCode.RecordListTooLarge,

@@ -41,6 +41,7 @@ internal static class ProgramServices
             static node => IsBroker(node) && TableOptions.Find(node.Values) is not null,
             static context => NodeTables.PrepareAsync(context)
         ),
+        new("mirrors", IsBroker, static context => Task.FromResult<INodeService>(new NodeMirrors(context))),
         // Its key can be set while the node runs.
         new("balancer", IsBroker, static context => Task.FromResult<INodeService>(new NodeBalancing(context))),
     ];

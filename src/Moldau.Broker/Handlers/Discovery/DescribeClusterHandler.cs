@@ -33,11 +33,15 @@ internal sealed class DescribeClusterHandler(MetadataCache metadata, string clus
     /// <summary>Gets the responder for restore points, refills and the plans of restores; null on a node without a backup.</summary>
     public BackupResponder? Backup { get; init; }
 
+    /// <summary>Gets the built-in services of the node.</summary>
+    public ServiceDesk? Services { get; init; }
+
     protected internal override ValueTask HandleAsync(Context context) =>
         InsightTag.QuestionOf(context.Request) is { } parts ? reports.AnswerAsync(context, parts)
         : PointTag.OrderOf(context.Request) is { } order && Backup is not null ? Backup.AnswerAsync(context, order)
         : RefillTag.TopicOf(context.Request) is { } topicId && Backup is not null ? Backup.AnswerAsync(context, topicId)
         : PlanTag.QuestionOf(context.Request) is var (name, wanted) && Backup is not null ? Backup.AnswerAsync(context, name, wanted)
+        : Services?.Find(context.Request) is { } service ? ServiceDesk.AnswerAsync(context, service)
         : DescribeAsync(context);
 
     private ValueTask DescribeAsync(Context context)

@@ -88,6 +88,7 @@ internal sealed class TopicsPart(
             }
         )
         {
+            Services = node.Services,
             Backup = backup is null
                 ? null
                 : new BackupResponder(clusterId, backup.Backup.Member, backup.Refills, backup.Returns.Chooser, node.Scheduler),

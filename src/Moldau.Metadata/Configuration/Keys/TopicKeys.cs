@@ -118,6 +118,20 @@ public static class TopicKeys
         Topic("Segment size without the minimum of `segment.bytes`. For tests.").Internal()
     );
 
+    public static readonly ConfigKey<string?> WriteMode = Section.String(
+        "moldau.write.mode",
+        "clients",
+        ConfigRule.OneOf("clients", "mirror", "sealed"),
+        Topic("Who writes to the topic. Only the nodes change it, for `moldau mirror`.").Internal()
+    );
+
+    public static readonly ConfigKey<string?> MirrorSource = Section.String(
+        "moldau.mirror.source",
+        null,
+        null,
+        Topic("The mirror that copies the topic, and the ids of its source. Only the nodes change it.").Internal()
+    );
+
     public static readonly ConfigKey<IReadOnlyList<string>?> LeaderReplicationThrottledReplicas = Section.List(
         "leader.replication.throttled.replicas",
         [],

@@ -1,0 +1,51 @@
+using System.Buffers.Binary;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage;
+
+namespace Moldau.Mirroring.Hosting.Copying;
+
+/// <summary>Changes the header of a source's batch for this cluster. The records stay as they are (docs/adr/0054).</summary>
+internal static class CopiedBatch
+{
+    /// <summary>What is added to the producer ids of copied transactions. No cluster issues an id as large.</summary>
+    public const long ProducerIdShift = 1L << 56;
+
+    /// <summary>Returns the producer id of a copied transaction. The largest ids, which cannot be shifted, are far from ours already.</summary>
+    public static long ToLocal(long sourceId) => sourceId > long.MaxValue - ProducerIdShift ? sourceId : sourceId + ProducerIdShift;
+
+    /// <summary>Returns the id that a copied transaction has at the source.</summary>
+    public static long ToSource(long localId) => localId - ProducerIdShift;
+
+    /// <summary>Describes the open transaction of a producer.</summary>
+    public static OpenTransaction Describe(in ProducerInfo producer) =>
+        new(ToSource(producer.ProducerId), producer.ProducerEpoch, producer.CurrentTransactionStartOffset, producer.LastTimestampMs);
+
+    /// <summary>Returns the marker that aborts the open transaction of a producer.</summary>
+    public static byte[] Abort(in ProducerInfo producer, long offset, LeaderEpoch epoch, long nowMs) =>
+        ControlBatch.EndTxnMarker(
+            producer.ProducerId,
+            producer.ProducerEpoch,
+            committed: false,
+            Math.Max(0, producer.CoordinatorEpoch),
+            nowMs,
+            (Offset)offset,
+            epoch
+        );
+
+    /// <summary>Changes a batch whose checksum was verified.</summary>
+    public static void Adopt(Span<byte> batch, LeaderEpoch epoch)
+    {
+        var header = new RecordBatchHeader(batch);
+        RecordBatch.SetLeaderEpoch(batch, epoch);
+        if (!header.HasProducerId && header.DeleteHorizonMs is null)
+            return;
+        // The source's horizon may have passed. Readers here need the whole delete.retention.ms, which our cleaner begins again.
+        BinaryPrimitives.WriteInt16BigEndian(batch[RecordBatchLayout.Attributes..], header.Attributes.WithoutDeleteHorizon().Value);
+        if (header.IsTransactional && header.HasProducerId)
+            BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchLayout.ProducerId..], ToLocal(header.ProducerId));
+        else // Nobody continues the sequence here, so the producer needs no state: its id, epoch and sequence become -1.
+            batch[RecordBatchLayout.ProducerId..RecordBatchLayout.Count].Fill(byte.MaxValue);
+        RecordBatch.WriteCrc(batch);
+    }
+}

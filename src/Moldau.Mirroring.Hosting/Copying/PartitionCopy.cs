@@ -1,0 +1,408 @@
+using Moldau.Broker.Partitions;
+using Moldau.Insight;
+using Moldau.Metadata.Configuration;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage;
+
+namespace Moldau.Mirroring.Hosting.Copying;
+
+/// <summary>Specifies what a partition needs from its leader at the source.</summary>
+internal enum CopyNeed
+{
+    /// <summary>Nothing for now: it is stopped, or has had an error.</summary>
+    Nothing,
+
+    /// <summary>Nothing for a moment, until its position or its records are committed.</summary>
+    Soon,
+
+    /// <summary>The range of the log.</summary>
+    Range,
+
+    /// <summary>The end of the epoch of the last copied record.</summary>
+    Validation,
+
+    /// <summary>Records.</summary>
+    Records,
+}
+
+/// <summary>Represents the source's answer for a partition.</summary>
+/// <param name="FetchOffset">The offset that was asked for.</param>
+/// <param name="Records">The bytes, which are changed in place.</param>
+/// <param name="Start">The log start offset of the source.</param>
+/// <param name="End">Its high watermark.</param>
+/// <param name="SentMs">When the request was sent.</param>
+internal readonly record struct FetchedPartition(long FetchOffset, Memory<byte> Records, long Start, long End, long SentMs);
+
+/// <summary>
+/// Copies one partition for as long as this node leads it in one epoch. Thread-safe: a lock guards the state and is never held during IO.
+/// The log refuses an append that another has overtaken.
+/// </summary>
+/// <param name="host">The broker.</param>
+/// <param name="topic">The topic.</param>
+/// <param name="partition">The replica.</param>
+/// <param name="epoch">The epoch in which this node leads.</param>
+/// <param name="changed">Called when the position has to be saved.</param>
+internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartition partition, LeaderEpoch epoch, Action changed)
+{
+    private const int NotValidated = int.MinValue;
+
+    private readonly Lock gate = new();
+
+    // Null until the steward has answered. Nothing is appended while the two differ.
+    private CopyPosition? position,
+        saved;
+    private CopyProgress progress = new(-1, 0, 0);
+
+    // The high watermark of the source at a time, which the copy has not reached yet.
+    private (long End, long AtMs)? goal;
+    private (string Reason, long SinceMs)? problem;
+    private long sourceStart,
+        idleUntilMs,
+        savedAtMs;
+    private int validatedIn = NotValidated,
+        appending;
+    private bool isOutOfRange;
+
+    public PartitionKey Key { get; } = new(topic.Id.ToString(), partition.Name.Partition);
+
+    public TopicPartition Name => partition.Name;
+
+    public MirrorSource Source => topic.Source;
+
+    public IPartition Partition => partition;
+
+    public LeaderEpoch Epoch => epoch;
+
+    /// <summary>Gets the source's epoch of the last copied record, and the offset after it.</summary>
+    public (int Epoch, long LogEnd) Last
+    {
+        get
+        {
+            long logEnd = partition.LogEndOffset;
+            lock (gate)
+                return (position?.EpochAt(logEnd - 1) ?? -1, logEnd);
+        }
+    }
+
+    /// <summary>Gets whether the copy has its first offset.</summary>
+    public bool IsBegun => position is { IsBegun: true };
+
+    /// <summary>Gets whether nothing can be appended before the steward has answered.</summary>
+    public bool IsWaitingForSteward => position is null || !IsSaved;
+
+    /// <summary>Returns what to tell the steward; null if there is nothing. A stopped partition asks whether it has consent.</summary>
+    public PositionUpdate? NextUpdate(long nowMs)
+    {
+        lock (gate)
+        {
+            if (position is null || (IsSaved && position.Stop is { IsAccepted: false } && partition.Config.WriteMode == WriteMode.Mirror))
+                return new PositionUpdate(Key, epoch, null);
+            TimeSpan interval =
+                position.Progress.SourceEnd == progress.SourceEnd && position.Progress.CompleteTo == progress.CompleteTo
+                    ? Limits.IdleProgressInterval
+                    : Limits.ProgressInterval;
+            bool isDue = progress != position.Progress && nowMs - savedAtMs >= interval.TotalMilliseconds;
+            return IsSaved && !isDue ? null : new PositionUpdate(Key, epoch, position with { Progress = progress });
+        }
+    }
+
+    /// <summary>Takes the steward's answer to an update.</summary>
+    public void Recorded(PositionUpdate update, CopyPosition recorded, long nowMs)
+    {
+        CopyPosition? first = position is null ? Fitted(recorded) : null;
+        lock (gate)
+        {
+            savedAtMs = nowMs;
+            if (first is not null)
+            {
+                (position, saved) = (first, recorded);
+                // The log may have lost its end since.
+                progress =
+                    recorded.Progress.CompleteTo <= partition.LogEndOffset ? recorded.Progress : new(recorded.Progress.SourceEnd, 0, 0);
+            }
+            else if (update.Position is null ? IsSaved : update.Position == position! with { Progress = update.Position.Progress })
+            {
+                position = saved = update.Position ?? recorded;
+            }
+
+            if (!IsSaved)
+                changed();
+        }
+    }
+
+    /// <summary>Returns what the partition needs from a leader of the source, and the offset to fetch.</summary>
+    public (CopyNeed Need, long Offset) NeedOf(int sourceEpoch, long nowMs)
+    {
+        long logEnd = partition.LogEndOffset,
+            committed = partition.HighWatermark;
+        bool isAhead = committed < logEnd && partition.BytesBetween(committed, logEnd) >= Limits.UncommittedBytes;
+        lock (gate)
+        {
+            CopyNeed need =
+                position is null || position.Stop is { IsAccepted: false } || nowMs < idleUntilMs ? CopyNeed.Nothing
+                : !IsSaved || isAhead || appending > 0 ? CopyNeed.Soon
+                : validatedIn != sourceEpoch && position.EpochAt(logEnd - 1) >= 0 ? CopyNeed.Validation
+                : position.Start < 0 || position.Stop is not null || isOutOfRange ? CopyNeed.Range
+                : CopyNeed.Records;
+            if (need == CopyNeed.Records)
+                validatedIn = sourceEpoch;
+            return (need, Math.Max(logEnd, position?.SkipTo ?? 0));
+        }
+    }
+
+    /// <summary>Takes the answer of the source's leader in an epoch about the end of an earlier one.</summary>
+    public void Validated(int sourceEpoch, long logEnd, int answeredEpoch, long epochEnd) => Decide(logEnd, known =>
+        {
+            CopyPosition next = CopyRules.Validated(known, logEnd, answeredEpoch, epochEnd);
+            validatedIn = ReferenceEquals(next, known) ? sourceEpoch : NotValidated;
+            return next;
+        });
+
+    /// <summary>Takes the range of the source's log.</summary>
+    public void Located(long logEnd, long first, long end) => Decide(logEnd, known =>
+        {
+            (isOutOfRange, progress) = (false, progress with { SourceEnd = end });
+            return CopyRules.Located(known, logEnd, first, end);
+        });
+
+    /// <summary>Notes that the source does not have the fetch offset.</summary>
+    public void OutOfRange()
+    {
+        lock (gate)
+            isOutOfRange = true;
+    }
+
+    /// <summary>Notes why nothing can be copied at the moment. The partition rests for a while.</summary>
+    public void Failed(string reason)
+    {
+        long nowMs = host.NowMs;
+        lock (gate)
+            (problem, idleUntilMs) = ((reason, problem?.SinceMs ?? nowMs), nowMs + (long)Limits.Backoff.TotalMilliseconds);
+    }
+
+    /// <summary>Notes that a response has nothing new for the partition.</summary>
+    public void Unchanged(long sentMs)
+    {
+        lock (gate)
+        {
+            if (progress.SourceEnd >= 0 && position is { IsBegun: true })
+                Advance(progress.SourceEnd, sentMs);
+        }
+    }
+
+    /// <summary>Appends what the source has returned. May wait for the disk.</summary>
+    /// <param name="fetched">The answer.</param>
+    /// <param name="tombstoneMs">The source's <c>delete.retention.ms</c>; null if it is unknown.</param>
+    /// <returns>False if nothing was done because that value is needed.</returns>
+    public bool Append(in FetchedPartition fetched, long? tombstoneMs)
+    {
+        try
+        {
+            FetchedRun run = FetchedRun.Read(fetched.Records, fetched.FetchOffset);
+            long logEnd = partition.LogEndOffset,
+                nowMs = host.NowMs;
+            List<ProducerInfo> open = run.HasHoles || logEnd < fetched.FetchOffset ? OpenTransactions() : [];
+            CopyFacts facts;
+            CopyPosition known;
+            lock (gate)
+            {
+                if (!IsCurrent(logEnd) || position!.Stop is not null || Math.Max(logEnd, position.SkipTo) != fetched.FetchOffset)
+                    return true;
+                if (run.HasHoles && logEnd > position.Start && tombstoneMs is null)
+                    return false;
+                // What is copied first cannot have missed a tombstone.
+                if (logEnd <= position.Start)
+                    (progress, goal) = (new CopyProgress(fetched.End, 0, fetched.SentMs), null);
+                facts = new CopyFacts(logEnd, run, fetched.End, open, MayHaveMissed: nowMs - progress.CompleteAtMs >= tombstoneMs);
+                progress = progress with { SourceEnd = fetched.End };
+                if (Change(CopyRules.Fetched(known = position, facts)))
+                    return true;
+                appending++;
+            }
+
+            string? failure = Write(CopyRules.Appends(known, facts, nowMs), WriteMode.Mirror);
+            if (failure is not null)
+                Failed(failure);
+            lock (gate)
+            {
+                if (failure is null)
+                    Advance(fetched.End, fetched.SentMs);
+                sourceStart = fetched.Start;
+            }
+        }
+        catch (RecordFormatException damaged)
+        {
+            Failed(damaged.Message);
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns the offset below which the records should be deleted; null if they are.</summary>
+    public long? NextTrim(bool followsSource)
+    {
+        lock (gate)
+        {
+            long start = Math.Min(Math.Max(IsBegun ? position!.Start : 0, followsSource ? sourceStart : 0), partition.HighWatermark);
+            return start > partition.LogStartOffset ? start : null;
+        }
+    }
+
+    /// <summary>Takes the next step to end the copy of a sealed topic. May wait for the disk. Returns whether it has ended.</summary>
+    public bool Seal()
+    {
+        if (Volatile.Read(ref appending) > 0)
+            return false;
+        long logEnd = partition.LogEndOffset,
+            nowMs = host.NowMs;
+        List<ProducerInfo> open = OpenTransactions();
+        lock (gate)
+        {
+            if (!IsCurrent(logEnd))
+                return false;
+            CopyPosition next = position!.WithAborts(open.Select(static each => CopiedBatch.Describe(each)));
+            if (!(next.FinalEnd <= logEnd))
+                next = next with { FinalEnd = logEnd };
+            bool isSealed = open.Count == 0 && partition.CommitOf(logEnd, epoch) == ErrorCode.None;
+            if (Change(next.IsSealed == isSealed ? next : next with { IsSealed = isSealed }) || open.Count == 0)
+                return IsSaved && isSealed;
+            appending++;
+        }
+
+        byte[] markers = [.. open.SelectMany((each, index) => CopiedBatch.Abort(each, logEnd + index, epoch, nowMs))];
+        if (Write([markers], WriteMode.Sealed) is { } failure)
+            Failed(failure);
+        return false;
+    }
+
+    /// <summary>Describes the partition.</summary>
+    public PartitionStatus ToStatus(long nowMs)
+    {
+        long committed = partition.HighWatermark,
+            stable = partition.LastStableOffset;
+        lock (gate)
+        {
+            PartitionStatus recorded = ((position ?? new CopyPosition(epoch)) with { Progress = progress }).ToStatus(
+                Key.Partition,
+                host.NodeId,
+                nowMs
+            );
+            return recorded with
+            {
+                CopiedEnd = Math.Min(committed, position?.FinalEnd ?? committed),
+                StableEnd = stable,
+                Problem = position is null
+                    ? "its position has not been read yet"
+                    : problem?.Reason
+                        ?? (
+                            committed < partition.LogEndOffset && !partition.HasEnoughAfterAppend
+                                ? "too few replicas are in sync here"
+                                : null
+                        ),
+            };
+        }
+    }
+
+    /// <summary>Returns the problem that has lasted long enough to be an event; null if there is none.</summary>
+    public string? LastingProblem(long nowMs)
+    {
+        lock (gate)
+            return nowMs - problem?.SinceMs >= Limits.ProblemPatience.TotalMilliseconds ? problem!.Value.Reason : null;
+    }
+
+    /// <summary>Returns an event about this partition.</summary>
+    public Occurrence Describe(EventKind kind, string reason) =>
+        kind.Of(Name.Topic)
+            .With(EventField.Mirror, Source.Mirror)
+            .With(EventField.Partition, Name.Partition)
+            .With(EventField.Reason, reason);
+
+    private bool IsSaved => ReferenceEquals(position, saved);
+
+    private bool IsCurrent(long logEnd) => position is not null && IsSaved && appending == 0 && logEnd == partition.LogEndOffset;
+
+    private List<ProducerInfo> OpenTransactions() =>
+        [.. partition.ActiveProducers().Where(static each => each.CurrentTransactionStartOffset >= 0)];
+
+    // After an unclean election here, the log may have other records than those that a later leader has described.
+    private CopyPosition Fitted(CopyPosition recorded)
+    {
+        return recorded.Epochs.All(Fits) ? recorded : recorded with { Epochs = [.. recorded.Epochs.Where(Fits)] };
+
+        bool Fits(SourceEpoch entry) =>
+            entry.RecordedIn == 0
+            || !(
+                partition.EndOffsetForEpoch(new LeaderEpoch(entry.RecordedIn - 1))?.StartOffset
+                > Math.Max(entry.Offset, partition.LogStartOffset)
+            );
+    }
+
+    private void Decide(long logEnd, Func<CopyPosition, CopyPosition> rule)
+    {
+        lock (gate)
+        {
+            if (IsCurrent(logEnd) && position!.Stop is not { IsAccepted: false })
+                Change(rule(position));
+        }
+    }
+
+    // Returns whether the position has changed, and so has to be saved first.
+    private bool Change(CopyPosition next)
+    {
+        CopyPosition last = position!;
+        if (ReferenceEquals(next, last))
+            return false;
+        position = next;
+        if (next.Stop is { IsAccepted: false } stop && stop != last.Stop)
+        {
+            problem = null;
+            host.Report(Describe(EventCatalog.MirrorStopped, stop.Reason).With(EventField.Offset, stop.Offset));
+        }
+
+        foreach (LostRange gap in next.Gaps.Skip(last.Gaps.Length))
+            host.Report(Describe(EventCatalog.MirrorLoss, $"the offsets {gap.From} to {gap.To - 1} are left out"));
+        foreach (OpenTransaction each in next.Aborts.Skip(last.Aborts.Length))
+            host.Report(
+                Describe(
+                    EventCatalog.MirrorLoss,
+                    $"the transaction of producer {each.ProducerId} from offset {each.FirstOffset} is aborted"
+                )
+            );
+        changed();
+        return true;
+    }
+
+    private void Advance(long sourceEnd, long sentMs)
+    {
+        long logEnd = partition.LogEndOffset;
+        if (logEnd >= sourceEnd || goal is null)
+            goal = (sourceEnd, sentMs);
+        if (logEnd >= goal.Value.End)
+            (progress, goal) = (
+                new CopyProgress(sourceEnd, goal.Value.End, goal.Value.AtMs),
+                logEnd >= sourceEnd ? null : (sourceEnd, sentMs)
+            );
+        problem = null;
+    }
+
+    // Returns why an append has failed; null if none has.
+    private string? Write(List<ReadOnlyMemory<byte>> appends, WriteMode mode)
+    {
+        try
+        {
+            foreach (ReadOnlyMemory<byte> batches in appends)
+            {
+                if (partition.AppendCopied(batches, epoch, mode) is { Error: not ErrorCode.None } refused)
+                    return $"the log here refuses the records: {refused.Reason ?? refused.Error.KafkaName()}";
+            }
+
+            return null;
+        }
+        finally
+        {
+            lock (gate)
+                appending--;
+        }
+    }
+}

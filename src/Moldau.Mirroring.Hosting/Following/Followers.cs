@@ -1,0 +1,12 @@
+namespace Moldau.Mirroring.Hosting.Following;
+
+/// <summary>Lists what follows besides topics and their records.</summary>
+internal static class Followers
+{
+    /// <summary>Returns the followers that a definition asks for, in the order of their passes.</summary>
+    public static IEnumerable<IFollower> Of(MirrorDefinition definition)
+    {
+        _ = definition;
+        yield break;
+    }
+}

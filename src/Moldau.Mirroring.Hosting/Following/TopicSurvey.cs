@@ -1,0 +1,160 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
+using Moldau.Mirroring.Hosting.Stewarding;
+using Moldau.Protocol;
+
+namespace Moldau.Mirroring.Hosting.Following;
+
+/// <summary>Represents a topic of the source that is copied.</summary>
+/// <param name="Source">The topic at the source.</param>
+/// <param name="Configs">Its configs there.</param>
+/// <param name="Here">Its copy; null if that has to be created.</param>
+internal sealed record SurveyedTopic(TopicMetadata Source, IReadOnlyList<ConfigEntry> Configs, MirrorTopic? Here)
+{
+    /// <summary>Gets the clusters from which the source copies the topic.</summary>
+    public IReadOnlyList<string> Upstream =>
+        MirrorSource.Parse(Configs.FirstOrDefault(static each => each.Name == TopicKeys.MirrorSource.Name)?.Value)?.Clusters ?? [];
+}
+
+/// <summary>Compares the topics of a source with those here. It changes nothing.</summary>
+internal sealed class TopicSurvey
+{
+    private const int ConfigsPerRequest = 500;
+
+    private readonly Dictionary<string, string> conflicts = new(StringComparer.Ordinal);
+
+    /// <summary>Gets the id of the source.</summary>
+    public string ClusterId { get; private set; } = "";
+
+    /// <summary>Gets the topics of the source that the patterns select or that have an ending, by name.</summary>
+    public Dictionary<string, TopicMetadata> AtSource { get; } = new(StringComparer.Ordinal);
+
+    public List<SurveyedTopic> Copied { get; } = [];
+
+    public List<NotCopied> NotCopied { get; } = [];
+
+    /// <summary>Gets the topics that come from this cluster.</summary>
+    public List<string> Circular { get; } = [];
+
+    /// <summary>Gets the stops of the topics that were created again at the source, by their id here.</summary>
+    public Dictionary<Uuid, CopyStop> Recreated { get; } = [];
+
+    /// <summary>Asks the source.</summary>
+    /// <param name="host">The broker.</param>
+    /// <param name="mirror">The mirror. Its source is checked, unless that has no id yet.</param>
+    /// <param name="state">Has the endings.</param>
+    /// <param name="source">A client of the source.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    public static async Task<TopicSurvey> TakeAsync(
+        MirrorHost host,
+        Mirror mirror,
+        LedgerState state,
+        KafkaClient source,
+        CancellationToken cancellation
+    )
+    {
+        var survey = new TopicSurvey();
+        // The client refuses every later connection to another cluster than that of its first.
+        if (source.Snapshot.ClusterId is null)
+            await source.Cluster.RefreshAsync(cancellation);
+        survey.ClusterId = source.Snapshot.ClusterId ?? throw MirrorException.Invalid($"{mirror.Definition.From} has no cluster id");
+        if (mirror.SourceClusterId.Length > 0)
+            mirror.CheckSource(survey.ClusterId);
+        Predicate<string> selects = MirrorDefinition.Selecting(mirror.Definition.Topics);
+        foreach (ListedTopic topic in await source.Admin.Topics.ListNamesAsync(cancellation))
+        {
+            if (!topic.IsInternal && (selects(topic.Name) || state.Endings.ContainsKey(topic.Name)))
+                survey.AtSource[topic.Name] = topic.Describe();
+        }
+
+        List<(TopicMetadata Source, MirrorTopic? Here)> candidates = survey.Compare(host, mirror, state, selects);
+        foreach ((TopicMetadata Source, MirrorTopic? Here)[] chunk in candidates.Chunk(ConfigsPerRequest))
+        {
+            IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs = await source.Admin.Configs.DescribeKeysAsync(
+                [.. chunk.Select(static each => each.Source.Name)],
+                keys: null,
+                cancellation
+            );
+            foreach ((TopicMetadata topic, MirrorTopic? here) in chunk)
+                survey.Add(topic, configs.GetValueOrDefault(topic.Name), here, host.Node.ClusterId);
+        }
+
+        return survey;
+    }
+
+    /// <summary>Adds a topic that needs attention.</summary>
+    public void Refuse(string topic, string reason) => NotCopied.Add(new NotCopied(CopiedKind.Topic, topic, reason) { IsProblem = true });
+
+    private List<(TopicMetadata, MirrorTopic?)> Compare(MirrorHost host, Mirror mirror, LedgerState state, Predicate<string> selects)
+    {
+        MetadataImage image = host.Image;
+        string name = mirror.Definition.Name;
+        Dictionary<string, MirrorTopic> copies = host.TopicsIn(image).ToDictionary(static each => each.Name, StringComparer.Ordinal);
+        Func<string, string?> objectionTo = mirror.Objections(host);
+        List<(TopicMetadata, MirrorTopic?)> candidates = [];
+        IEnumerable<string> named = mirror
+            .Definition.Topics.Select(static each => each.Trim())
+            .Where(each => each.AsSpan().IndexOfAny("*?!") < 0 && selects(each));
+        foreach (
+            string topic in AtSource
+                .Keys.Union(copies.Values.Where(each => each.Source.Mirror == name).Select(static each => each.Name))
+                .Union(named)
+        )
+        {
+            MirrorTopic? here = copies.GetValueOrDefault(topic);
+            if (state.Endings.GetValueOrDefault(topic)?.Mirror == name)
+                continue;
+            if (ServiceTopics.Contains(topic, host.Node.Options.Values.Get(MoldauKeys.AuditTopic)))
+                NotCopied.Add(
+                    new NotCopied(CopiedKind.Topic, topic, "it belongs to a built-in service; schemas are copied with --schemas")
+                );
+            else if (Conflict(mirror, topic, here, image) is { } conflict)
+                conflicts[topic] = conflict;
+            else if (objectionTo(topic) is { } objection)
+                Refuse(topic, objection);
+            else if (!AtSource.TryGetValue(topic, out TopicMetadata? there))
+                Refuse(topic, "the source does not have it, or hides it from the mirror's user");
+            else if (there.Error != ErrorCode.None || there.Partitions.Count == 0)
+                Refuse(topic, $"the source answers {there.Error.KafkaName()}");
+            else if (here is not null && here.Source.TopicId != there.Id && here.Source.TopicId != Uuid.Zero)
+                Recreated[here.Id] = new CopyStop(
+                    StopKind.Recreated,
+                    0,
+                    $"the source has another topic with this name, with the id {there.Id}"
+                );
+            else
+                candidates.Add((there, here));
+        }
+
+        // A circle looks like a conflict. Only the configs at the source tell them apart.
+        foreach ((string topic, string conflict) in conflicts.Where(each => !AtSource.ContainsKey(each.Key)))
+            Refuse(topic, conflict);
+        return [.. candidates, .. conflicts.Keys.Where(AtSource.ContainsKey).Select(topic => (AtSource[topic], (MirrorTopic?)null))];
+    }
+
+    private static string? Conflict(Mirror mirror, string topic, MirrorTopic? here, MetadataImage image) =>
+        here is not null
+            ? (here.Source.Mirror == mirror.Definition.Name ? null : $"the mirror '{here.Source.Mirror}' copies a topic of this name")
+        : image.Topics.Find(topic) is not null ? "this cluster has a topic of this name that is no copy of it"
+        : mirror.IsEnded ? "the source has got it after the mirror had ended"
+        : null;
+
+    private void Add(TopicMetadata topic, IReadOnlyList<ConfigEntry>? configs, MirrorTopic? here, string ownClusterId)
+    {
+        var surveyed = new SurveyedTopic(topic, configs ?? [], here);
+        if (surveyed.Upstream.Contains(ownClusterId))
+        {
+            Circular.Add(topic.Name);
+            Refuse(topic.Name, "the source copies it from this cluster, and mirrors in a circle are refused");
+        }
+        else if (conflicts.TryGetValue(topic.Name, out string? conflict))
+            Refuse(topic.Name, conflict);
+        else if (configs is null)
+            Refuse(topic.Name, "the source does not show its configs; the mirror's user needs DescribeConfigs on it");
+        else
+            Copied.Add(surveyed);
+    }
+}

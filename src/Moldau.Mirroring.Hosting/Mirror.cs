@@ -1,0 +1,52 @@
+using Moldau.Protocol;
+using Moldau.Security;
+
+namespace Moldau.Mirroring.Hosting;
+
+/// <summary>Represents a mirror as the steward has recorded it.</summary>
+/// <param name="Id">The id that it got at its creation.</param>
+/// <param name="Revision">Rises with each change of the definition.</param>
+/// <param name="Definition">The definition.</param>
+/// <param name="Owner">The principal that has written the definition.</param>
+/// <param name="SourceClusterId">The id of the source at the creation.</param>
+internal sealed record Mirror(string Id, int Revision, MirrorDefinition Definition, string Owner, string SourceClusterId)
+{
+    // What the mirror does to a topic, as requests of its owner. OffsetCommit needs Read.
+    private static readonly (AclOperation Operation, string Name)[] TopicOperations =
+    [
+        (AclOperation.Create, "create"),
+        (AclOperation.Write, "write"),
+        (AclOperation.Read, "read"),
+        (AclOperation.Alter, "alter"),
+        (AclOperation.AlterConfigs, "alter-configs"),
+        (AclOperation.Delete, "delete"),
+    ];
+
+    /// <summary>Gets whether the operator has paused it.</summary>
+    public bool IsPaused { get; init; }
+
+    /// <summary>Gets whether it was promoted or failed over as a whole, and so takes no new topics.</summary>
+    public bool IsEnded { get; init; }
+
+    /// <summary>Returns what tells why a topic may not be copied; its result is null for one that may.</summary>
+    public Func<string, string?> Objections(MirrorHost host)
+    {
+        Predicate<string> selects = MirrorDefinition.Selecting(Definition.Topics);
+        return topic =>
+            !selects(topic) ? "the mirror's patterns no longer include it; fail it over, or delete it"
+            : TopicOperations.FirstOrDefault(each => !host.Allows(Owner, each.Operation, ResourceType.Topic, topic)).Name is { } missing
+                ? $"the mirror's owner {Owner} lacks '{missing}' on the topic"
+            : null;
+    }
+
+    /// <summary>Checks that a client has reached the pinned cluster.</summary>
+    /// <exception cref="MirrorException">It has reached another one.</exception>
+    public void CheckSource(string? clusterId)
+    {
+        if (clusterId != SourceClusterId)
+            throw new MirrorException(
+                ErrorCode.InconsistentClusterId,
+                $"{Definition.From} is the cluster {clusterId}, and the mirror was created for {SourceClusterId}"
+            );
+    }
+}

@@ -1,0 +1,81 @@
+using System.Text.Json.Serialization;
+using Moldau.Client.Clusters;
+using Moldau.Client.Connections;
+using Moldau.Mirroring.Hosting.Copying;
+using Moldau.Mirroring.Hosting.Stewarding;
+using Moldau.Protocol;
+
+namespace Moldau.Mirroring.Hosting;
+
+/// <summary>Identifies a partition of this cluster.</summary>
+internal readonly record struct PartitionKey(string TopicId, int Partition);
+
+/// <summary>Represents what a leader tells the steward about a partition.</summary>
+/// <param name="Key">The partition.</param>
+/// <param name="LeaderEpoch">The epoch in which the sender leads it.</param>
+/// <param name="Position">The position to record; null to read the recorded one, and to fence earlier leaders.</param>
+internal sealed record PositionUpdate(PartitionKey Key, int LeaderEpoch, CopyPosition? Position);
+
+/// <summary>Represents a position that is committed.</summary>
+internal sealed record RecordedPosition(PartitionKey Key, CopyPosition Position);
+
+/// <summary>Represents the state of a partition on its leader.</summary>
+/// <param name="Key">The partition.</param>
+/// <param name="Mirror">The name of its mirror.</param>
+/// <param name="Topic">The name of its topic.</param>
+/// <param name="Status">The state.</param>
+internal sealed record PartitionReport(PartitionKey Key, string Mirror, string Topic, PartitionStatus Status);
+
+/// <summary>Represents a request of one broker to another. Properties may be added, and are never renamed.</summary>
+/// <param name="Updates">For the steward: the positions. Null asks a worker for its report.</param>
+/// <param name="Mirror">For a worker: the mirror to report on; null for all.</param>
+/// <param name="Wakes">For a worker: whether it reads the definitions first.</param>
+internal sealed record NodeRequest(IReadOnlyList<PositionUpdate>? Updates, string? Mirror = null, bool Wakes = false)
+{
+    /// <summary>The name of the service that answers.</summary>
+    public const string Service = "mirror-nodes";
+
+    private const int UpdateLink = -1,
+        ReportLink = -2;
+
+    /// <summary>Sends the request to a broker, once.</summary>
+    public async Task<NodeAnswer> SendAsync(MirrorHost host, int broker, CancellationToken cancellation)
+    {
+        Cluster cluster = host.Here.Cluster;
+        if (cluster.Snapshot.Broker(broker) is null)
+            await cluster.RefreshAsync(cancellation);
+        BrokerEndpoint target = cluster.Snapshot.Broker(broker)
+            ?? throw new MirrorException(ErrorCode.BrokerNotAvailable, $"broker {broker} is not running");
+        // A broker answers the requests of a connection in turn, and the report of a worker may wait for its update.
+        int link = Updates is null ? ReportLink : UpdateLink;
+        KafkaConnection connection = await cluster.Links.ConnectAsync(target, LinkPurpose.Fetch, link, cancellation);
+        return await ServiceCall.SendAsync(
+            connection,
+            Service,
+            (this, NodeJson.Default.NodeRequest),
+            NodeJson.Default.NodeAnswer,
+            Limits.RequestTime,
+            cancellation
+        );
+    }
+}
+
+/// <summary>Represents the answer to a <see cref="NodeRequest"/>.</summary>
+/// <param name="Mirrors">From the steward: all mirrors.</param>
+/// <param name="Positions">From the steward: the positions of the updates that it has accepted.</param>
+/// <param name="Reports">From a worker: the partitions that it leads.</param>
+internal sealed record NodeAnswer(
+    IReadOnlyList<Mirror> Mirrors,
+    IReadOnlyList<RecordedPosition> Positions,
+    IReadOnlyList<PartitionReport> Reports
+);
+
+/// <summary>Writes and reads the messages between brokers, and the records of the steward.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
+[JsonSerializable(typeof(NodeRequest))]
+[JsonSerializable(typeof(NodeAnswer))]
+[JsonSerializable(typeof(Ending))]
+internal sealed partial class NodeJson : JsonSerializerContext;

@@ -1,0 +1,106 @@
+using Moldau.Broker.Controllers;
+using Moldau.Client;
+using Moldau.Mirroring.Hosting.Following;
+using Moldau.Protocol;
+using Moldau.Security;
+
+namespace Moldau.Mirroring.Hosting.Stewarding;
+
+/// <summary>Creates, changes, pauses and deletes mirrors.</summary>
+internal static class Definitions
+{
+    /// <summary>Asks the source what a definition selects, and refuses a circle.</summary>
+    /// <returns>The mirror as it would be recorded, and the preview.</returns>
+    public static async Task<(Mirror Mirror, MirrorPreview Preview)> PreviewAsync(
+        MirrorHost host,
+        LedgerState state,
+        Access caller,
+        MirrorRequest request,
+        CancellationToken cancellation
+    )
+    {
+        MirrorDefinition definition = request.Definition ?? throw MirrorException.Invalid("the request has no definition");
+        DefinitionRules.Check(definition);
+        Mirror mirror = Next(host, state, caller, definition, request.Verb == MirrorVerb.Create);
+        TopicSurvey survey;
+        try
+        {
+            await using KafkaClient source = host.Connect(definition);
+            survey = await TopicSurvey.TakeAsync(host, mirror, state, source, cancellation);
+        }
+        catch (KafkaException failure) when (failure is not MirrorException)
+        {
+            throw MirrorException.Invalid($"broker {host.NodeId} cannot use the source {definition.From}: {failure.Message}");
+        }
+
+        if (survey.ClusterId == host.Node.ClusterId)
+            throw MirrorException.Invalid(
+                $"{definition.From} has the id of this cluster, {survey.ClusterId}; a cluster cannot mirror itself"
+            );
+        if (survey.Circular is [var first, ..])
+            throw MirrorException.Invalid(
+                $"the source copies {first} from this cluster, and mirrors in a circle are refused; leave such topics out, as in '!{first}'"
+            );
+        Access quiet = caller with { IsQuiet = true };
+        string[] topics =
+        [
+            .. survey
+                .Copied.Select(static each => each.Source.Name)
+                .Where(each => quiet.Allows(AclOperation.Describe, ResourceType.Topic, each)),
+        ];
+        foreach (SurveyedTopic topic in survey.Copied)
+            TopicConfigs.Of(topic.Source.Name, topic.Configs, definition.Configs, survey.NotCopied);
+        // The caller becomes the owner, and has to learn which ACLs it lacks. The source's credentials show it these names anyway.
+        return (mirror with { SourceClusterId = survey.ClusterId }, new MirrorPreview(survey.ClusterId, topics, survey.NotCopied));
+    }
+
+    /// <summary>Returns the record of a previewed mirror, unless another change has come between.</summary>
+    public static IEnumerable<LedgerRecord> Put(LedgerState state, Mirror mirror)
+    {
+        Mirror? known = state.Mirrors.GetValueOrDefault(mirror.Definition.Name);
+        if (
+            known is null
+                ? mirror.Revision != 1
+                : known.Id != mirror.Id || known.Revision < mirror.Revision - 1 || known.Revision > mirror.Revision
+        )
+            throw MirrorException.Invalid($"the mirror '{mirror.Definition.Name}' was changed meanwhile; try again");
+        return [LedgerRecord.Of(mirror with { IsPaused = known?.IsPaused ?? false, IsEnded = known?.IsEnded ?? false })];
+    }
+
+    /// <summary>Returns the records that delete a mirror.</summary>
+    public static IEnumerable<LedgerRecord> Delete(MirrorHost host, LedgerState state, string name)
+    {
+        if (host.TopicsOf(name) is { Count: > 0 } left)
+            throw MirrorException.Invalid(
+                $"{left.Count} of the topics of '{name}' are still read-only. Keep them with 'moldau mirror promote' or 'failover', "
+                    + "or pause the mirror and delete them"
+            );
+        return
+        [
+            LedgerRecord.WithoutMirror(name),
+            .. state.Endings.Where(each => each.Value.Mirror == name).Select(static each => LedgerRecord.Of(each.Key, null)),
+            .. state.NotesOf(name).Select(note => LedgerRecord.Note(name, note, null)),
+        ];
+    }
+
+    private static Mirror Next(MirrorHost host, LedgerState state, Access caller, MirrorDefinition definition, bool isNew)
+    {
+        string owner = caller.Principal.Text;
+        if (!state.Mirrors.TryGetValue(definition.Name, out Mirror? known))
+        {
+            return !isNew ? throw MirrorException.NotFound(definition.Name)
+                : state.Mirrors.Count >= Limits.Mirrors ? throw MirrorException.Invalid($"a cluster has at most {Limits.Mirrors} mirrors")
+                : new Mirror(RandomIds.Next(host.Scheduler).ToString(), 1, definition, owner, "");
+        }
+
+        if (known.Owner == owner && DefinitionRules.TextOf(known.Definition) == DefinitionRules.TextOf(definition))
+            return known;
+        return isNew
+                ? throw new MirrorException(
+                    ErrorCode.DuplicateResource,
+                    $"the mirror '{definition.Name}' exists; 'moldau mirror alter' changes it"
+                )
+            : known.IsEnded ? throw MirrorException.Invalid($"the mirror '{definition.Name}' has ended; delete it, and create another one")
+            : known with { Revision = known.Revision + 1, Definition = definition, Owner = owner };
+    }
+}

@@ -1,0 +1,102 @@
+using System.Text;
+using Moldau.Broker.Partitions;
+using Moldau.Client.Admin;
+using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Storage;
+using Record = Moldau.Protocol.Batches.Record;
+
+namespace Moldau.Mirroring.Hosting.Stewarding;
+
+/// <summary>
+/// Keeps the state of all mirrors in the only partition of <c>_moldau_mirrors</c>, for as long as this node leads it in one epoch. Changes
+/// are made one at a time, and are visible when they are committed. Thread-safe.
+/// </summary>
+#pragma warning disable CA1001 // The semaphore has no wait handle.
+internal sealed class Ledger(MirrorHost host, IPartition partition, LeaderEpoch epoch)
+#pragma warning restore CA1001
+{
+    private readonly SemaphoreSlim turn = new(1);
+    private volatile LedgerState state = new();
+
+    // The offset below which the state has the records.
+    private long replayedTo;
+
+    public LedgerState State => state;
+
+    /// <summary>Reads the partition.</summary>
+    /// <exception cref="MirrorException">Its records are not all committed, or cannot be read.</exception>
+    public Task LoadAsync(CancellationToken cancellation) => ChangeAsync(static _ => [], cancellation);
+
+    /// <summary>Commits the records that a function makes of the latest state, all or none.</summary>
+    /// <exception cref="MirrorException">The function refuses, or the records are not known to be committed.</exception>
+    public async Task ChangeAsync(Func<LedgerState, IEnumerable<LedgerRecord>> change, CancellationToken cancellation)
+    {
+        await turn.WaitAsync(CancellationToken.None);
+        try
+        {
+            // A write whose wait has ended may be committed since.
+            await CatchUpAsync(cancellation);
+            if (change(state).ToList() is not { Count: > 0 } records)
+                return;
+            using var batch = new RecordBatchBuilder(new RecordBatchOptions { BaseOffset = (Offset)replayedTo, LeaderEpoch = epoch });
+            long nowMs = host.NowMs;
+            foreach (LedgerRecord record in records)
+                batch.Append(nowMs, Encoding.UTF8.GetBytes(record.Key), record.Value);
+            AppendResult result = default;
+            await partition.RunBlockingAsync(host.Threads, () => result = partition.AppendCopied(batch.Build(), epoch, WriteMode.Mirror));
+            Check(result.Error);
+            Check(await host.CommitAsync(partition, replayedTo + records.Count, epoch, cancellation));
+            (state, replayedTo) = (records.Aggregate(state, static (known, record) => known.Replay(record)), replayedTo + records.Count);
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    private static void Check(ErrorCode error)
+    {
+        if (error != ErrorCode.None)
+            throw new MirrorException(
+                ErrorCode.CoordinatorNotAvailable,
+                $"the topic {ServiceTopics.Mirrors} is not available: {error.KafkaName()}"
+            );
+    }
+
+    private async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        long end = partition.LogEndOffset;
+        Check(await host.CommitAsync(partition, end, epoch, cancellation));
+        while ((replayedTo = Math.Max(replayedTo, partition.LogStartOffset)) < end)
+        {
+            ErrorCode error = ErrorCode.None;
+            await partition.RunBlockingAsync(host.Threads, () => error = ReplayNext(end));
+            Check(error);
+        }
+    }
+
+    private ErrorCode ReplayNext(long end)
+    {
+        using PartitionRead read = partition.ReadBlocking(new ReadRange(replayedTo, end, Limits.FetchBytesMin) { IsValidated = true });
+        if (read.Error != ErrorCode.None || read.Records.Length == 0)
+            return read.Error == ErrorCode.None ? ErrorCode.CorruptMessage : read.Error;
+        try
+        {
+            ReadOnlyMemory<byte> bytes = read.Records.ToMemory();
+            for (var walk = new RecordBatchEnumerator(bytes.Span); walk.MoveNextOrThrow(); replayedTo = walk.Current.LastOffset + 1)
+            {
+                LedgerState next = state;
+                foreach (Record record in RecordReader.Open(bytes.Slice(walk.Position, walk.CurrentBytes.Length)))
+                    next = next.Replay(new LedgerRecord(Encoding.UTF8.GetString(record.Key.Span), record.Value.ToArray()));
+                state = next;
+            }
+
+            return ErrorCode.None;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or RecordFormatException or System.Text.Json.JsonException)
+        {
+            return ErrorCode.CorruptMessage;
+        }
+    }
+}

@@ -1,0 +1,91 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text.Json;
+using Moldau.Mirroring.Hosting.Copying;
+
+namespace Moldau.Mirroring.Hosting.Stewarding;
+
+/// <summary>Represents the decision to make a mirror topic writable. It is never taken back.</summary>
+/// <param name="Mirror">The name of the mirror.</param>
+/// <param name="TopicId">The id of the topic here.</param>
+/// <param name="SourceId">Its id at the source.</param>
+/// <param name="At">When it was decided.</param>
+/// <param name="SourceEnds">The ends of the source's partitions at a promotion; null for a failover.</param>
+internal sealed record Ending(string Mirror, string TopicId, string SourceId, DateTimeOffset At, IReadOnlyList<long>? SourceEnds);
+
+/// <summary>Represents a record of the steward's topic. The key is <c>KIND/NAME</c>, and the value JSON or a tombstone.</summary>
+internal readonly record struct LedgerRecord(string Key, byte[]? Value)
+{
+    public static LedgerRecord Of(Mirror mirror) =>
+        new($"mirror/{mirror.Definition.Name}", JsonSerializer.SerializeToUtf8Bytes(mirror, NodeJson.Default.Mirror));
+
+    public static LedgerRecord Of(PartitionKey key, CopyPosition? position) =>
+        new(
+            string.Create(CultureInfo.InvariantCulture, $"position/{key.TopicId}/{key.Partition}"),
+            position is null ? null : JsonSerializer.SerializeToUtf8Bytes(position, NodeJson.Default.CopyPosition)
+        );
+
+    public static LedgerRecord Of(string topic, Ending? ending) =>
+        new($"ending/{topic}", ending is null ? null : JsonSerializer.SerializeToUtf8Bytes(ending, NodeJson.Default.Ending));
+
+    public static LedgerRecord WithoutMirror(string name) => new($"mirror/{name}", null);
+
+    /// <summary>Returns what a follower remembers, under a name of its choice. It is deleted with its mirror.</summary>
+    public static LedgerRecord Note(string mirror, string name, byte[]? value) => new($"note/{mirror}/{name}", value);
+}
+
+/// <summary>Contains what the steward's topic says. Immutable, and changed only by <see cref="Replay"/>.</summary>
+internal sealed record LedgerState
+{
+    public ImmutableSortedDictionary<string, Mirror> Mirrors { get; private init; } = Sorted<Mirror>();
+
+    /// <summary>Gets the endings by the name of the topic.</summary>
+    public ImmutableSortedDictionary<string, Ending> Endings { get; private init; } = Sorted<Ending>();
+
+    public ImmutableSortedDictionary<PartitionKey, CopyPosition> Positions { get; private init; } =
+        ImmutableSortedDictionary.Create<PartitionKey, CopyPosition>(
+            Comparer<PartitionKey>.Create(
+                static (one, other) =>
+                    string.CompareOrdinal(one.TopicId, other.TopicId) is not 0 and var order
+                        ? order
+                        : one.Partition.CompareTo(other.Partition)
+            )
+        );
+
+    private ImmutableSortedDictionary<string, byte[]> Notes { get; init; } = Sorted<byte[]>();
+
+    /// <summary>Returns a note of a mirror; null if there is none.</summary>
+    public byte[]? Note(string mirror, string name) => Notes.GetValueOrDefault($"{mirror}/{name}");
+
+    /// <summary>Returns the names of a mirror's notes.</summary>
+    public IEnumerable<string> NotesOf(string mirror) =>
+        Notes.Keys.Where(key => key.StartsWith($"{mirror}/", StringComparison.Ordinal)).Select(key => key[(mirror.Length + 1)..]);
+
+    /// <summary>Returns the ending of a topic; null if this topic has none.</summary>
+    public Ending? EndingOf(MirrorTopic topic) =>
+        Endings.GetValueOrDefault(topic.Name) is { } ending && ending.TopicId == topic.Id.ToString() ? ending : null;
+
+    /// <summary>Applies a record. One of an unknown kind belongs to a later release, and is skipped.</summary>
+    public LedgerState Replay(LedgerRecord record) =>
+        record.Key.Split('/', 2) switch
+        {
+            ["mirror", var name] => this with { Mirrors = Set(Mirrors, name, record, NodeJson.Default.Mirror) },
+            ["ending", var topic] => this with { Endings = Set(Endings, topic, record, NodeJson.Default.Ending) },
+            ["note", var name] => this with { Notes = record.Value is null ? Notes.Remove(name) : Notes.SetItem(name, record.Value) },
+            ["position", var name] when name.Split('/') is [var id, var number] => this with
+            {
+                Positions = Set(Positions, new(id, int.Parse(number, CultureInfo.InvariantCulture)), record, NodeJson.Default.CopyPosition),
+            },
+            _ => this,
+        };
+
+    private static ImmutableSortedDictionary<string, T> Sorted<T>() => ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal);
+
+    private static ImmutableSortedDictionary<TKey, T> Set<TKey, T>(
+        ImmutableSortedDictionary<TKey, T> all,
+        TKey key,
+        LedgerRecord record,
+        System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> type
+    )
+        where TKey : notnull => record.Value is null ? all.Remove(key) : all.SetItem(key, JsonSerializer.Deserialize(record.Value, type)!);
+}

@@ -1,0 +1,218 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Connections;
+using Moldau.Mirroring.Hosting.Copying;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Security;
+
+namespace Moldau.Mirroring.Hosting.Stewarding;
+
+/// <summary>Plans one promotion, failover or continuation, and carries it out if it has the consent of its plan.</summary>
+/// <param name="host">The broker.</param>
+/// <param name="steward">The steward.</param>
+/// <param name="mirror">The mirror.</param>
+/// <param name="order">The order.</param>
+/// <param name="caller">Who gives it.</param>
+/// <param name="decided">Called with what was done, once it is recorded.</param>
+internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, MirrorOrder order, Access caller, Action<string> decided)
+{
+    private const int WaitsShown = 50;
+    private static readonly TimeSpan ProducersTime = TimeSpan.FromSeconds(3);
+
+    private readonly Predicate<string> selects = order.Topics.Count == 0 ? static _ => true : MirrorDefinition.Selecting(order.Topics);
+
+    private string Name => mirror.Definition.Name;
+
+    public async Task<MirrorPlan> RunAsync()
+    {
+        MirrorPlan plan = await PlanAsync();
+        if (order.Topics.Count > 0 && plan.Topics.Count == 0 && order.Action != MirrorAction.Continue)
+            throw MirrorException.Invalid($"no topic of the mirror '{Name}' matches {string.Join(", ", order.Topics)}");
+        foreach (PlannedTopic topic in plan.Topics)
+            Authorize(topic.Status.Name, topic.Step);
+        if (order.Consent is not null && order.Consent != plan.Consent)
+            throw MirrorException.Invalid($"the consent {order.Consent} is for another plan; look at the current one");
+        if (plan.IsDecided)
+            return plan;
+        List<string> waits = [];
+        if (order.Action == MirrorAction.Promote)
+            waits = await new Promotion(host, steward, mirror, selects).AttemptAsync(
+                order.Consent is null ? null : ends => EndAsync(ends!)
+            );
+        else if (order.Consent is null)
+            return plan;
+        else if (order.Action == MirrorAction.FailOver)
+            await EndAsync([.. host.TopicsOf(Name).Where(each => selects(each.Name)).Select(static each => (each, (long[]?)null))]);
+        else
+            return await ContinueAsync(plan);
+        return await PlanAsync() with
+        {
+            Waits = waits.Count > WaitsShown ? [.. waits.Take(WaitsShown), $"{waits.Count - WaitsShown} more"] : waits,
+        };
+    }
+
+    private void Authorize(string topic, TopicStep step)
+    {
+        (AclOperation operation, string name) =
+            step == TopicStep.CopyAgain ? (AclOperation.Delete, "delete") : (AclOperation.Alter, "alter");
+        Access quiet = caller with { IsQuiet = true };
+        if ((order.Consent is null ? quiet : caller).Allows(operation, ResourceType.Topic, topic))
+            return;
+        string which = quiet.Allows(AclOperation.Describe, ResourceType.Topic, topic) ? $"the topic {topic}" : "each topic of the order";
+        throw new MirrorException(ErrorCode.TopicAuthorizationFailed, $"{caller.Principal} needs '{name}' on {which}");
+    }
+
+    private async Task<MirrorPlan> PlanAsync()
+    {
+        Mirror now = steward.Ledger.State.Mirrors.GetValueOrDefault(Name) ?? throw MirrorException.NotFound(Name);
+        MirrorStatus status = await new StatusView(host, steward).DescribeAsync(now);
+        IReadOnlyDictionary<TopicPartition, IReadOnlyList<ActiveProducer>> producers = await ProducersAsync(
+            order.Action == MirrorAction.Promote ? [] : status.Topics
+        );
+        PlannedTopic[] topics =
+        [
+            .. from topic in status.Topics
+            let step = selects(topic.Name) ? PlanRules.StepOf(order, topic) : null
+            where step is not null
+            select new PlannedTopic(topic, step.Value, [.. OpenIn(topic, producers)]),
+        ];
+        IEnumerable<(TopicPartition, OpenTransaction)> aborted =
+            from topic in topics
+            from each in topic.Open.Concat(
+                topic.Status.Partitions.SelectMany(static partition =>
+                    partition.Aborts.Select(abort => new PartitionTransaction(partition.Partition, abort))
+                )
+            )
+            select (new TopicPartition(topic.Status.Name, each.Partition), each.Transaction);
+        return new MirrorPlan(PlanRules.ConsentOf(host.Node.ClusterId, mirror, order, topics), topics)
+        {
+            IsDecided =
+                order.Action != MirrorAction.Continue
+                && (order.Topics.Count > 0 || now.IsEnded)
+                && topics.All(static each => each.Step == TopicStep.None),
+            Torn = order.Action == MirrorAction.FailOver ? PlanRules.Torn(aborted.Distinct(), producers) : [],
+            NotCopied = StatusView.ShownTo(
+                caller,
+                status.NotCopied.Where(each => each.Kind is not (CopiedKind.Topic or CopiedKind.Config) || selects(each.Name))
+            ),
+            Followers = status.Followers,
+        };
+    }
+
+    // Of a topic that goes on, only the transactions before a gap are aborted.
+    private IEnumerable<PartitionTransaction> OpenIn(
+        TopicStatus topic,
+        IReadOnlyDictionary<TopicPartition, IReadOnlyList<ActiveProducer>> producers
+    ) =>
+        from partition in topic.Partitions
+        where order.Action != MirrorAction.Continue || partition.Stop?.Kind == StopKind.Overtaken
+        from each in producers.GetValueOrDefault(new TopicPartition(topic.Name, partition.Partition), [])
+        where each is { TransactionStart: >= 0, ProducerId: >= CopiedBatch.ProducerIdShift }
+        select new PartitionTransaction(
+            partition.Partition,
+            new OpenTransaction(CopiedBatch.ToSource(each.ProducerId), (short)each.Epoch, each.TransactionStart, each.LastTimestampMs)
+        );
+
+    // A failover does not depend on this: the leaders record what they abort. A broker that does not answer has a problem in the status.
+    private async Task<IReadOnlyDictionary<TopicPartition, IReadOnlyList<ActiveProducer>>> ProducersAsync(IReadOnlyList<TopicStatus> topics)
+    {
+        Dictionary<TopicPartition, IReadOnlyList<ActiveProducer>> all = [];
+        Access quiet = caller with { IsQuiet = true };
+        IEnumerable<IGrouping<int, TopicPartition>> leaders =
+            from topic in topics
+            where quiet.Allows(AclOperation.Describe, ResourceType.Topic, topic.Name)
+            from each in topic.Partitions
+            where each.Leader >= 0
+            group new TopicPartition(topic.Name, each.Partition) by each.Leader;
+        foreach (IGrouping<int, TopicPartition> led in leaders)
+        {
+            using var limit = new CancellationTokenSource(ProducersTime, host.Time);
+            try
+            {
+                foreach (
+                    (
+                        TopicPartition partition,
+                        IReadOnlyList<ActiveProducer> producers
+                    ) in await host.Here.Admin.Partitions.DescribeProducersAsync([.. led], limit.Token)
+                )
+                    all[partition] = producers;
+            }
+            catch (Exception silent) when (silent is KafkaException or OperationCanceledException)
+            {
+                // See above.
+            }
+        }
+
+        return all;
+    }
+
+    private async Task EndAsync(IReadOnlyList<(MirrorTopic Topic, long[]? Ends)> topics)
+    {
+        foreach ((MirrorTopic topic, _) in topics)
+            Authorize(topic.Name, TopicStep.Promote);
+        DateTimeOffset now = host.Time.GetUtcNow();
+        await steward.Ledger.ChangeAsync(
+            state =>
+                [
+                    .. topics
+                        .Where(each => state.EndingOf(each.Topic) is null)
+                        .Select(each =>
+                            LedgerRecord.Of(
+                                each.Topic.Name,
+                                new Ending(Name, each.Topic.Id.ToString(), each.Topic.Source.TopicId.ToString(), now, each.Ends)
+                            )
+                        ),
+                    .. order.Topics.Count == 0 && state.Mirrors.TryGetValue(Name, out Mirror? known)
+                        ? [LedgerRecord.Of(known with { IsEnded = true })]
+                        : Array.Empty<LedgerRecord>(),
+                ],
+            steward.Stopping
+        );
+        steward.Wake();
+        decided(
+            $"has {(order.Action == MirrorAction.Promote ? "promoted" : "failed over")} {Describe(topics.Select(static each => each.Topic.Name))}"
+        );
+    }
+
+    private async Task<MirrorPlan> ContinueAsync(MirrorPlan plan)
+    {
+        await steward.Ledger.ChangeAsync(
+            state =>
+                from topic in plan.Topics
+                where topic.Step == TopicStep.Continue
+                from partition in topic.Status.Partitions
+                where partition.Stop is not null
+                let key = new PartitionKey(topic.Status.Id, partition.Partition)
+                let position = state.Positions.GetValueOrDefault(key) is { } known && known.Stop == partition.Stop
+                    ? known
+                    : throw new MirrorException(ErrorCode.CoordinatorLoadInProgress, "a stop has not been recorded yet")
+                select LedgerRecord.Of(key, position with { Stop = partition.Stop! with { IsAccepted = true } }),
+            steward.Stopping
+        );
+        // By id, so that a repeated request cannot delete the new copy.
+        var request = new DeleteTopicsRequest { TimeoutMs = (int)Limits.RequestTime.TotalMilliseconds / 2 };
+        foreach (PlannedTopic topic in plan.Topics.Where(static each => each.Step == TopicStep.CopyAgain))
+            request.Topics.Add().TopicId = Uuid.Parse(topic.Status.Id);
+        if (request.Topics.Count > 0)
+        {
+            KafkaConnection connection = await host.Here.Cluster.BrokerAsync(host.NodeId, steward.Stopping);
+            DeleteTopicsResponse response = await connection.SendAsync(request, cancellation: steward.Stopping);
+            if (
+                response.Responses.FirstOrDefault(static each => each.ErrorCode is not (0 or (short)ErrorCode.UnknownTopicId)) is { } failed
+            )
+                throw new MirrorException(
+                    (ErrorCode)failed.ErrorCode,
+                    $"{failed.Name} cannot be deleted: {failed.ErrorMessage ?? ((ErrorCode)failed.ErrorCode).KafkaName()}"
+                );
+        }
+
+        if (plan.Topics.Count > 0)
+            decided($"has continued {Describe(plan.Topics.Select(static each => each.Status.Name))}");
+        await new StatusView(host, steward).DescribeAsync(mirror, wakes: true);
+        return plan with { IsDecided = true };
+    }
+
+    // Events are shown to readers who may not describe the topics.
+    private static string Describe(IEnumerable<string> topics) => topics.Count() is 1 ? "1 topic" : $"{topics.Count()} topics";
+}

@@ -1,0 +1,189 @@
+using System.Collections.Immutable;
+using Moldau.Broker.Partitions;
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Insight;
+using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
+using Moldau.Mirroring.Hosting.Copying;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Storage;
+using ConfigChange = Moldau.Client.Admin.ConfigChange;
+using ConfigOperation = Moldau.Client.Admin.ConfigOperation;
+using ConfigResource = Moldau.Client.Admin.ConfigResource;
+using ConfigResourceType = Moldau.Client.Admin.ConfigResourceType;
+
+namespace Moldau.Mirroring.Hosting.Stewarding;
+
+/// <summary>
+/// Manages all mirrors, on the broker that leads <c>_moldau_mirrors</c> and for one epoch of it. Each turn brings the cluster in line with
+/// the <see cref="Ledger"/>, so that a later steward completes whatever was decided. It never waits for a source.
+/// </summary>
+internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch epoch)
+    : BackgroundLoop(host.Scheduler, "mirror steward", host.Node.Memory)
+{
+    private const int ChangesAtOnce = 64;
+
+    private volatile ImmutableSortedDictionary<string, MirrorUpkeep> upkeeps = ImmutableSortedDictionary.Create<string, MirrorUpkeep>(
+        StringComparer.Ordinal
+    );
+    private volatile string? unavailable = "the steward of the mirrors is reading their state";
+    private string? lastFailure;
+
+    public IPartition Partition => partition;
+
+    public LeaderEpoch Epoch => epoch;
+
+    public Ledger Ledger { get; } = new(host, partition, epoch);
+
+    /// <summary>Throws a retriable exception until the ledger is loaded.</summary>
+    public void CheckLoaded()
+    {
+        if (unavailable is { } reason)
+            throw new MirrorException(ErrorCode.CoordinatorLoadInProgress, reason);
+    }
+
+    /// <summary>Returns what the steward has seen of a mirror's source.</summary>
+    public SourceView ViewOf(Mirror mirror) =>
+        upkeeps.GetValueOrDefault(mirror.Definition.Name) is { } known && known.MirrorId == mirror.Id ? known.View : new();
+
+    /// <summary>Returns the upkeep of a mirror's current definition.</summary>
+    public MirrorUpkeep UpkeepOf(Mirror mirror) =>
+        upkeeps.GetValueOrDefault(mirror.Definition.Name) is { } known && (known.MirrorId, known.Revision) == (mirror.Id, mirror.Revision)
+            ? known
+            : throw new MirrorException(ErrorCode.CoordinatorLoadInProgress, "the mirror is being started");
+
+    /// <summary>Records the positions of a worker. One of a replaced leader, or of a topic that is no mirror topic, is left out.</summary>
+    public async Task<NodeAnswer> SyncAsync(IReadOnlyList<PositionUpdate> updates)
+    {
+        List<RecordedPosition> accepted = [];
+        if (updates.Count > 0)
+            await Ledger.ChangeAsync(state => Accept(state, updates, accepted), Stopping);
+        if (accepted.Exists(static each => each.Position.IsSealed))
+            Wake();
+        return new NodeAnswer([.. Ledger.State.Mirrors.Values], accepted, []);
+    }
+
+    /// <inheritdoc/>
+    public override async Task StopAsync()
+    {
+        await base.StopAsync();
+        foreach (MirrorUpkeep upkeep in upkeeps.Values)
+            await upkeep.StopAsync();
+    }
+
+    /// <inheritdoc/>
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
+    {
+        try
+        {
+            await Ledger.ChangeAsync(Tidy, stopped);
+            await StartUpkeepsAsync();
+            unavailable = null;
+            bool isEnding = await EndAsync(stopped);
+            lastFailure = null;
+            return isEnding ? NextTurn.Within(Limits.WorkerTurn) : NextTurn.WhenWoken;
+        }
+        catch (KafkaException failure)
+        {
+            if (unavailable is not null)
+                unavailable = failure.Message;
+            if (lastFailure != (lastFailure = failure.Message))
+                host.Report(EventCatalog.MirrorFailing.Of("*").With(EventField.Reason, failure.Message));
+            return NextTurn.After(Limits.Backoff);
+        }
+    }
+
+    private List<LedgerRecord> Accept(LedgerState state, IReadOnlyList<PositionUpdate> updates, List<RecordedPosition> accepted)
+    {
+        Dictionary<string, MirrorTopic> topics = host.TopicsIn(host.Image)
+            .ToDictionary(static each => each.Id.ToString(), StringComparer.Ordinal);
+        List<LedgerRecord> records = [];
+        foreach ((PartitionKey key, int leaderEpoch, CopyPosition? sent) in updates)
+        {
+            CopyPosition? known = state.Positions.GetValueOrDefault(key);
+            if (!topics.TryGetValue(key.TopicId, out MirrorTopic? topic) || leaderEpoch < known?.LeaderEpoch)
+                continue;
+            // Whatever the source has deleted of a partition that was added later is a loss.
+            CopyPosition first =
+                key.Partition < topic.Source.Partitions ? new(leaderEpoch) : new(leaderEpoch) { Start = 0, IsBegun = true };
+            CopyPosition next = sent
+                ?? (known?.LeaderEpoch == leaderEpoch ? known : (known ?? first) with { LeaderEpoch = leaderEpoch, IsSealed = false });
+            if (!ReferenceEquals(next, known))
+                records.Add(LedgerRecord.Of(key, next));
+            accepted.Add(new RecordedPosition(key, next));
+        }
+
+        return records;
+    }
+
+    // A record is written only for what this node's metadata have, and a later steward's metadata are at least as new.
+    private IEnumerable<LedgerRecord> Tidy(LedgerState state)
+    {
+        IReadOnlyList<MirrorTopic> topics = host.TopicsIn(host.Image);
+        HashSet<string> needed =
+        [
+            .. topics.Select(static each => each.Id.ToString()),
+            .. state.Endings.Values.Select(static each => each.TopicId),
+        ];
+        foreach (PartitionKey key in state.Positions.Keys.Where(key => !needed.Contains(key.TopicId)))
+            yield return LedgerRecord.Of(key, null);
+        // Topics outlive a deleted ledger. With this entry they are shown, and can be failed over.
+        foreach (MirrorSource orphan in topics.Select(static each => each.Source).DistinctBy(static each => each.Mirror))
+        {
+            if (!state.Mirrors.ContainsKey(orphan.Mirror))
+                yield return LedgerRecord.Of(
+                    new Mirror("lost", 0, new MirrorDefinition(orphan.Mirror, "", []), "", orphan.Clusters[0]) { IsEnded = true }
+                );
+        }
+    }
+
+    private async Task StartUpkeepsAsync()
+    {
+        ImmutableSortedDictionary<string, Mirror> mirrors = Ledger.State.Mirrors;
+        foreach (string name in upkeeps.Keys.Union(mirrors.Keys).ToArray())
+        {
+            (MirrorUpkeep? running, Mirror? mirror) = (upkeeps.GetValueOrDefault(name), mirrors.GetValueOrDefault(name));
+            if ((running?.MirrorId, running?.Revision) == (mirror?.Id, mirror?.Revision))
+                continue;
+            if (running is not null)
+                await running.StopAsync();
+            upkeeps = mirror is null ? upkeeps.Remove(name) : upkeeps.SetItem(name, new MirrorUpkeep(host, Ledger, mirror, ViewOf(mirror)));
+            upkeeps.GetValueOrDefault(name)?.Wake();
+        }
+    }
+
+    // Seals the topics that have an ending, and opens them when every leader has finished. Returns whether there are any.
+    private async Task<bool> EndAsync(CancellationToken stopped)
+    {
+        LedgerState state = Ledger.State;
+        MirrorTopic[] ending = [.. host.TopicsIn(host.Image).Where(each => state.EndingOf(each) is not null)];
+        foreach (MirrorTopic[] chunk in ending.Chunk(ChangesAtOnce))
+        {
+            List<Task> changes = [];
+            foreach (MirrorTopic topic in chunk)
+            {
+                if (topic.Mode == WriteMode.Mirror)
+                    changes.Add(AlterAsync(topic, [new(TopicKeys.WriteMode.Name, ConfigOperation.Set, "sealed")], stopped));
+                else if (topic.Image.Partitions.All(each => IsSealed(state, topic, each.Key, each.Value)))
+                    changes.Add(AlterAsync(topic, [Without(TopicKeys.WriteMode), Without(TopicKeys.MirrorSource)], stopped));
+            }
+
+            foreach (Task change in changes)
+                await change;
+        }
+
+        return ending.Length > 0;
+
+        static ConfigChange Without(ConfigKey key) => new(key.Name, ConfigOperation.Delete, null);
+    }
+
+    // By its present leader, which after an unclean election may have another log than the one that was sealed.
+    private static bool IsSealed(LedgerState state, MirrorTopic topic, int number, PartitionRegistration partition) =>
+        state.Positions.GetValueOrDefault(new PartitionKey(topic.Id.ToString(), number)) is { IsSealed: true } position
+        && position.LeaderEpoch == partition.LeaderEpoch;
+
+    private Task AlterAsync(MirrorTopic topic, ConfigChange[] changes, CancellationToken stopped) =>
+        host.Here.Admin.Configs.AlterAsync(new ConfigResource(ConfigResourceType.Topic, topic.Name), changes, cancellation: stopped);
+}

@@ -1,0 +1,76 @@
+using Moldau.Declarative;
+
+namespace Moldau.Mirroring;
+
+/// <summary>Specifies what a mirror copies, and from where. It contains no secrets.</summary>
+/// <param name="Name">The name of the mirror.</param>
+/// <param name="From">The bootstrap servers of the source, separated by commas.</param>
+/// <param name="Topics">Names and patterns, as <c>moldau apply</c> has them.</param>
+internal sealed record MirrorDefinition(string Name, string From, IReadOnlyList<string> Topics)
+{
+    /// <summary>Gets the properties of Java's client for the source. Secrets are references, which the nodes resolve.</summary>
+    public IReadOnlyDictionary<string, string> SourceConfig { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Gets the time of the first record to copy; null for the start of each log.</summary>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>Gets the topic configs that replace those of the source.</summary>
+    public IReadOnlyDictionary<string, string> Configs { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Gets whether the log start follows that of the source; null to decide by <see cref="Configs"/>.</summary>
+    public bool? Trims { get; init; }
+
+    /// <summary>Gets the patterns of the groups whose committed offsets follow.</summary>
+    public IReadOnlyList<string> Groups { get; init; } = ["*"];
+
+    /// <summary>Gets whether the ACLs of the topics and groups follow.</summary>
+    public bool Acls { get; init; }
+
+    /// <summary>Gets where schemas are copied from; null if they are not.</summary>
+    public SchemaSource? Schemas { get; init; }
+
+    /// <summary>Gets the limit for the whole cluster, in bytes per second; null for none.</summary>
+    public long? BytesPerSecond { get; init; }
+
+    /// <summary>Gets the replication factor of new topics; null for that of the source, as far as there are brokers.</summary>
+    public short? ReplicationFactor { get; init; }
+
+    /// <summary>
+    /// Returns whether the log start follows that of the source. The source's retention moves it too, so by default a mirror with a
+    /// retention of its own does not follow.
+    /// </summary>
+    public bool FollowsTrims() => Trims ?? !(Configs.ContainsKey("retention.ms") || Configs.ContainsKey("retention.bytes"));
+
+    /// <summary>Returns the test for the names of topics. A name that begins with an underscore needs a pattern that does.</summary>
+    /// <exception cref="MirrorException">A pattern is invalid.</exception>
+    public static Predicate<string> Selecting(IReadOnlyList<string> patterns)
+    {
+        Scope all = ScopeOf("topic", patterns),
+            underscored = all.Naming("_");
+        return topic => (topic.StartsWith('_') ? underscored : all).Includes("topic", topic);
+    }
+
+    private static Scope ScopeOf(string noun, IReadOnlyList<string> patterns)
+    {
+        try
+        {
+            return new Scope(
+                patterns
+                    .Select(static each => each.Trim())
+                    .Select(each => each is ['!', .. var rest] ? $"!{noun}:{rest}" : $"{noun}:{each}")
+            );
+        }
+        catch (FormatException e)
+        {
+            throw MirrorException.Invalid(e.Message.Replace($"{noun}:", "", StringComparison.Ordinal));
+        }
+    }
+}
+
+/// <summary>Specifies where the schemas of the source are.</summary>
+/// <param name="Url">The address of its schema registry; null for its topic <c>_schemas</c>.</param>
+internal sealed record SchemaSource(string? Url)
+{
+    /// <summary>Gets the patterns of the subjects to copy. The subjects that they refer to are copied too.</summary>
+    public IReadOnlyList<string> Subjects { get; init; } = ["*"];
+}

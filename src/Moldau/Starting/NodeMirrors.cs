@@ -1,0 +1,87 @@
+using System.Runtime.CompilerServices;
+using Moldau.Client.Admin;
+using Moldau.Client.Waiting;
+using Moldau.Hosting.Services;
+using Moldau.Metadata.Configuration;
+using Moldau.Mirroring;
+using Moldau.Mirroring.Hosting;
+using Moldau.Protocol;
+using Moldau.Security;
+
+namespace Moldau.Starting;
+
+/// <summary>Runs the mirrors as a built-in service of a broker. Their code is loaded with the first request, or when the cluster has any.</summary>
+internal sealed class NodeMirrors : ServiceLoop
+{
+    private readonly Lock gate = new();
+    private IAsyncDisposable? started;
+    private bool isRunning;
+
+    /// <summary>Registers the requests, which are answered with a retriable error until the service starts.</summary>
+    public NodeMirrors(ServiceContext context)
+        : base("mirrors", context)
+    {
+        context.Node.Services.Endpoints[MirrorRequest.Service] = AnswerUserAsync;
+        context.Node.Services.Endpoints[NodeRequest.Service] = AnswerNodeAsync;
+    }
+
+    /// <inheritdoc/>
+    protected override async Task RunAsync(CancellationToken stopped)
+    {
+        lock (gate)
+            isRunning = true;
+        try
+        {
+            await Context
+                .Node.Context.Metadata.WaitUntilAsync(static image => image.Topics.Find(ServiceTopics.Mirrors) is not null)
+                .OrCancelled(stopped);
+            Load();
+            await Context.Node.Scheduler.Delay(Timeout.InfiniteTimeSpan, stopped);
+        }
+        finally
+        {
+            IAsyncDisposable? service;
+            lock (gate)
+                (isRunning, service, started) = (false, started, null);
+            if (service is not null)
+                await service.DisposeAsync();
+        }
+    }
+
+    private Task<byte[]> AnswerUserAsync(Access caller, byte[] request) => Service().AnswerUserAsync(caller, request);
+
+    private Task<byte[]> AnswerNodeAsync(Access caller, byte[] request) => Service().AnswerNodeAsync(caller, request);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Load()
+    {
+        try
+        {
+            Service();
+        }
+        catch (MirrorException refusal)
+        {
+            Context.Node.Context.Events.Add(Insight.EventCatalog.MirrorFailing.Of("*").With(Insight.EventField.Reason, refusal.Message));
+        }
+    }
+
+    private MirrorService Service()
+    {
+        lock (gate)
+        {
+            if (!isRunning)
+                throw new MirrorException(ErrorCode.CoordinatorLoadInProgress, "the broker is starting or stopping");
+            try
+            {
+                if (started is null)
+                    Context.CheckNodeLogin("a mirror");
+            }
+            catch (ConfigException missing)
+            {
+                throw MirrorException.Invalid(missing.Message);
+            }
+
+            return (MirrorService)(started ??= new MirrorService(Context.Node, Context.AsNode("mirrors"), Context.Node.Memory.Replication));
+        }
+    }
+}
