@@ -39,6 +39,7 @@ internal static class DefinitionRules
         if (objection is not null)
             throw MirrorException.Invalid(objection);
         MirrorDefinition.Selecting(definition.Topics);
+        SourceProperties.Check(definition);
         try
         {
             _ = ClientOptions.For(definition.From).BootstrapServers.Select(HostAndPort.Parse).ToArray();
