@@ -192,7 +192,7 @@ for file in tests/Moldau.*/*.csproj examples/Shop.*/*.csproj examples/{Bookshop,
     *Fixtures | Processes) ;; # libraries
     Compat | Client.Tests | Testing.Tests) waiting=("$job" ${waiting[@]+"${waiting[@]}"}) ;; # the longest come first
     Simulation.Tests) computing=("$job" ${computing[@]+"${computing[@]}"}) ;;
-    Api.* | Coordinators.* | House.* | Load.* | Metadata.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Storage.* | Streams.Tests | Tables.* | Tiering.*)
+    Api.* | Coordinators.* | House.* | Load.* | Metadata.* | Mirroring.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Storage.* | Streams.Tests | Tables.* | Tiering.*)
       computing+=("$job") ;;
     *) waiting+=("$job") ;;
   esac

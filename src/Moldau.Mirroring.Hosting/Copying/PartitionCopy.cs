@@ -88,6 +88,9 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     /// <summary>Gets whether the copy has its first offset.</summary>
     public bool IsBegun => position is { IsBegun: true };
 
+    /// <summary>Gets whether the source's last answer was applied. Otherwise a fetch session must not leave the partition out.</summary>
+    public bool IsInformed { get; private set; }
+
     /// <summary>Gets whether nothing can be appended before the steward has answered.</summary>
     public bool IsWaitingForSteward => position is null || !IsSaved;
 
@@ -178,7 +181,10 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     {
         long nowMs = host.NowMs;
         lock (gate)
-            (problem, idleUntilMs) = ((reason, problem?.SinceMs ?? nowMs), nowMs + (long)Limits.Backoff.TotalMilliseconds);
+        {
+            (problem, IsInformed) = ((reason, problem?.SinceMs ?? nowMs), false);
+            idleUntilMs = nowMs + (long)Limits.Backoff.TotalMilliseconds;
+        }
     }
 
     /// <summary>Notes that a response has nothing new for the partition.</summary>
@@ -186,7 +192,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     {
         lock (gate)
         {
-            if (progress.SourceEnd >= 0 && position is { IsBegun: true })
+            if (IsInformed)
                 Advance(progress.SourceEnd, sentMs);
         }
     }
@@ -197,6 +203,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     /// <returns>False if nothing was done because that value is needed.</returns>
     public bool Append(in FetchedPartition fetched, long? tombstoneMs)
     {
+        IsInformed = false;
         try
         {
             FetchedRun run = FetchedRun.Read(fetched.Records, fetched.FetchOffset);
@@ -228,7 +235,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             {
                 if (failure is null)
                     Advance(fetched.End, fetched.SentMs);
-                sourceStart = fetched.Start;
+                (sourceStart, IsInformed) = (fetched.Start, failure is null && partition.LogEndOffset >= fetched.FetchOffset);
             }
         }
         catch (RecordFormatException damaged)
@@ -353,7 +360,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         CopyPosition last = position!;
         if (ReferenceEquals(next, last))
             return false;
-        position = next;
+        (position, IsInformed) = (next, false);
         if (next.Stop is { IsAccepted: false } stop && stop != last.Stop)
         {
             problem = null;

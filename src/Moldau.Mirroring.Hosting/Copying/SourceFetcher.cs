@@ -124,6 +124,8 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
             MinBytes = 1,
             MaxBytes = (int)Math.Clamp(link.BytesPerSecond / 4 ?? long.MaxValue, 1, lease.Bytes),
         };
+        foreach (TopicPartition uninformed in asked.Keys.Where(name => !asked[name].Route.Copy.IsInformed))
+            session.Require(uninformed);
         session.Fill(
             request,
             asked.ToDictionary(static each => each.Key, static each => PositionOf(each.Value)),

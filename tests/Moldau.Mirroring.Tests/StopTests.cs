@@ -1,0 +1,127 @@
+using Moldau.Client.Admin;
+using Moldau.Client.Producing;
+using Moldau.Insight;
+
+namespace Moldau.Mirroring.Tests;
+
+public sealed class StopTests
+{
+    [Fact]
+    public void A_partition_that_retention_has_overtaken_stops_and_continues_with_a_listed_gap() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("t");
+            await sites.CreateAsync(sites.Definition with { Trims = false });
+            await sites.Source.WriteAsync("t", 0, "a");
+            await using var producer = new Producer(sites.Source.Client, new ProducerOptions { TransactionalId = "x" });
+            Transaction aborted = await producer.BeginTransactionAsync();
+            await aborted.ProduceAsync(Site.Record("t", 0, "aborted"));
+            await sites.CopiedAsync("t");
+            await sites.PauseAsync();
+            await aborted.AbortAsync();
+            Transaction committed = await producer.BeginTransactionAsync();
+            await committed.ProduceAsync(Site.Record("t", 0, "b"));
+            await committed.CommitAsync();
+            await sites.Source.TrimAsync("t", 0, 3);
+            await sites.PauseAsync(false);
+
+            CopyStop stop = (await sites.UntilAsync("t", 0, static each => each.Stop is not null)).Stop!;
+            Assert.Equal((StopKind.Overtaken, 2), (stop.Kind, stop.Offset));
+            Assert.Contains(sites.Here.Events, static each => each.Is(EventCatalog.MirrorStopped));
+            await Assert.ThrowsAsync<MirrorException>(() =>
+                sites.PlanAsync(new MirrorOrder(MirrorAction.Continue, []) { Consent = "other" })
+            );
+            PlannedTopic planned = Assert.Single((await sites.OrderAsync(MirrorAction.Continue)).Topics);
+            Assert.Equal((TopicStep.Continue, 1), (planned.Step, Assert.Single(planned.Open).Transaction.FirstOffset));
+            PartitionStatus status = await sites.CopiedAsync("t");
+            Assert.Equal([new LostRange(2, 3)], status.Gaps);
+            Assert.Equal(["0:a", "3:b"], await sites.Here.ReadAsync("t"));
+        });
+
+    [Fact]
+    public void A_recreated_topic_is_not_mixed_with_its_copy() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("t");
+            await sites.Source.WriteAsync("t", 0, "old");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("t");
+            await sites.Source.Admin.Topics.DeleteAsync(["t"]);
+            await sites.Source.CreateAsync("t");
+            await sites.Source.WriteAsync("t", 0, "new", "newer");
+
+            await sites.UntilAsync("t", 0, static each => each.Stop?.Kind == StopKind.Recreated);
+            Assert.Equal(["0:old"], await sites.Here.ReadAsync("t"));
+            Assert.Equal(TopicStep.CopyAgain, (await sites.OrderAsync(MirrorAction.Continue)).Topics[0].Step);
+            await sites.CopiedAsync("t");
+            Assert.Equal(["0:new", "1:newer"], await sites.Here.ReadAsync("t"));
+        });
+
+    [Fact]
+    public void A_truncated_source_is_noticed_after_it_has_grown_again_and_this_cluster_has_restarted() =>
+        TwoSites.Run(
+            static async sites =>
+            {
+                Dictionary<string, string> unclean = new() { ["unclean.leader.election.enable"] = "true", ["min.insync.replicas"] = "1" };
+                await sites.Source.Admin.Topics.CreateAsync([
+                    new NewTopic("t")
+                    {
+                        Assignment =
+                        [
+                            [1, 2],
+                        ],
+                        Configs = unclean,
+                    },
+                ]);
+                await sites.CreateAsync();
+                await sites.Source.WriteAsync("t", 0, "both");
+                sites.Source.Hosts[1].Kill();
+                await sites.Source.WriteAsync("t", 0, "lost");
+                await sites.CopiedAsync("t");
+                sites.Here.Hosts[0].Kill();
+                sites.Source.Hosts[0].Kill();
+                await sites.Source.StartAsync(except: 1);
+                await sites.Source.WriteAsync("t", 0, "other", "more");
+                await sites.Here.StartAsync();
+
+                await sites.UntilAsync("t", 0, static each => each.Stop?.Kind == StopKind.Truncated);
+                Assert.Equal(["0:both", "1:lost"], await sites.Here.ReadAsync("t"));
+            },
+            nodesAtSource: 3
+        );
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_compacted_partition_that_may_have_missed_a_tombstone_stops(bool keepsCopy) =>
+        TwoSites.Run(async sites =>
+        {
+            await sites.Source.CreateAsync(
+                "t",
+                1,
+                ("cleanup.policy", "compact"),
+                ("segment.ms", "100"),
+                ("min.cleanable.dirty.ratio", "0")
+            );
+            await sites.Source.WriteAsync("t", 0, "gone=1");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("t");
+            await sites.PauseAsync();
+            await sites.Source.SetAsync("t", "delete.retention.ms", "1000");
+            await sites.Source.WriteAsync("t", 0, "gone=");
+            for (int i = 0; (await sites.Source.ReadAsync("t")).Exists(static each => each.Contains("gone", StringComparison.Ordinal)); i++)
+            {
+                await sites.WaitAsync(2);
+                await sites.Source.WriteAsync("t", 0, $"k{i}=1");
+            }
+
+            await sites.PauseAsync(false);
+            await sites.UntilAsync("t", 0, static each => each.Stop?.Kind == StopKind.Compacted);
+            await sites.OrderAsync(new MirrorOrder(MirrorAction.Continue, []) { KeepsCopy = keepsCopy });
+            Assert.Equal(keepsCopy, (await sites.CopiedAsync("t")).MayHaveDeletedKeys);
+            Assert.Equal(
+                [.. keepsCopy ? ["0:gone=1"] : Array.Empty<string>(), .. await sites.Source.ReadAsync("t")],
+                await sites.Here.ReadAsync("t")
+            );
+        });
+}
