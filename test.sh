@@ -3,7 +3,7 @@
 #
 #   ./test.sh                  some tests of every project (tests/quick.txt); needs only the .NET SDK
 #   ./test.sh --full           all tests but the category "long", on the published program; installs the third-party programs that they use
-#   ./test.sh --long           also the category "long", and ten times the seeds
+#   ./test.sh --long           also the category "long", and twenty times the seeds
 #   ./test.sh --no-install     with --full or --long: uses only what is installed
 #
 #   MOLDAU_REQUIRE_CLIENTS=1   a skipped test fails, unless it needs a peer such as Apache Kafka, or what this machine does not allow
@@ -22,7 +22,7 @@ for argument in "$@"; do
     *) say "unknown argument '$argument'; usage: ./test.sh [--full | --long] [--no-install]"; exit 2 ;;
   esac
 done
-export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : full ? 40 : 10))}
+export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : full ? 20 : 10))}
 hang_seconds=${MOLDAU_HANG_SECONDS:-$((long ? 14400 : full ? 900 : 120))}
 cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 

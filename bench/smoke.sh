@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Every benchmark once; the published program (MOLDAU_EXE, or a new one), started and measured: do they run. No figure of it means anything.
+# Checks that the benchmarks run: each microbenchmark, and some of the published program (MOLDAU_EXE, or a new one); with --long most of them.
+# No figure of it means anything.
 # Meanwhile a program with the client and a stream application is published with Native AOT, and runs at the end, with --long also the node.
 set -eu
 cd "$(dirname "$0")/.."
@@ -31,11 +32,14 @@ ran=$(grep -c '^// Benchmark: ' "$log" || true)
 [ "$ran" -gt 0 ] || { echo "no benchmark ran" >&2; exit 1; }
 echo "$ran benchmarks ran once"
 dotnet run -c Release --no-build --project bench/Load -- startup --quick --node "$node"
-dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --driver wire --cells produce-small,consume-big,end-to-end-1k,t1-latency,tls,console --node "$node"
-dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --cells rebalance,first-records-4ms --node "$node"
-dotnet run -c Release --no-build --project bench/Load -- tier --quick --node "$node"
-dotnet run -c Release --no-build --project bench/Load -- tables --quick --node "$node"
-MOLDAU_EXE=$node dotnet run -c Release --no-build --project bench/Streams -- --scale 0.005 --queries q3,state
+dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --driver wire --cells produce-small,consume-big --node "$node"
+if [ "${1:-}" = --long ]; then
+  dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --driver wire --cells end-to-end-1k,t1-latency,tls,console --node "$node"
+  dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --cells rebalance,first-records-4ms --node "$node"
+  dotnet run -c Release --no-build --project bench/Load -- tier --quick --node "$node"
+  dotnet run -c Release --no-build --project bench/Load -- tables --quick --node "$node"
+  MOLDAU_EXE=$node dotnet run -c Release --no-build --project bench/Streams -- --scale 0.005 --queries q3,state
+fi
 
 wait $compiler
 dotnet run -c Release --no-build --project bench/Load -- client "$published/client/Native" "$node"

@@ -19,6 +19,7 @@ public sealed partial class PackageTests : IDisposable
     private string Feed => Path.Combine(folder, "feed");
 
     [Fact]
+    [Trait("category", "long")]
     public async Task The_installed_tool_serves_the_installed_client()
     {
         await PackAsync("Moldau");
@@ -135,6 +136,7 @@ public sealed partial class PackageTests : IDisposable
     }
 
     [Fact]
+    [Trait("category", "long")]
     public async Task A_release_outranks_the_development_build_and_links_to_the_repository()
     {
         Assert.SkipUnless(Path.Exists(Path.Combine(RepositoryFolder.Root, ".git")), "not on this machine: the sources are not a Git clone");

@@ -18,6 +18,7 @@ public sealed class BrowserTests
     private const string Hostile = "<script>alert('record')</script><img src=x onerror=\"alert('picture')\">";
 
     [Fact]
+    [Trait("category", "long")]
     public async Task Each_page_works_with_many_topics_large_records_and_hostile_texts()
     {
         Client.Require(ForeignProgramFinder.BrowserControl);

@@ -27,7 +27,7 @@ public sealed class TierTests
     }
 
     [Fact]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     public void A_tiered_cluster_has_the_same_trace_in_another_process()
     {
         (int exit, string output) = OwnProcess.Run("replay", "2", "tier");

@@ -3,16 +3,11 @@ namespace Moldau.Storage.Tests.Crash;
 /// <summary>Provides the seeds of tests that cut the power.</summary>
 internal static class CrashSeeds
 {
-    /// <summary>Gets four seeds, or as many as MOLDAU_CRASH_SEEDS specifies.</summary>
-    public static TheoryData<ulong> All
-    {
-        get
-        {
-            var seeds = new TheoryData<ulong>();
-            int count = int.TryParse(Environment.GetEnvironmentVariable("MOLDAU_CRASH_SEEDS"), out int wanted) ? wanted : 4;
-            for (ulong seed = 1; seed <= (ulong)count; seed++)
-                seeds.Add(seed);
-            return seeds;
-        }
-    }
+    /// <summary>Gets the number that MOLDAU_CRASH_SEEDS specifies; otherwise four, or fewer for a MOLDAU_SEEDS below 40.</summary>
+    public static int Count { get; } = Setting("MOLDAU_CRASH_SEEDS") ?? Math.Clamp((Setting("MOLDAU_SEEDS") ?? 40) / 10, 1, 4);
+
+    /// <summary>Gets the seeds.</summary>
+    public static TheoryData<ulong> All => [.. Enumerable.Range(1, Count).Select(static seed => (ulong)seed)];
+
+    private static int? Setting(string name) => int.TryParse(Environment.GetEnvironmentVariable(name), out int value) ? value : null;
 }

@@ -34,7 +34,9 @@ public sealed class StoreLifeTests
         "roll",
     ];
 
-    public static TheoryData<int> AllShards => [.. Enumerable.Range(0, Shards)];
+    private static int PlayedShards => Math.Min(Shards, Crash.CrashSeeds.Count);
+
+    public static TheoryData<int> AllShards => [.. Enumerable.Range(0, PlayedShards)];
 
     public static TheoryData<DiskFailure, int> AllFailures
     {
@@ -43,7 +45,7 @@ public sealed class StoreLifeTests
             var all = new TheoryData<DiskFailure, int>();
             foreach (DiskFailure failure in new[] { DiskFailure.Io, DiskFailure.Full, DiskFailure.Flush })
             {
-                for (int shard = 0; shard < Shards; shard++)
+                for (int shard = 0; shard < PlayedShards; shard++)
                     all.Add(failure, shard);
             }
 

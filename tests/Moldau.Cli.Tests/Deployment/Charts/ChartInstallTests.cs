@@ -50,7 +50,7 @@ public sealed class ChartInstallTests : IAsyncLifetime
     private readonly ChartRelease release = new();
 
     [Fact]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     public async Task Three_restricted_pods_serve_only_what_the_values_allow()
     {
         await release.Plane.WriteAsync("secrets", "billing", ("password", Password));
