@@ -98,7 +98,7 @@ public sealed class BrokerNode
     internal ServeMonitor? ServeMonitor { get; init; }
 
     /// <summary>Gets where built-in services take requests. They may register before the start.</summary>
-    internal ServiceDesk Services { get; } = new();
+    internal ServiceDesk Desk { get; } = new();
 
     private RunningNode Started => running ?? throw new InvalidOperationException("the node has not been started");
 
@@ -186,7 +186,7 @@ public sealed class BrokerNode
             SettingsInherited = restart.Cancel,
             IsRestarted = isRestarted,
             Memory = Memory,
-            Services = Services,
+            Services = Desk,
             RequestFilter = RequestFilter,
             ServeMonitor = ServeMonitor,
             StoreProviders = StoreProviders,

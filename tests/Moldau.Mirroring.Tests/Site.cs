@@ -159,8 +159,8 @@ internal sealed class Site
                 Security = NodeClaim.AddTo(node.Context.PeerSecurity.ToBrokers, () => node.Context.Claim),
             };
             var service = new MirrorService(node, asNode, node.Memory.Replication);
-            node.Services.Endpoints[MirrorRequest.Service] = service.AnswerUserAsync;
-            node.Services.Endpoints[NodeRequest.Service] = service.AnswerNodeAsync;
+            node.Desk.Endpoints[MirrorRequest.Service] = service.AnswerUserAsync;
+            node.Desk.Endpoints[NodeRequest.Service] = service.AnswerNodeAsync;
         });
     }
 }

@@ -21,8 +21,8 @@ internal sealed class NodeMirrors : ServiceLoop
     public NodeMirrors(ServiceContext context)
         : base("mirrors", context)
     {
-        context.Node.Services.Endpoints[MirrorRequest.Service] = AnswerUserAsync;
-        context.Node.Services.Endpoints[NodeRequest.Service] = AnswerNodeAsync;
+        context.Node.Desk.Endpoints[MirrorRequest.Service] = AnswerUserAsync;
+        context.Node.Desk.Endpoints[NodeRequest.Service] = AnswerNodeAsync;
     }
 
     /// <inheritdoc/>
