@@ -32,7 +32,7 @@ internal sealed record SourceView
 /// </summary>
 #pragma warning disable CA1001 // The semaphore has no wait handle.
 internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror, SourceView earlier)
-    : BackgroundLoop(host.Scheduler, "mirror upkeep", host.Node.Memory)
+    : BackgroundLoop(host.Scheduler, "mirror maintenance", host.Node.Memory)
 #pragma warning restore CA1001
 {
     private static readonly HashSet<string> NoTopics = [];
