@@ -50,6 +50,14 @@ internal sealed record MirrorDefinition(string Name, string From, IReadOnlyList<
         return topic => (topic.StartsWith('_') ? underscored : all).Includes("topic", topic);
     }
 
+    /// <summary>Returns the patterns of groups, whose ids are free text like the names of users.</summary>
+    /// <exception cref="MirrorException">A pattern is invalid.</exception>
+    public static NamePatterns SelectingGroups(IReadOnlyList<string> patterns) => new(ScopeOf("user", patterns), "user");
+
+    /// <summary>Returns the patterns of subjects.</summary>
+    /// <exception cref="MirrorException">A pattern is invalid.</exception>
+    public static NamePatterns SelectingSubjects(IReadOnlyList<string> patterns) => new(ScopeOf("schema", patterns), "schema");
+
     private static Scope ScopeOf(string noun, IReadOnlyList<string> patterns)
     {
         try
@@ -65,6 +73,18 @@ internal sealed record MirrorDefinition(string Name, string From, IReadOnlyList<
             throw MirrorException.Invalid(e.Message.Replace($"{noun}:", "", StringComparison.Ordinal));
         }
     }
+}
+
+/// <summary>Selects groups or subjects by name. Without patterns it selects none.</summary>
+internal sealed class NamePatterns(Scope scope, string noun)
+{
+    /// <summary>Gets whether no name is selected.</summary>
+    public bool IsEmpty => !scope.Reaches(noun);
+
+    /// <summary>Gets the patterns that include names, each with a name that stands for all that it matches.</summary>
+    public IEnumerable<(string Pattern, string Name)> Samples => scope.Samples(noun);
+
+    public bool Includes(string name) => scope.Includes(noun, name);
 }
 
 /// <summary>Specifies where the schemas of the source are.</summary>

@@ -39,6 +39,7 @@ internal static class DefinitionRules
         if (objection is not null)
             throw MirrorException.Invalid(objection);
         MirrorDefinition.Selecting(definition.Topics);
+        MirrorDefinition.SelectingGroups(definition.Groups);
         SourceProperties.Check(definition);
         try
         {

@@ -16,6 +16,8 @@ namespace Moldau.Mirroring.Hosting.Stewarding;
 internal sealed class Ledger(MirrorHost host, IPartition partition, LeaderEpoch epoch)
 #pragma warning restore CA1001
 {
+    private const int StepBytes = 256 << 10;
+
     private readonly SemaphoreSlim turn = new(1);
     private volatile LedgerState state = new();
 
@@ -53,6 +55,15 @@ internal sealed class Ledger(MirrorHost host, IPartition partition, LeaderEpoch 
         {
             turn.Release();
         }
+    }
+
+    /// <summary>Commits records that do not depend on each other, in batches of a bounded size.</summary>
+    /// <exception cref="MirrorException">Some are not known to be committed.</exception>
+    public async Task ChangeInStepsAsync(IEnumerable<LedgerRecord> records, CancellationToken cancellation)
+    {
+        long bytes = 0;
+        foreach (var step in records.GroupBy(each => (bytes += each.Key.Length + (each.Value?.Length ?? 0)) / StepBytes))
+            await ChangeAsync(_ => step, cancellation);
     }
 
     private static void Check(ErrorCode error)

@@ -1,0 +1,124 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Security;
+
+namespace Moldau.Mirroring.Hosting.Following.Offsets;
+
+/// <summary>Asks one cluster about groups, during one pass. Thread-safe.</summary>
+internal sealed class GroupRequests(KafkaClient client, CancellationToken cancellation)
+{
+    private const string OffsetsTopic = "__consumer_offsets";
+
+    private readonly AdminRequests requests = new(client.Cluster);
+
+    /// <summary>Returns the groups of the brokers that answer, by id, and why they may not be all.</summary>
+    public async Task<(SortedDictionary<string, GroupListing> Groups, KafkaException? Failure)> ListAsync()
+    {
+        IReadOnlyList<BrokerEndpoint> brokers = await requests.BrokersAsync(cancellation);
+        SortedDictionary<string, GroupListing> groups = new(StringComparer.Ordinal);
+        (KafkaException? failure, _) = await Overlap.RunAsync(brokers, brokers.Count, ListAtAsync);
+        // Nobody lists the groups of a broker that has left the cluster. The topic is hidden from some users.
+        IReadOnlyList<TopicMetadata> offsets = await client.Admin.Topics.DescribeAsync([OffsetsTopic], cancellation);
+        if (
+            offsets.SelectMany(static each => each.Partitions).FirstOrDefault(each => brokers.All(at => at.Id != each.LeaderId)) is { } lost
+        )
+            failure ??= new MirrorException(ErrorCode.CoordinatorNotAvailable, $"{OffsetsTopic}-{lost.Number} has no leader at the source");
+        return (groups, failure);
+
+        async Task ListAtAsync(BrokerEndpoint broker)
+        {
+            IEnumerable<GroupListing> found = await client.Admin.Groups.FindAtAsync(broker.Id, new GroupFilter(), cancellation);
+            lock (groups)
+            {
+                foreach (GroupListing group in found)
+                    groups[group.Id] = group;
+            }
+        }
+    }
+
+    /// <summary>Returns whether a group of this name would be missing from the list, for lack of an ACL.</summary>
+    public async Task<bool> HidesAsync(string group)
+    {
+        try
+        {
+            await FetchAsync(group, static _ => false);
+            return false;
+        }
+        catch (KafkaException refusal) when (refusal.Code == ErrorCode.GroupAuthorizationFailed)
+        {
+            try
+            {
+                return !(await client.Admin.Acls.ClusterOperationsAsync(cancellation)).Contains(AclOperation.Describe);
+            }
+            catch (UnsupportedApiException)
+            {
+                return true;
+            }
+        }
+    }
+
+    /// <summary>Returns the stable commits of a group, with null for a partition whose commit is pending (KIP-447).</summary>
+    /// <param name="group">The group.</param>
+    /// <param name="topics">Tells the topics to return.</param>
+    /// <param name="partitions">The partitions to ask for. Without them, a first commit that is pending does not show.</param>
+    public async Task<Dictionary<TopicPartition, Commit?>> FetchAsync(
+        string group,
+        Predicate<string> topics,
+        IReadOnlyCollection<TopicPartition>? partitions = null
+    )
+    {
+        Dictionary<TopicPartition, Commit?> commits = [];
+        foreach (CommittedOffset each in await new GroupOffsets(requests).FetchAsync(group, partitions, cancellation, requireStable: true))
+        {
+            if (!topics(each.Partition.Topic))
+                continue;
+            if (each.Error == ErrorCode.UnstableOffsetCommit)
+                commits[each.Partition] = null;
+            else if (each.Error != ErrorCode.None)
+                throw KafkaException.Of(each.Error, $"offset of group '{group}' for {each.Partition}");
+            else if (each.Offset >= 0)
+                commits[each.Partition] = new Commit(each.Offset, each.Metadata ?? "");
+        }
+
+        return commits;
+    }
+
+    /// <summary>Describes a group. One that does not exist has no members.</summary>
+    public async Task<GroupDescription> DescribeAsync(string group)
+    {
+        GroupDescription description = await client.Admin.Groups.DescribeAsync(group, cancellation);
+        if (description.Error != ErrorCode.GroupIdNotFound)
+            description.ThrowIfFailed();
+        return description;
+    }
+
+    /// <summary>Commits as no member, which the coordinator refuses if the group has any. Returns the first error.</summary>
+    /// <remarks>Topics go by their id, so that a late request cannot reach a later copy.</remarks>
+    public async Task<ErrorCode> CommitAsync(string group, IEnumerable<(MirrorTopic Topic, OffsetPlan Plan)> plans)
+    {
+        var request = new OffsetCommitRequest { GroupId = group, UnknownTags = [OwnTags.OffsetCommit.IsMirrored.With([])] };
+        foreach ((MirrorTopic topic, OffsetPlan plan) in plans)
+        {
+            OffsetCommitRequest.OffsetCommitRequestTopic entry = request.Topics.Add();
+            (entry.Name, entry.TopicId) = (topic.Name, topic.Id);
+            foreach (OffsetFacts write in plan.Writes)
+            {
+                OffsetCommitRequest.OffsetCommitRequestPartition partition = entry.Partitions.Add();
+                (partition.PartitionIndex, partition.CommittedLeaderEpoch) = (write.Partition, -1);
+                (partition.CommittedOffset, partition.CommittedMetadata) = write.Wanted!.Value;
+            }
+        }
+
+        // Not repeated: by the time of a second attempt, a client may have committed.
+        OffsetCommitResponse response = await (
+            await client.Cluster.Coordinators.ConnectAsync(CoordinatorKey.Group(group), LinkPurpose.General, 0, cancellation)
+        ).SendAsync(request, cancellation: cancellation);
+        return response
+            .Topics.SelectMany(static topic => topic.Partitions)
+            .Select(static each => (ErrorCode)each.ErrorCode)
+            .FirstOrDefault(static error => error != ErrorCode.None);
+    }
+}

@@ -1,0 +1,146 @@
+using Moldau.Client;
+using Moldau.Client.Admin;
+using Moldau.Mirroring.Hosting.Stewarding;
+using Moldau.Protocol;
+
+namespace Moldau.Mirroring.Hosting.Following.Offsets;
+
+/// <summary>Copies committed offsets by <see cref="OffsetRules"/>, and tells a promotion which groups it has to wait for.</summary>
+/// <param name="patterns">The groups to copy.</param>
+internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
+{
+    /// <summary>The requests in flight.</summary>
+    public const int Lanes = 32;
+
+    // The groups whose notes are committed together.
+    private const int GroupsPerStep = 256;
+
+    // Groups that the source no longer lists keep their notes until their offsets expire here, which takes days.
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(1);
+
+    // The commits at the source when each group was last read.
+    private readonly Dictionary<string, Dictionary<TopicPartition, Commit?>> earlier = new(StringComparer.Ordinal);
+    private IReadOnlyCollection<string> listedBefore = [];
+    private long? sweptAt;
+
+    /// <inheritdoc/>
+    public CopiedKind Kind => CopiedKind.Group;
+
+    /// <inheritdoc/>
+    public async Task<FollowerResult> PassAsync(FollowerPass pass, CancellationToken cancellation)
+    {
+        var findings = new Findings(Kind);
+        await pass.Ledger.ChangeInStepsAsync(Orphans(pass), cancellation);
+        var round = new OffsetRound(pass, cancellation);
+        if (pass.Topics.Count == 0 || (patterns.IsEmpty && pass.Final.Count == 0 && round.NotedTopics.Count == 0))
+            return findings.ToResult(0);
+        (SortedDictionary<string, GroupListing> listed, KafkaException? failure) = await round.Source.ListAsync();
+        findings.Fail(failure);
+        string[] groups = await ChooseAsync(round, listed, findings);
+        // Before the offsets, since a consumer commits when it leaves.
+        if (pass.Final.Count > 0)
+            await new SourceActivity(round, findings).CheckMembersAsync(groups, listed, earlier.ContainsKey);
+        List<GroupCopy> copies =
+        [
+            .. groups
+                .Where(each => Follows(each, listed) || round.NotedTopics.Contains(each))
+                .Select(each => new GroupCopy(round, each, Follows(each, listed))),
+        ];
+        if (copies.Count > 0)
+            await round.ReadCopiesAsync();
+        await CopyAsync(round, copies, findings, cancellation);
+        copies.ForEach(each => each.Report(findings));
+        await ReportSkipsAsync(round, copies, findings);
+        if (pass.Final.Count > 0 && !findings.HasFailed)
+            await new SourceActivity(round, findings).CheckOffsetsAsync(copies.FindAll(each => Follows(each.Id, listed)), earlier);
+        earlier.Clear();
+        foreach (GroupCopy copy in copies.Where(static each => each.Source?.Count > 0))
+            earlier[copy.Id] = copy.Source!;
+        listedBefore = listed.Keys;
+        return findings.ToResult(earlier.Count);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => default;
+
+    private static IEnumerable<LedgerRecord> Orphans(FollowerPass pass)
+    {
+        string mirror = pass.Mirror.Definition.Name;
+        HashSet<Uuid> topics = [.. pass.Host.TopicsOf(mirror).Select(static each => each.Id)];
+        return from name in pass.Ledger.State.NotesOf(mirror)
+            where OffsetNote.Parse(name) is { } note && !topics.Contains(note.TopicId)
+            select LedgerRecord.Note(mirror, name, null);
+    }
+
+    private static string? ReasonToSkip(string group, SortedDictionary<string, GroupListing> listed) =>
+        listed.GetValueOrDefault(group) is { Type: "share" } or { ProtocolType: "share" } ? "the state of share groups is not copied"
+        : group.StartsWith("moldau-table-", StringComparison.Ordinal) ? "it belongs to a table of the source"
+        : null;
+
+    private static async Task CopyAsync(OffsetRound round, List<GroupCopy> copies, Findings findings, CancellationToken cancellation)
+    {
+        foreach (GroupCopy[] step in copies.Chunk(GroupsPerStep))
+        {
+            (KafkaException? unread, bool hasReadAll) = await Overlap.RunAsync(step, Lanes, static each => each.ReadAsync());
+            await round.CheckTopicsAsync(step.SelectMany(static each => each.Written));
+            await round.Pass.Ledger.ChangeInStepsAsync(step.SelectMany(static each => each.Notes), cancellation);
+            (KafkaException? unwritten, bool hasWrittenAll) = await Overlap.RunAsync(step, Lanes, static each => each.WriteAsync());
+            findings.Fail(unread ?? unwritten);
+            if (!hasReadAll || !hasWrittenAll)
+                return;
+        }
+    }
+
+    // An offset below the start of the copy is raised. That loses nothing if the source has deleted those records too.
+    private static async Task ReportSkipsAsync(OffsetRound round, List<GroupCopy> copies, Findings findings)
+    {
+        var raised = (
+            from copy in copies
+            from each in copy.Source ?? []
+            let start = round.Copies.GetValueOrDefault(each.Key)?.Start
+            where each.Value?.Offset < start
+            select (Group: copy.Id, Partition: each.Key, each.Value!.Value.Offset, Start: start!.Value)
+        ).ToList();
+        Dictionary<TopicPartition, long> starts = await round.SourceStartsAsync(raised.Select(static each => each.Partition).Distinct());
+        foreach (
+            var each in raised
+                .Where(each => starts.GetValueOrDefault(each.Partition) < each.Start)
+                .DistinctBy(static each => (each.Group, each.Partition.Topic))
+        )
+            findings.Refuse(
+                each.Group,
+                $"it skips records that it has not read at the source: its offset for {each.Partition} is {each.Offset}, "
+                    + $"and the copy begins at {each.Start}"
+            );
+    }
+
+    private bool Follows(string group, SortedDictionary<string, GroupListing> listed) =>
+        patterns.Includes(group) && ReasonToSkip(group, listed) is null;
+
+    // Returns the groups to look at, in order.
+    private async Task<string[]> ChooseAsync(OffsetRound round, SortedDictionary<string, GroupListing> listed, Findings findings)
+    {
+        foreach (string group in listed.Keys.Where(patterns.Includes))
+        {
+            if (ReasonToSkip(group, listed) is { } reason)
+                findings.Skip(group, reason);
+        }
+
+        foreach ((string pattern, string sample) in patterns.Samples)
+        {
+            if (findings.HasFailed || !await round.Source.HidesAsync(sample))
+                continue;
+            string reason = $"the source may hide groups that match '{pattern}'; the mirror's user needs Describe on them all";
+            findings.Refuse(pattern, reason);
+            if (round.Pass.Final.Count > 0)
+                findings.Wait(reason);
+        }
+
+        IEnumerable<string> groups = listed.Keys;
+        TimeProvider time = round.Pass.Host.Time;
+        // A group whose coordinator moves can be missing from one listing.
+        if (!findings.HasFailed && (round.Pass.Final.Count > 0 || sweptAt is not { } at || time.GetElapsedTime(at) >= SweepInterval))
+            (groups, sweptAt) = (groups.Union(listedBefore).Union(round.NotedTopics.Select(static each => each.Key)), time.GetTimestamp());
+        return [.. groups.Order(StringComparer.Ordinal)];
+    }
+}
