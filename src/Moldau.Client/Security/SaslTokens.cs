@@ -115,7 +115,20 @@ internal sealed class SaslTokens(SaslOptions options)
         if (text is null)
             throw failure!;
         // A token that does not tell its expiry is used once.
-        return new OAuthToken(text, TokenClaims.ExpiryOf(text) is { } expiry ? DateTimeOffset.FromUnixTimeMilliseconds(expiry) : now);
+        DateTimeOffset expiresAt = TokenClaims.ExpiryOf(text) is { } expiry ? DateTimeOffset.FromUnixTimeMilliseconds(expiry) : now;
+        return new OAuthToken(text, expiresAt) { Extensions = ExtensionsOfLogin() };
+    }
+
+    // KIP-342. Confluent Cloud needs logicalCluster and identityPoolId.
+    private Dictionary<string, string> ExtensionsOfLogin()
+    {
+        const string prefix = "extension_";
+        Dictionary<string, string> extensions = (SaslClients.ReadLogin(options)?.Options ?? new Dictionary<string, string>())
+            .Where(static option => option.Key.StartsWith(prefix, StringComparison.Ordinal))
+            .ToDictionary(static option => option.Key[prefix.Length..], static option => option.Value);
+        return BearerExtensions.ProblemOf(extensions) is { } problem
+            ? throw new KafkaException(ErrorCode.SaslAuthenticationFailed, $"sasl.jaas.config: {problem}")
+            : extensions;
     }
 
     // A call that takes too long fails its callers. No second one begins beside it, and its late result is used.
