@@ -28,6 +28,18 @@ internal static class Limits
     /// <summary>The partitions in one request of a worker to the steward.</summary>
     public const int PartitionsPerSync = 1000;
 
+    /// <summary>The bytes, fetched and decoded, after which a part of a comparison ends.</summary>
+    public const int ComparisonBytes = 128 << 20;
+
+    /// <summary>The differences in the result for one part.</summary>
+    public const int Differences = 100;
+
+    /// <summary>The keys that a comparison looks for at a time. Each takes 16 bytes in every request and answer.</summary>
+    public const int OpenKeys = 1 << 15;
+
+    /// <summary>The time after which a part of a comparison begins no further fetch.</summary>
+    public static readonly TimeSpan ComparisonTime = TimeSpan.FromSeconds(2);
+
     /// <summary>How often a worker reads the definitions, and follows trims.</summary>
     public static readonly TimeSpan WorkerTurn = TimeSpan.FromSeconds(1);
 

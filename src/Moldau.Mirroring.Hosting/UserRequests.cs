@@ -111,7 +111,7 @@ internal sealed class UserRequests(MirrorHost host, Func<Steward?> current, Acce
                 return new MirrorAnswer { Plan = await new Orders(host, steward, mirror, order, caller, Report).RunAsync() };
             case { Verb: MirrorVerb.Compare, Comparison: { } part }:
                 return caller.Allows(AclOperation.Read, ResourceType.Topic, part.Topic)
-                    ? new MirrorAnswer { Comparison = await PartitionComparison.RunAsync(host, steward, mirror, part) }
+                    ? new MirrorAnswer { Comparison = await new PartitionComparison(host, steward, mirror, part).RunAsync() }
                     : throw new MirrorException(
                         ErrorCode.TopicAuthorizationFailed,
                         $"{caller.Principal} needs 'read' on the topic {part.Topic}"

@@ -175,7 +175,7 @@ internal static partial class SourceProperties
         if (!isFile && SecretInUrl().IsMatch(url))
             throw MirrorException.Invalid($"{name} contains credentials; remove them, and write {instead}=${{env:NAME}}");
         if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? uri) || (isFile ? uri.IsUnc : uri.Scheme is not ("http" or "https")))
-            throw MirrorException.Invalid($"{name} is not a valid URL, such as https://example.com/path");
+            throw MirrorException.Invalid($"{name} is not a valid URL: write https://HOST/PATH, or file:///PATH for an access token");
         bool isLinkLocal =
             IPAddress.TryParse(uri.Host, out IPAddress? address)
             && (address.IsIPv6LinkLocal || address.MapToIPv6().GetAddressBytes() is [0, 0, .., 255, 255, 169, 254, _, _]);
