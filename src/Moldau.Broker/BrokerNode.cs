@@ -43,7 +43,7 @@ public sealed class BrokerNode
         this.transport = transport;
         this.scheduler = new GuardedScheduler(scheduler, Fail);
         logger = new NodeLogger(loggers.CreateLogger(NodeLogger.Name), options.LogLevel) { Failures = new FailureLog(scheduler.Time) };
-        Memory = MemoryOptions.BudgetOf(options.Values);
+        Memory = MemoryOptions.BudgetOf(options);
         this.files = ReopeningFileSystem.Over(files, scheduler, logger);
     }
 
@@ -73,8 +73,8 @@ public sealed class BrokerNode
     /// <summary>Gets what adds records to the partitions of a topic that are filled from the backup; null for none.</summary>
     internal Func<string, ILogSupplement?>? SupplementOf { get; init; }
 
-    /// <summary>Gets the configuration that the node starts with.</summary>
-    internal NodeOptions Options => options;
+    /// <summary>Gets the configuration that the node starts with. After the start it includes the inherited settings.</summary>
+    internal NodeOptions Options => inheritance?.Options ?? options;
 
     /// <summary>Gets the memory budget. Unless the host or <c>moldau.memory.bytes</c> gives one, it is larger than any load.</summary>
     internal MemoryBudget Memory { get; init; }

@@ -33,10 +33,13 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
     /// <summary>Gets whether the node belongs to a drill: a restored cluster whose origin may still run.</summary>
     internal bool IsDrill { get; init; }
 
-    /// <summary>Reads and validates a configuration without access to configuration providers.</summary>
-    /// <inheritdoc cref="Load(string, IEnumerable{KeyValuePair{string, string}}, IConfigSources)"/>
-    public static NodeConfiguration Load(string? fileText, IEnumerable<KeyValuePair<string, string>> sets) =>
-        Load(fileText, sets, NoSources.Instance);
+    /// <summary>Reads and validates the configuration of a node without built-in services.</summary>
+    /// <exception cref="ConfigException">The configuration is invalid. The message lists all errors.</exception>
+    public static NodeConfiguration Load(
+        string? fileText,
+        IEnumerable<KeyValuePair<string, string>> sets,
+        IConfigSources? sources = null
+    ) => Load(fileText, sets, sources, []);
 
     /// <summary>Reads and validates a configuration: names, values, and combinations of values.</summary>
     /// <param name="fileText">
@@ -44,15 +47,23 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
     /// they must have been formatted before, as in Kafka.
     /// </param>
     /// <param name="sets">Keys that override those of the file. The last value of a key wins.</param>
-    /// <param name="sources">The environment and files that <c>config.providers</c> can read.</param>
+    /// <param name="sources">The environment and files that <c>config.providers</c> can read; null for none.</param>
+    /// <param name="services">The built-in services that the host knows.</param>
     /// <exception cref="ConfigException">The configuration is invalid. The message lists all errors.</exception>
-    public static NodeConfiguration Load(string? fileText, IEnumerable<KeyValuePair<string, string>> sets, IConfigSources sources)
+    internal static NodeConfiguration Load(
+        string? fileText,
+        IEnumerable<KeyValuePair<string, string>> sets,
+        IConfigSources? sources,
+        IReadOnlyList<ServiceSettings> services
+    )
     {
+        sources ??= NoSources.Instance;
+        ConfigCatalog catalog = ServiceSettings.CatalogOf(services);
         var complaints = new Complaints();
         Dictionary<string, string> given = fileText is null ? new(StringComparer.Ordinal) : ReadFile(fileText, complaints);
         foreach ((string name, string value) in sets)
             given[ListenerPrefix.Normalize(name)] = value;
-        List<string> warnings = [.. RemoveUnknownKeys(given, complaints)];
+        List<string> warnings = [.. RemoveUnknownKeys(given, catalog, complaints)];
         ConfigProviders.Resolve(given, sources, complaints);
         if (JaasFile.Find(sources, warnings) is { } jaas)
             given.TryAdd(MoldauKeys.JaasConfig.Name, jaas);
@@ -61,9 +72,7 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
         bool isTiered = StoreOptions.TurnOnForUrl(given);
         // Those who read these keys report the ones without effect.
         bool IsRead(string name) =>
-            (hasAuthorizer && AuthorizerOptions.IsKey(name))
-            || (isTiered && StoreOptions.IsPluginKey(name, given))
-            || TableOptions.IsNestedKey(name);
+            (hasAuthorizer && AuthorizerOptions.IsKey(name)) || (isTiered && StoreOptions.IsPluginKey(name, given)) || catalog.IsOpen(name);
         string[] forInheritedStore = ClusterWideSettings.MayInheritStore(given)
             ? [.. named.Where(name => StoreOptions.IsPluginKey(name, given))]
             : [];
@@ -71,46 +80,25 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
             forInheritedStore.Select(static name => $"{name} has no effect unless this broker inherits the object store of its cluster")
         );
         warnings.AddRange(
-            EffectNotes.Each(named.Except(forInheritedStore).Select(name => (name, IsRead(name) ? KeyEffect.InForce : EffectOf(name))))
+            EffectNotes.Each(
+                named.Except(forInheritedStore).Select(name => (name, IsRead(name) ? KeyEffect.InForce : EffectOf(name, catalog)))
+            )
         );
         foreach ((string name, string value) in fileText is null ? DefaultsWithoutFile : [])
             given.TryAdd(name, value);
-        ConfigValues values = Parse(given, complaints);
+        ConfigValues values = Parse(given, catalog, complaints);
         warnings.AddRange(
             from pair in values.Given.OrderBy(static pair => pair.Key, StringComparer.Ordinal)
-            let note = ConfigCatalog.Broker.TryGet(pair.Key, out ConfigKey? key) ? LimitedValues.Note(key, pair.Value, false) : null
+            let note = catalog.TryGet(pair.Key, out ConfigKey? key) ? LimitedValues.Note(key, pair.Value, false) : null
             where note is not null
             select note
         );
-        StartChecks.Run(values, warnings, complaints);
+        var options = new NodeOptions(values) { FormatsOnStart = fileText is null, Services = services };
+        StartChecks.Run(options, warnings, complaints);
         if (isTiered)
             complaints.Check(() => warnings.AddRange(SegmentObjectOptions.From(values).Warnings));
         complaints.ThrowIfAny();
-        return new NodeConfiguration(new NodeOptions(values) { FormatsOnStart = fileText is null }, warnings);
-    }
-
-    /// <summary>Reads and validates the keys of a worker for tables that runs without a node. One warning lists all other keys.</summary>
-    /// <inheritdoc cref="Load(string, IEnumerable{KeyValuePair{string, string}}, IConfigSources)"/>
-    internal static NodeConfiguration LoadForTables(
-        string? fileText,
-        IEnumerable<KeyValuePair<string, string>> sets,
-        IConfigSources sources
-    )
-    {
-        ILookup<bool, KeyValuePair<string, string>> byUse = (fileText is null ? [] : ParseFile(fileText))
-            .Concat(sets)
-            .ToLookup(static pair =>
-                pair.Key.StartsWith(TableKeys.Prefix, StringComparison.Ordinal)
-                || pair.Key.StartsWith(NodeKeys.ConfigProviders.Name, StringComparison.Ordinal)
-            );
-        NodeConfiguration loaded = Load(null, byUse[true], sources);
-        string ignored = string.Join(", ", byUse[false].Select(static pair => pair.Key).Distinct().Order(StringComparer.Ordinal));
-        return ignored.Length == 0
-            ? loaded
-            : loaded with
-            {
-                Warnings = [.. loaded.Warnings, $"a worker reads only the keys {TableKeys.Prefix}*, and ignores {ignored}"],
-            };
+        return new NodeConfiguration(options, warnings);
     }
 
     /// <summary>Parses a setting in the form <c>key=value</c>.</summary>
@@ -122,13 +110,6 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
             ? new KeyValuePair<string, string>(text[..equals].Trim(), text[(equals + 1)..])
             : throw new ConfigException(text, null, "expected key=value");
     }
-
-    /// <summary>Returns this configuration for a node that runs inside another program.</summary>
-    /// <exception cref="ConfigException">A key asks for something that only the program <c>moldau</c> does.</exception>
-    public NodeConfiguration Embedded() =>
-        ProgramKeys.Objection(Options.Values) is { } objection
-            ? throw objection
-            : new NodeConfiguration(Options with { IsEmbedded = true }, [.. Warnings, .. ProgramKeys.Warnings(Options.Values, [])]);
 
     private static Dictionary<string, string> ReadFile(string text, Complaints complaints)
     {
@@ -162,14 +143,16 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
 
     // Unknown keys are ignored with a warning, as in Kafka. Unlike in Kafka, a name that is similar to a key is an error, because it is
     // probably a typo.
-    private static IEnumerable<string> RemoveUnknownKeys(Dictionary<string, string> given, Complaints complaints)
+    private static IEnumerable<string> RemoveUnknownKeys(Dictionary<string, string> given, ConfigCatalog catalog, Complaints complaints)
     {
         List<string> ignored = [];
         foreach (
-            string name in given.Keys.Where(name => !IsKnown(name) && !StoreOptions.IsPluginKey(name, given)).Order(StringComparer.Ordinal)
+            string name in given
+                .Keys.Where(name => !IsKnown(name, catalog) && !StoreOptions.IsPluginKey(name, given))
+                .Order(StringComparer.Ordinal)
         )
         {
-            if (ForeignKeys.LikelyMeant(name) is { } meant)
+            if (ForeignKeys.LikelyMeant(name, catalog) is { } meant)
                 complaints.Add(ConfigException.Unknown(name, meant));
             else
                 ignored.Add(name);
@@ -179,29 +162,26 @@ public sealed record NodeConfiguration(NodeOptions Options, IReadOnlyList<string
         return ForeignKeys.IgnoredNote(ignored) is { } note ? [note] : [];
     }
 
-    // Names for single listeners are checked when the listeners are known (ListenerKeyChecks).
-    private static bool IsKnown(string name) =>
-        ConfigCatalog.Broker.TryGet(name, out _)
-        || ListenerPrefix.IsOfListener(name)
-        || ForeignKeys.IsOfPlugin(name)
-        || TableOptions.IsNestedKey(name);
+    /// <summary>Returns whether a node reads a name. Those for single listeners are checked when the listeners are known.</summary>
+    internal static bool IsKnown(string name, ConfigCatalog catalog) =>
+        catalog.TryGet(name, out _) || ListenerPrefix.IsOfListener(name) || ForeignKeys.IsOfPlugin(name) || catalog.IsOpen(name);
 
-    private static ConfigValues Parse(Dictionary<string, string> given, Complaints complaints)
+    private static ConfigValues Parse(Dictionary<string, string> given, ConfigCatalog catalog, Complaints complaints)
     {
         foreach ((string name, string text) in given.OrderBy(static pair => pair.Key, StringComparer.Ordinal).ToArray())
         {
-            if (!complaints.Concern(name) && ConfigCatalog.Broker.TryGet(name, out ConfigKey? key))
+            if (!complaints.Concern(name) && catalog.TryGet(name, out ConfigKey? key))
                 complaints.CheckValue(key, text);
             if (complaints.Concern(name))
                 given.Remove(name);
         }
 
         AddSynonyms(given);
-        return ConfigValues.Parse(ConfigCatalog.Broker, given);
+        return ConfigValues.Parse(catalog, given);
     }
 
-    private static KeyEffect EffectOf(string name) =>
-        ConfigCatalog.Broker.TryGet(name, out ConfigKey? key) || ListenerValues.TryGetKey(name, out key) ? key.Effect
+    private static KeyEffect EffectOf(string name, ConfigCatalog catalog) =>
+        catalog.TryGet(name, out ConfigKey? key) || ListenerValues.TryGetKey(name, out key) ? key.Effect
         : name.StartsWith(NodeKeys.ConfigProviders.Name, StringComparison.Ordinal)
         || NetworkOptions.IsListenerLimit(name)
         || PlaintextAuthenticator.IsListenerKey(name)

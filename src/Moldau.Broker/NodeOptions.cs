@@ -27,8 +27,12 @@ public sealed record NodeOptions(ConfigValues Values)
     /// <summary>Gets the minimum level of the node's log messages at the start. Administrators can change it while the node runs.</summary>
     public LogLevel LogLevel { get; init; } = LogLevel.Information;
 
-    /// <summary>Gets whether the node runs inside another program, which has no automatic balancing.</summary>
-    public bool IsEmbedded { get; init; }
+    /// <summary>Gets the built-in services that the host knows, whether it contains them or not.</summary>
+    internal IReadOnlyList<ServiceSettings> Services { get; init; } = [];
+
+    /// <summary>Gets the groups of cluster-wide settings, each after those that it needs.</summary>
+    internal IEnumerable<SettingGroup> SettingGroups =>
+        SettingGroup.OfNode.Concat(Services.Select(static each => each.Inherited).OfType<SettingGroup>());
 
     /// <summary>Gets <c>node.id</c>.</summary>
     public int NodeId => Values.Get(NodeKeys.NodeId);

@@ -39,7 +39,8 @@ public sealed class KafkaServer : IAsyncDisposable
         {
             NodeConfiguration[] configurations = Configure(options, ports);
             ILogger logger = options.LoggerFactory.CreateLogger("Moldau.Hosting");
-            foreach (string warning in configurations[0].Warnings)
+            NodeConfiguration first = configurations[0];
+            foreach (string warning in first.Warnings.Concat(BuiltInServices.All.SelectMany(each => each.WarningsOf(first.Options.Values))))
                 logger.ConfigurationWarning(warning);
 #pragma warning disable RS0030 // The composition root chooses the clock.
             TimeProvider time = TimeProvider.System;
@@ -57,7 +58,7 @@ public sealed class KafkaServer : IAsyncDisposable
                         configurations[node - 1].Options,
                         options.Nodes == 1 ? options.LoggerFactory : new NodeLog(options.LoggerFactory, node)
                     ),
-                new ServiceCatalog(time, options.LoggerFactory, [])
+                new ServiceCatalog(time, options.LoggerFactory, BuiltInServices.All)
             );
             await nodes.StartAllAsync(cancellation);
             return new KafkaServer(nodes, ports);
@@ -106,7 +107,7 @@ public sealed class KafkaServer : IAsyncDisposable
         return
         [
             .. addresses.Select(
-                (_, i) => NodeConfiguration.Load(null, Settings(options, addresses, i + 1), new HostConfigSources()).Embedded()
+                (_, i) => NodeConfiguration.Load(null, Settings(options, addresses, i + 1), new HostConfigSources(), BuiltInServices.All)
             ),
         ];
     }

@@ -13,4 +13,7 @@ internal static partial class LogMessages
 
     [LoggerMessage(442, LogLevel.Warning, "The service '{Name}' has not stopped within {Seconds} s; the shutdown continues without it")]
     public static partial void ServiceNotStopped(this ILogger logger, string name, double seconds);
+
+    [LoggerMessage(443, LogLevel.Information, "On node {NodeId}, {Reason}")]
+    public static partial void ServiceOff(this ILogger logger, int nodeId, string reason);
 }

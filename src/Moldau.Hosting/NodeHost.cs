@@ -50,7 +50,7 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
         options = options with { CachedLogFilesMax = descriptors.CachedFiles, LogLevel = minimumLevel };
         BrokerNode? node = null;
         var scheduler = new ThreadPoolScheduler(time, (loop, failure) => LoopFailed(node!, loop, failure));
-        MemoryBudget memory = MemoryOptions.BudgetOf(options.Values, MemoryOptions.ProcessBytes / nodes);
+        MemoryBudget memory = MemoryOptions.BudgetOf(options, MemoryOptions.ProcessBytes / nodes);
         node = new BrokerNode(
             options,
             NewTransport(options, descriptors, scheduler, memory.Buffers),

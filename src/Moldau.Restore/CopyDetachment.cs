@@ -47,7 +47,7 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
             foreach (string directory in nodes.SelectMany(static node => node))
                 locks.Add(files.Lock(directory));
             MetadataImage image = ReadMetadata(nodes[0][0]);
-            var settings = new RestoredSettings(1, cluster, [.. OriginsOf(image, origin)]);
+            var settings = new RestoredSettings(1, cluster, [.. OriginsOf(image, origin)]) { CopyOf = properties[0][0].ClusterId };
             long nowMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
             List<MetadataRecord> records = Detach(image, properties, nowMs);
             string clusterId = RandomIds.Next(scheduler).ToString();

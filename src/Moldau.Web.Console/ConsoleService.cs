@@ -1,13 +1,13 @@
-using Moldau.Broker.Configuration;
 using Moldau.Client;
 using Moldau.Hosting.Services;
+using Moldau.Hosting.Services.Web;
 using Moldau.Metadata.Configuration;
 using Moldau.Web.Schemas;
 
 namespace Moldau.Web;
 
 /// <summary>Runs the web console as a built-in service. It acts for its visitors only, and never as the node.</summary>
-internal sealed class ConsoleService(ServiceContext context, WebOptions options) : WebService(context, MoldauKeys.ConsoleListener, options)
+internal sealed class ConsoleService(ServiceContext context, WebOptions options) : WebService(context, ConsoleKeys.Listener, options)
 {
     /// <inheritdoc/>
     protected override IAsyncDisposable Serve(WebAddress address, ClientOptions users)
@@ -15,9 +15,9 @@ internal sealed class ConsoleService(ServiceContext context, WebOptions options)
         ConfigValues values = Context.Options.Values;
         var shown = new ConsoleOptions
         {
-            Name = values.Get(MoldauKeys.ConsoleName) is { Length: > 0 } name ? name : Context.Node.ClusterId,
-            Color = values.Get(MoldauKeys.ConsoleColor)!,
-            Wait = TimeSpan.FromMilliseconds(values.Get(MoldauKeys.ConsoleWaitMs)),
+            Name = values.Get(ConsoleKeys.Name) is { Length: > 0 } name ? name : Context.Node.ClusterId,
+            Color = values.Get(ConsoleKeys.Color)!,
+            Wait = TimeSpan.FromMilliseconds(values.Get(ConsoleKeys.WaitMs)),
             Registry = Context.Find<RegistryService>()?.Server is { } registry ? RegistryRoute.Beside(registry) : null,
         };
         var console = new WebConsole(address, users, Context.Time, Context.Logger, shown);

@@ -1,4 +1,4 @@
-using Moldau.Broker.Configuration;
+using Moldau.Hosting.Services.Web;
 
 namespace Moldau.Web;
 

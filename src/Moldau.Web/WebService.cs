@@ -1,7 +1,7 @@
-using Moldau.Broker.Configuration;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Client;
 using Moldau.Hosting.Services;
+using Moldau.Hosting.Services.Web;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Web;

@@ -69,6 +69,7 @@ public sealed class FurtherNodeTests : IDisposable
         [
             "config.providers=env",
             "moldau.backup.secret=${env:SECRET}",
+            "moldau.mirror.secrets=env:SOURCE_*",
             "moldau.store=s3://bucket/prod",
             "moldau.tables.catalog.lake.token=a token",
             @"rsm.config.storage.aws.secret.access.key=a\u005cb",

@@ -10,6 +10,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Metadata.Configuration;
+using Moldau.Mirroring;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Processes;
@@ -92,7 +93,13 @@ public sealed class RestoreTests : IAsyncDisposable
             StringComparison.Ordinal
         );
         foreach (NodeProcess other in await StartAsync(copy, drill))
+        {
             Assert.Equal(["a", "b"], await ConsumeAsync(other));
+            await using KafkaClient client = KafkaClient.Create(other.Setup.Bootstrap);
+            MirrorException off = await Assert.ThrowsAsync<MirrorException>(() => new MirrorAdmin(client).ListAsync(Cancellation));
+            Assert.Contains(other.Setup == copy ? "is a detached copy" : "is a drill", off.Message, StringComparison.Ordinal);
+        }
+
         Assert.Equal(1, (await RunAsync(old, null, "restore", "--from", Store, "--data", old.Setup.DataFolder)).ExitCode);
         Finished typo = await RunAsync(
             old,

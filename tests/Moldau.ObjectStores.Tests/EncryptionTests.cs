@@ -13,7 +13,6 @@ public sealed class EncryptionTests
     [Theory]
     [InlineData("would not be encrypted", "moldau.store=folder", $"rsm.config.{SseS3}")]
     [InlineData("would not be encrypted", "moldau.store=s3://bucket", $"rsm.config.{Scope}")]
-    [InlineData("would not be encrypted", "moldau.tables.places=lake", $"moldau.tables.{SseS3}")]
     [InlineData("expected AES256", "moldau.store=s3://bucket", "rsm.config.storage.s3.server.side.encryption=true")]
     [InlineData("=aws:kms", "moldau.store=s3://bucket", $"rsm.config.{SseS3}", "rsm.config.storage.s3.sse.kms.key.id=key")]
     public void A_key_that_cannot_take_effect_is_an_error(string expected, params string[] sets) =>

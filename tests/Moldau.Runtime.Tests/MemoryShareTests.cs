@@ -143,10 +143,21 @@ public sealed class MemoryShareTests
         Assert.Equal(0, least);
     }
 
+    [Theory]
+    [InlineData(0, 4, 0, 40_000_000)]
+    [InlineData(7, 0, 70_000_000, 0)]
+    [InlineData(7, 4, 44_545_454, 25_454_545)]
+    public void Services_get_what_they_ask_for_until_their_part_is_used_up(int one, int other, long forOne, long forOther)
+    {
+        var budget = new MemoryBudget(1_000_000_000, [("one", one), ("other", other)]);
+        Assert.Equal((forOne, forOther), (budget.Named("one").Limit, budget.Named("other").Limit));
+    }
+
     [Fact]
     public void The_shares_for_work_leave_a_quarter_of_the_heap_for_state()
     {
-        ILookup<bool, MemoryShare> byState = new MemoryBudget(1_000_000_000).Shares.ToLookup(static each => each.Name == "state");
+        var budget = new MemoryBudget(1_000_000_000, [("greedy", 50)]);
+        ILookup<bool, MemoryShare> byState = budget.Shares.ToLookup(static each => each.Name == "state");
         Assert.Equal(750_000_000, byState[false].Sum(static each => each.Limit));
         Assert.Equal(250_000_000, byState[true].Single().Limit);
     }

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using System.Web;
 using Microsoft.Extensions.Time.Testing;
-using Moldau.Broker.Configuration;
+using Moldau.Hosting.Services.Web;
 using Moldau.Processes;
 using Moldau.Web.Visitors;
 

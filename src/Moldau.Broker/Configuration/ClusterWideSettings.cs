@@ -27,10 +27,10 @@ internal static class ClusterWideSettings
     ];
 
     /// <summary>Returns the report of a node.</summary>
-    /// <param name="values">Its configuration, with what it has inherited.</param>
+    /// <param name="node">Its configuration, with what it has inherited.</param>
     /// <param name="store">The address of its store; null without one.</param>
-    public static SettingsReport Report(ConfigValues values, string? store) =>
-        new() { Inheritable = Inheritable(values), Compared = Compared(values, store) };
+    public static SettingsReport Report(NodeOptions node, string? store) =>
+        new() { Inheritable = Inheritable(node), Compared = Compared(node, store) };
 
     /// <summary>Returns a configuration with the inherited keys of a group. Its own keys take precedence.</summary>
     /// <exception cref="ConfigException">A value is invalid, or the configuration lacks the secret of the group.</exception>
@@ -42,7 +42,7 @@ internal static class ClusterWideSettings
         Dictionary<string, string> all = new(values.Given.Concat(values.Others), StringComparer.Ordinal);
         foreach (string key in group.Keys.Where(inherited.ContainsKey))
             all.TryAdd(OwnName(values, key), inherited[key]);
-        return ConfigValues.Parse(ConfigCatalog.Broker, all);
+        return ConfigValues.Parse(values.Catalog, all);
     }
 
     /// <summary>Returns whether a configuration leaves the store open, and names other nodes from which it could come.</summary>
@@ -61,10 +61,11 @@ internal static class ClusterWideSettings
             ).Contains(',', StringComparison.Ordinal),
         };
 
-    private static Dictionary<string, string> Inheritable(ConfigValues values)
+    private static Dictionary<string, string> Inheritable(NodeOptions node)
     {
+        ConfigValues values = node.Values;
         Dictionary<string, string> found = new(StringComparer.Ordinal);
-        foreach (SettingGroup group in SettingGroup.All.Where(group => group.IsOn(values)))
+        foreach (SettingGroup group in node.SettingGroups.Where(group => group.IsOn(values)))
         {
             foreach (string key in group.Keys)
             {
@@ -80,15 +81,16 @@ internal static class ClusterWideSettings
         return found;
     }
 
-    private static Dictionary<string, string> Compared(ConfigValues values, string? store)
+    private static Dictionary<string, string> Compared(NodeOptions node, string? store)
     {
+        ConfigValues values = node.Values;
         Dictionary<string, string> found = new(StringComparer.Ordinal);
-        foreach (SettingGroup group in SettingGroup.All.Where(group => group.IsOn(values)))
+        foreach (SettingGroup group in node.SettingGroups.Where(group => group.IsOn(values)))
         {
             // The address stands for the keys of the store, which can name it in several ways.
             foreach (string name in group == SettingGroup.Store ? [group.Switch.Name] : group.Keys)
             {
-                if (ConfigCatalog.Broker.TryGet(name, out ConfigKey? key) && values.Text(key) is { } text)
+                if (values.Catalog.TryGet(name, out ConfigKey? key) && values.Text(key) is { } text)
                     found[name] = PathKeys.Contains(name) ? Absolute(name, text) : text;
             }
 
@@ -100,14 +102,8 @@ internal static class ClusterWideSettings
             found[MoldauKeys.Store.Name] = store;
         if (values.Get(BackupConfigKeys.Enable))
             AddBackup(found, values);
-        if (values.Get(MoldauKeys.RegistryListener) is { Length: > 0 })
-            found[MoldauKeys.RegistryListener.Name] = SettingsReport.Present;
-        if (values.Get(TableKeys.Places) is { Count: > 0 } places)
-        {
-            found[TableKeys.Places.Name] = string.Join(',', places.Order(StringComparer.Ordinal));
-            found[$"{TableCatalogKeys.Prefix}*"] = CatalogsOf(values);
-        }
-
+        foreach (ServiceSettings service in node.Services)
+            service.Compare?.Invoke(values, found);
         return found;
     }
 
@@ -123,17 +119,6 @@ internal static class ClusterWideSettings
     // 24 bits tell two secrets apart, and are too few to confirm a guess.
     private static string FingerprintOf(string secret) =>
         Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), "fingerprint"u8), 0, 3);
-
-    private static string CatalogsOf(ConfigValues values) =>
-        string.Join(
-            ',',
-            values
-                .Others.Keys.Where(static key => key.StartsWith(TableCatalogKeys.Prefix, StringComparison.Ordinal))
-                .Select(static key => key[TableCatalogKeys.Prefix.Length..].Split('.')[0])
-                .Distinct()
-                .Order(StringComparer.Ordinal)
-                .DefaultIfEmpty("none")
-        );
 
     private static string OwnName(ConfigValues values, string key) =>
         Array.Find(PrefixKeys, prefix => key.StartsWith(prefix.Default!, StringComparison.Ordinal)) is { } found

@@ -98,7 +98,7 @@ internal sealed class DynamicConfig(NodeOptions atStart, ILogger logger) : IMeta
         CachedLayers? last = cached;
         if (last is not null && ReferenceEquals(last.Cluster, cluster) && ReferenceEquals(last.Broker, broker))
             return last.Layers;
-        var layers = new ConfigLayers(file, cluster, broker);
+        var layers = new ConfigLayers(file, cluster, broker, AtStart.Values.Catalog);
         cached = new CachedLayers(cluster, broker, layers);
         return layers;
     }
@@ -115,7 +115,7 @@ internal sealed class DynamicConfig(NodeOptions atStart, ILogger logger) : IMeta
         inForce = areLoginsFixed ? KeepLogins(layers) : layers;
         NodeOptions next = AtStart with { Values = inForce.Node() };
         // The program may have stored it, with the same data or as another node.
-        if (next.IsEmbedded && ProgramKeys.Objection(current.Values) is null && ProgramKeys.Objection(next.Values) is { } objection)
+        if (ServiceSettings.Objection(next, key => next.Values.Get(key) && !current.Values.Get(key)) is { } objection)
             logger.ConfigIgnored(objection.Message);
         current = next;
         foreach (Action<NodeOptions> apply in listeners)
@@ -129,7 +129,12 @@ internal sealed class DynamicConfig(NodeOptions atStart, ILogger logger) : IMeta
     private ConfigLayers KeepLogins(ConfigLayers next)
     {
         var reasons = new List<string>();
-        var kept = new ConfigLayers(file, Keep(next.Cluster, inForce?.Cluster, reasons), Keep(next.Broker, inForce?.Broker, reasons));
+        var kept = new ConfigLayers(
+            file,
+            Keep(next.Cluster, inForce?.Cluster, reasons),
+            Keep(next.Broker, inForce?.Broker, reasons),
+            next.Catalog
+        );
         foreach (string reason in reasons.Except(withheld))
             logger.ConfigIgnored(reason);
         withheld = reasons;

@@ -14,10 +14,17 @@ internal static class MemoryOptions
     public static long ProcessBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
     /// <summary>Returns the budget of a node.</summary>
-    /// <param name="values">The configuration.</param>
+    /// <param name="node">The configuration.</param>
     /// <param name="defaultBytes">The size unless <c>moldau.memory.bytes</c> is set.</param>
-    public static MemoryBudget BudgetOf(ConfigValues values, long defaultBytes = MemoryBudget.AmpleBytes) =>
-        new(values.Get(MoldauKeys.MemoryBytes) ?? Math.Max(BytesMin, defaultBytes));
+    public static MemoryBudget BudgetOf(NodeOptions node, long defaultBytes = MemoryBudget.AmpleBytes) =>
+        new(
+            node.Values.Get(MoldauKeys.MemoryBytes) ?? Math.Max(BytesMin, defaultBytes),
+            [
+                .. from service in node.Services
+                where service.Memory is not null
+                select (service.Name, service.IsOn(node.Values) ? service.Memory!.Value.Percent : 0),
+            ]
+        );
 
     /// <summary>Returns the largest journal of a log directory. After a crash, the start reads all journals into memory.</summary>
     public static long JournalBytesMax(NodeOptions node, MemoryBudget memory) => memory.Bytes / 4 / Math.Max(1, node.LogDirs.Count);
@@ -38,7 +45,9 @@ internal static class MemoryOptions
             (TransactionKeys.TransactionStateLogLoadBufferSize, memory.LoadBytesMax),
             (ShareGroupKeys.ShareCoordinatorLoadBufferSize, memory.LoadBytesMax),
             (MoldauKeys.JournalBytes, JournalBytesMax(node, memory)),
-            (TableKeys.MemoryBytes, memory.Tables.Limit),
+            .. from service in node.Services
+            where service.Memory?.Limits is not null && service.IsOn(values)
+            select (service.Memory!.Value.Limits!, memory.Named(service.Name).Limit),
         ];
         foreach ((ConfigKey key, long limit) in limits)
         {

@@ -53,8 +53,8 @@ internal sealed record SettingGroup(string Name, ConfigKey Switch, IReadOnlyList
             ]
         );
 
-    /// <summary>Gets all groups, each after those that it needs.</summary>
-    public static IReadOnlyList<SettingGroup> All { get; } =
+    /// <summary>Gets the groups without those of services, each after those that it needs.</summary>
+    public static IReadOnlyList<SettingGroup> OfNode { get; } =
     [
         Store,
         new("origins", BackupConfigKeys.Origins, []) { NeedsStore = true },

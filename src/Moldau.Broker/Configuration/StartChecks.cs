@@ -27,11 +27,12 @@ internal static class StartChecks
     ];
 
     /// <summary>Runs all checks.</summary>
-    /// <param name="values">The configuration without unreadable values.</param>
+    /// <param name="node">The configuration without unreadable values.</param>
     /// <param name="warnings">Receives a sentence for each value without effect.</param>
     /// <param name="complaints">Receives the errors.</param>
-    public static void Run(ConfigValues values, ICollection<string> warnings, Complaints complaints)
+    public static void Run(NodeOptions node, ICollection<string> warnings, Complaints complaints)
     {
+        ConfigValues values = node.Values;
         complaints.Check(() => CheckNodeId(values));
         complaints.Check(() => CheckDirectories(values));
         if (!complaints.Concern(TopologyKeys))
@@ -39,13 +40,14 @@ internal static class StartChecks
         complaints.Check(() => AuthorizerOptions.From(values));
         complaints.Check(() => StoreOptions.Check(values, warnings));
         complaints.Check(() => BackupOptions.Check(values, warnings));
-        complaints.Check(() => TableOptions.Check(values, warnings));
         complaints.Check(() => CheckTieredStorage(values));
         complaints.Check(() => CheckOffsetsCodec(values));
         complaints.Check(() => NetworkOptions.From(values));
         complaints.Check(() => HttpAddress.From(values, MoldauKeys.MetricsListener));
-        complaints.Check(() => WebOptions.ForConsole(values));
-        complaints.Check(() => WebOptions.ForRegistry(values));
+        foreach (ServiceSettings service in node.Services)
+            complaints.Check(() => service.Check?.Invoke(values, warnings));
+        if (ServiceSettings.Objection(node, values.Get) is { } lacking)
+            complaints.Add(lacking);
         foreach (ConfigException objection in CrossChecks.Objections(new ConfigLayers(values.Given)))
             complaints.Add(objection);
         if (CrossChecks.DirectoryObjection(values) is { } directories)

@@ -64,7 +64,7 @@ internal static class NodeComposition
             Tier = () => tiering?.Monitor,
             Backup = () => backup?.Backup.Report(),
             Integrity = () => integrity.Reporter.Report(),
-            Settings = () => ClusterWideSettings.Report(node.Options.Values, node.Store?.Address),
+            Settings = () => ClusterWideSettings.Report(node.Options, node.Store?.Address),
             Outlook = new NodeOutlook(node, storage, parts).Report,
         };
         TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter, integrity, backup));

@@ -36,8 +36,8 @@ internal sealed class RegistrationRequestFactory(
 
     // They tell new brokers whom to ask for cluster-wide settings. Controllers store them as features that are not in use.
     private IEnumerable<KeyValuePair<string, LevelRange>> UsedGroups =>
-        SettingGroup
-            .All.Where(each => each.IsOn(options.Values))
+        options
+            .SettingGroups.Where(each => each.IsOn(options.Values))
             .Select(static each => KeyValuePair.Create(each.Feature, new LevelRange(0, 1)));
 
     private IEnumerable<KeyValuePair<string, LevelRange>> BrokerFeatures =>

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Moldau.Broker;
-using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Peers;
 using Moldau.Client;
@@ -32,7 +31,7 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
 
     /// <summary>Gets the definition of the service, whose preparation throws a <see cref="NodeStartException"/> for a copy.</summary>
     public static ServiceDefinition Definition { get; } =
-        new("copy guard", static _ => true, static context => new CopyGuard(context).CheckAsync());
+        new("copy guard", static _ => true) { PrepareAsync = static context => new CopyGuard(context).CheckAsync(), RunsInDrill = true };
 
     /// <inheritdoc/>
     public string? Address => null;
@@ -78,7 +77,7 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
     // With the advertised address of the origin, clients and built-in services of this cluster would write to that one.
     private async Task CheckRestoredAsync()
     {
-        if (ReadRestored() is not { } restored)
+        if (context.ReadRestored() is not { } restored)
             return;
         if (restored.FindObjection(options) is { } objection)
             throw new NodeStartException(objection);
@@ -91,22 +90,6 @@ internal sealed class CopyGuard(ServiceContext context) : INodeService
                     + "restored. Give it other addresses, or stop that cluster"
             );
         }
-    }
-
-    // The start reports a directory that cannot be read. A file that is there must be understood, since it may require security.
-    private RestoredSettings? ReadRestored()
-    {
-        try
-        {
-            if (!files.FileExists(Path.Join(options.MetadataLogDir, RestoredSettings.FileName)))
-                return null;
-        }
-        catch (IOException)
-        {
-            return null;
-        }
-
-        return RestoredSettings.Read(files, options.MetadataLogDir);
     }
 
     // Then the node that answers runs on this very directory, which the start reports.

@@ -1,24 +1,38 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Peers;
 using Moldau.Client;
 using Moldau.Client.Security;
 using Moldau.Metadata.Configuration;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Hosting.Services;
 
 /// <summary>Gives a service its nodes, and the ways to connect to the cluster. Addresses are known once the nodes have started.</summary>
 /// <param name="catalog">The services of the host.</param>
+/// <param name="definition">The definition of the service.</param>
 /// <param name="nodes">Returns the node of the service, or the running nodes that share it; at least one.</param>
 /// <param name="earlier">The services of the same nodes that were prepared before this one.</param>
-internal sealed class ServiceContext(ServiceCatalog catalog, Func<IEnumerable<BrokerNode>> nodes, IReadOnlyList<INodeService> earlier)
+internal sealed class ServiceContext(
+    ServiceCatalog catalog,
+    ServiceDefinition definition,
+    Func<IEnumerable<BrokerNode>> nodes,
+    IReadOnlyList<INodeService> earlier
+)
 {
+    /// <summary>Gets the definition of the service.</summary>
+    public ServiceDefinition Definition => definition;
+
     /// <summary>Gets the node; for a shared service, one of the running nodes.</summary>
     public BrokerNode Node => nodes().First();
 
     /// <summary>Gets the configuration that the node starts with.</summary>
     public NodeOptions Options => Node.Options;
+
+    /// <summary>Gets the share of the node's memory budget that the definition declares.</summary>
+    public MemoryShare Memory => Node.Memory.Named(definition.Name);
 
     /// <summary>Gets the clock.</summary>
     public TimeProvider Time => catalog.Time;
@@ -32,6 +46,24 @@ internal sealed class ServiceContext(ServiceCatalog catalog, Func<IEnumerable<Br
     /// <summary>Returns an earlier service of the catalog; null if it is off.</summary>
     public TService? Find<TService>()
         where TService : class, INodeService => earlier.OfType<TService>().FirstOrDefault();
+
+    /// <summary>Returns what a restore or <c>moldau storage detach</c> has left in the directory of the node; null if nothing.</summary>
+    /// <exception cref="IOException">The file is there, and cannot be read. It may require security, or forbid a service.</exception>
+    public RestoredSettings? ReadRestored()
+    {
+        try
+        {
+            if (!Node.Files.FileExists(Path.Join(Options.MetadataLogDir, RestoredSettings.FileName)))
+                return null;
+        }
+        catch (IOException)
+        {
+            // The start reports a directory that cannot be read.
+            return null;
+        }
+
+        return RestoredSettings.Read(Node.Files, Options.MetadataLogDir);
+    }
 
     /// <summary>Checks that <see cref="AsNode"/> can connect. A node that is alone starts without a listener or login for brokers.</summary>
     /// <param name="service">The service, for the message.</param>

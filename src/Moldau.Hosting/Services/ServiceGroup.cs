@@ -1,4 +1,8 @@
 using Moldau.Broker;
+using Moldau.Client;
+using Moldau.Metadata.Configuration;
+using Moldau.Protocol;
+using Moldau.Security;
 
 namespace Moldau.Hosting.Services;
 
@@ -21,12 +25,22 @@ internal sealed class ServiceGroup(ServiceCatalog catalog)
     /// <param name="nodes">Returns their nodes; at least one.</param>
     public async Task PrepareAsync(bool isShared, Func<IEnumerable<BrokerNode>> nodes)
     {
-        NodeOptions options = nodes().First().Options;
-        foreach (ServiceDefinition definition in catalog.All.Where(each => each.IsShared == isShared && each.IsOn(options)))
+        ConfigValues values = nodes().First().Options.Values;
+        foreach (ServiceDefinition definition in catalog.Services.Where(each => each.IsShared == isShared && each.IsOn(values)))
         {
-            var context = new ServiceContext(catalog, nodes, [.. prepared.Select(static each => each.Service)]);
-            INodeService service = await definition.PrepareAsync(context);
+            var context = new ServiceContext(catalog, definition, nodes, [.. prepared.Select(static each => each.Service)]);
+            if (definition.ObjectionTo(context.ReadRestored) is { } objection)
+            {
+                context.Logger.ServiceOff(context.Options.NodeId, objection);
+                // The code with which tools learn that a cluster lacks a service.
+                Route(context, (_, _, _) => throw new KafkaException(ErrorCode.UnsupportedVersion, objection));
+                continue;
+            }
+
+            INodeService service = await definition.PrepareAsync!(context);
             prepared = [.. prepared, (definition.Name, service)];
+            if (service is IAnsweringService answering)
+                Route(context, answering.AnswerAsync);
         }
     }
 
@@ -51,5 +65,11 @@ internal sealed class ServiceGroup(ServiceCatalog catalog)
                 catalog.Loggers.CreateLogger("Moldau").ServiceNotStopped(name, StopTime.TotalSeconds);
             }
         }
+    }
+
+    private static void Route(ServiceContext context, Func<string, Access, byte[], Task<byte[]>> answer)
+    {
+        foreach (string endpoint in context.Definition.Endpoints)
+            context.Node.Desk.Endpoints[endpoint] = (caller, request) => answer(endpoint, caller, request);
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Moldau.Metadata.Configuration;
@@ -6,17 +5,21 @@ namespace Moldau.Metadata.Configuration;
 /// <summary>Represents all configuration keys of one resource type. Immutable.</summary>
 public sealed class ConfigCatalog
 {
-    private readonly FrozenDictionary<string, ConfigKey> byName;
+    private readonly Dictionary<string, ConfigKey> byName;
 
-    private ConfigCatalog(string scope, params KeySection[] sections)
+    /// <summary>Initializes a catalog with the keys of sections.</summary>
+    public ConfigCatalog(string scope, params IReadOnlyList<KeySection> sections)
     {
         Scope = scope;
-        Sections = [.. sections.Select(section => (section.Title, section.Keys))];
+        Sections = sections;
         Keys = [.. sections.SelectMany(section => section.Keys).OrderBy(key => key.Name, StringComparer.Ordinal)];
-        byName = Keys.ToFrozenDictionary(key => key.Name, StringComparer.Ordinal);
+        byName = Keys.ToDictionary(key => key.Name, StringComparer.Ordinal);
     }
 
-    /// <summary>Gets the keys of a node. They are set in its file, or dynamically for one broker or for all.</summary>
+    /// <summary>
+    /// Gets the keys of a node, without those that its host adds for built-in services. They are set in its file, or dynamically for one
+    /// broker or for all.
+    /// </summary>
     public static ConfigCatalog Broker { get; } =
         new(
             "broker",
@@ -38,8 +41,7 @@ public sealed class ConfigCatalog
             SaslKeys.Section,
             OAuthKeys.Section,
             MoldauKeys.Section,
-            BackupConfigKeys.Section,
-            TableKeys.Section
+            BackupConfigKeys.Section
         );
 
     /// <summary>Gets the keys of the authorizer, which are set in the file of a node.</summary>
@@ -47,9 +49,6 @@ public sealed class ConfigCatalog
 
     /// <summary>Gets the keys of <c>__remote_log_metadata</c>, which are set in the file of a node with a prefix.</summary>
     public static ConfigCatalog RemoteLogTopic { get; } = new("remote log metadata", RemoteLogTopicKeys.Section);
-
-    /// <summary>Gets the keys of a REST catalog for tables, which are set in the file of a node with a prefix.</summary>
-    public static ConfigCatalog TableCatalog { get; } = new("table catalog", TableCatalogKeys.Section);
 
     /// <summary>Gets the keys of a topic.</summary>
     public static ConfigCatalog Topic { get; } = new("topic", TopicKeys.Section);
@@ -64,10 +63,17 @@ public sealed class ConfigCatalog
     public string Scope { get; }
 
     /// <summary>Gets the keys by subject, in order of declaration.</summary>
-    public IReadOnlyList<(string Title, IReadOnlyList<ConfigKey> Keys)> Sections { get; }
+    public IReadOnlyList<KeySection> Sections { get; }
 
     /// <summary>Gets the keys in ordinal order of their names.</summary>
     public IReadOnlyList<ConfigKey> Keys { get; }
+
+    /// <summary>Returns a catalog with further sections.</summary>
+    public ConfigCatalog With(IEnumerable<KeySection> sections) => new(Scope, [.. Sections, .. sections]);
+
+    /// <summary>Returns whether a name has one of the <see cref="KeySection.OpenPrefixes"/>.</summary>
+    public bool IsOpen(string name) =>
+        Sections.Any(section => section.OpenPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)));
 
     /// <summary>Gets the key with a name.</summary>
     public bool TryGet(string name, [NotNullWhen(true)] out ConfigKey? key) => byName.TryGetValue(name, out key);

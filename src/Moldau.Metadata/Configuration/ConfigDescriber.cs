@@ -29,7 +29,7 @@ public sealed class ConfigDescriber(ConfigLayers layers)
     {
         IReadOnlyDictionary<string, string> merged = layers.Merged();
         ConfigValues values = layers.Node();
-        foreach (ConfigKey key in Shown(ConfigCatalog.Broker, merged))
+        foreach (ConfigKey key in Shown(layers.Catalog, merged))
         {
             yield return Describe(
                 key,
@@ -39,7 +39,7 @@ public sealed class ConfigDescriber(ConfigLayers layers)
             );
         }
 
-        foreach (string name in merged.Keys.Where(name => !ConfigCatalog.Broker.TryGet(name, out _)).Order(StringComparer.Ordinal))
+        foreach (string name in merged.Keys.Where(name => !layers.Catalog.TryGet(name, out _)).Order(StringComparer.Ordinal))
         {
             // Without the key of a listener, the one for all listeners applies.
             IReadOnlyList<string> names = ListenerPrefix.TryGetKey(name, out ConfigKey? general) ? [name, general.Name] : [name];
@@ -52,7 +52,7 @@ public sealed class ConfigDescriber(ConfigLayers layers)
     {
         foreach ((string name, string text) in layers.Cluster.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
-            bool isKnown = ConfigCatalog.Broker.TryGet(name, out ConfigKey? key);
+            bool isKnown = layers.Catalog.TryGet(name, out ConfigKey? key);
             IReadOnlyList<ConfigSynonym> synonyms =
             [
                 new(name, DynamicKeys.Find(name) is { IsSensitive: false } ? text : null, ConfigSource.ClusterDefault),
@@ -131,15 +131,15 @@ public sealed class ConfigDescriber(ConfigLayers layers)
 
         foreach (string name in names)
         {
-            if (ConfigCatalog.Broker.TryGet(name, out ConfigKey? key) && key.DefaultText is { } text)
+            if (layers.Catalog.TryGet(name, out ConfigKey? key) && key.DefaultText is { } text)
                 all.Add(Synonym(name, text, ConfigSource.Default));
         }
 
         return [.. all.SkipWhile(synonym => synonym.Name != requested)];
     }
 
-    private static ConfigSynonym Synonym(string name, string text, ConfigSource source) =>
-        new(name, DynamicKeys.Find(name) is { IsSensitive: false } key ? key.Normalize(text) : null, source);
+    private ConfigSynonym Synonym(string name, string text, ConfigSource source) =>
+        new(name, DynamicKeys.Find(name, layers.Catalog) is { IsSensitive: false } key ? key.Normalize(text) : null, source);
 
     private static DescribedConfig Describe(ConfigKey key, string? value, IReadOnlyList<ConfigSynonym> synonyms, bool isReadOnly) =>
         new(

@@ -149,7 +149,7 @@ public sealed class ConfigKey<T> : ConfigKey
 }
 
 /// <summary>The properties of a key beyond its name, type and values.</summary>
-internal sealed record KeyTraits(
+public sealed record KeyTraits(
     string Documentation,
     Importance Importance,
     UpdateMode UpdateMode,

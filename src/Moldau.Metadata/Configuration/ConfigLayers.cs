@@ -23,20 +23,26 @@ public sealed class ConfigLayers
     /// <param name="file">Values from its file or command line.</param>
     /// <param name="cluster">Dynamic values for all brokers; null if there are none.</param>
     /// <param name="broker">Dynamic values of this broker; null if there are none.</param>
+    /// <param name="catalog">The keys of the node; null for <see cref="ConfigCatalog.Broker"/>.</param>
     public ConfigLayers(
         IReadOnlyDictionary<string, string> file,
         IReadOnlyDictionary<string, string>? cluster = null,
-        IReadOnlyDictionary<string, string>? broker = null
+        IReadOnlyDictionary<string, string>? broker = null,
+        ConfigCatalog? catalog = null
     )
     {
         var ignored = new List<string>();
         var unreadable = new List<UnreadableValue>();
+        Catalog = catalog ?? ConfigCatalog.Broker;
         File = file;
         Cluster = Accepted(cluster ?? Nothing, ConfigSource.ClusterDefault, ignored, unreadable);
         Broker = Accepted(broker ?? Nothing, ConfigSource.Broker, ignored, unreadable);
         Ignored = ignored;
         Unreadable = unreadable;
     }
+
+    /// <summary>Gets the keys of the node.</summary>
+    public ConfigCatalog Catalog { get; }
 
     /// <summary>Gets the values from the node's file or command line.</summary>
     public IReadOnlyDictionary<string, string> File { get; }
@@ -80,7 +86,7 @@ public sealed class ConfigLayers
     }
 
     /// <summary>Returns the effective configuration of the node.</summary>
-    public ConfigValues Node() => ConfigValues.ParseValid(ConfigCatalog.Broker, Merged());
+    public ConfigValues Node() => ConfigValues.ParseValid(Catalog, Merged());
 
     /// <summary>Returns the effective configuration of a topic.</summary>
     /// <param name="own">The values set on the topic.</param>
@@ -143,7 +149,7 @@ public sealed class ConfigLayers
         return ConfigValues.ParseStored(catalog, given, unreadable);
     }
 
-    private static IReadOnlyDictionary<string, string> Accepted(
+    private IReadOnlyDictionary<string, string> Accepted(
         IReadOnlyDictionary<string, string> given,
         ConfigSource source,
         List<string> ignored,
@@ -151,12 +157,12 @@ public sealed class ConfigLayers
     )
     {
         bool isPerBroker = source == ConfigSource.Broker;
-        if (given.All(pair => DynamicKeys.Objection(pair.Key, pair.Value, isPerBroker) is null))
+        if (given.All(pair => DynamicKeys.Objection(pair.Key, pair.Value, isPerBroker, Catalog) is null))
             return given;
         var accepted = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach ((string name, string value) in given)
         {
-            if ((DynamicKeys.PlaceObjection(name, isPerBroker) ?? DynamicKeys.LimitObjection(name, value)) is { } reason)
+            if ((DynamicKeys.PlaceObjection(name, isPerBroker, Catalog) ?? DynamicKeys.LimitObjection(name, value)) is { } reason)
                 ignored.Add(reason);
             else if (DynamicKeys.Find(name) is { } key && UnreadableValue.Find(key, value, source) is { } found)
                 unreadable.Add(found with { Name = name });

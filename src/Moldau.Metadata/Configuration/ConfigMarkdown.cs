@@ -9,7 +9,8 @@ public static class ConfigMarkdown
         # Configuration reference
 
         Moldau knows every key of Apache Kafka 4.4, with the same name, type, default and range. This page is generated from the declarations in
-        `src/Moldau.Metadata/Configuration`; a test fails when it is out of date, and says how to update it.
+        `src/Moldau.Metadata/Configuration` and `src/Moldau.Hosting/Services`; a test fails when it is out of date, and says
+        how to update it.
 
         A value can be set in several places. In order of precedence:
 
@@ -51,18 +52,20 @@ public static class ConfigMarkdown
         "These keys are set in the file of a node with the prefix `rlmm.config.`. Other keys with that prefix, such as those of Kafka's "
         + "inner clients, have no effect: the node reads and writes `__remote_log_metadata` with its connections between brokers.";
 
-    private const string TableCatalogNote =
-        "These keys are set in the file of a node or worker with the prefix `moldau.tables.catalog.NAME.`, where `NAME` is the catalog in "
-        + "the destinations of [tables](tables.md#rest-catalogs).";
-
     /// <summary>Returns the page.</summary>
-    public static string Write()
+    /// <param name="node">The keys of a node, with those of the built-in services.</param>
+    public static string Write(ConfigCatalog node)
     {
         var page = new StringBuilder(Introduction);
-        Catalog(page, ConfigCatalog.Broker, "Node", "changes", Changes);
+        Catalog(page, node, "Node", "changes", Changes);
         Catalog(page, ConfigCatalog.Authorizer, "Authorizer", "changes", Changes);
         Catalog(page, ConfigCatalog.RemoteLogTopic, "Metadata of tiered segments", "changes", Changes, RemoteLogTopicNote);
-        Catalog(page, ConfigCatalog.TableCatalog, "REST catalog for tables", "changes", Changes, TableCatalogNote);
+        foreach (KeySection section in node.Sections)
+        {
+            if (section.Appendix is var (title, note, catalog))
+                Catalog(page, catalog, title, "changes", Changes, note);
+        }
+
         Catalog(page, ConfigCatalog.Topic, "Topic", "falls back to", Fallback);
         Catalog(page, ConfigCatalog.Group, "Group", "falls back to", Fallback);
         Catalog(page, ConfigCatalog.ClientMetrics, "Client metrics subscription", "falls back to", Fallback);
@@ -81,13 +84,13 @@ public static class ConfigMarkdown
         page.AppendLine().AppendLine($"## {title}");
         if (note is not null)
             page.AppendLine().AppendLine(note);
-        foreach ((string subject, IReadOnlyList<ConfigKey> keys) in catalog.Sections)
+        foreach (KeySection section in catalog.Sections)
         {
             page.AppendLine();
             if (catalog.Sections.Count > 1)
-                page.AppendLine($"### {subject}").AppendLine();
+                page.AppendLine($"### {section.Title}").AppendLine();
             page.AppendLine($"| key | type | default | allowed | {column} | |").AppendLine("|---|---|---|---|---|---|");
-            foreach (ConfigKey key in keys)
+            foreach (ConfigKey key in section.Keys)
                 page.AppendLine(Row(key, cell(key)));
         }
     }

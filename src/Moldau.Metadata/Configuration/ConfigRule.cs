@@ -5,7 +5,7 @@ namespace Moldau.Metadata.Configuration;
 /// <summary>Restricts the values of a key beyond their type.</summary>
 /// <param name="text">The allowed values, as Kafka prints them.</param>
 /// <param name="objection">Returns why a value is invalid; null if it is valid.</param>
-internal sealed class ConfigRule(string text, Func<object?, string?> objection)
+public sealed class ConfigRule(string text, Func<object?, string?> objection)
 {
     /// <summary>Gets the allowed values, as Kafka prints them.</summary>
     public string Text { get; } = text;

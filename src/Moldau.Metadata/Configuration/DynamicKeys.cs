@@ -17,11 +17,13 @@ public static class DynamicKeys
     /// plugins.</param>
     /// <param name="value">The value.</param>
     /// <param name="isPerBroker">Whether the key is set for one broker, not for all.</param>
-    public static string? Objection(string name, string value, bool isPerBroker)
+    /// <param name="catalog">The keys of the node; null for <see cref="ConfigCatalog.Broker"/>.</param>
+    public static string? Objection(string name, string value, bool isPerBroker, ConfigCatalog? catalog = null)
     {
-        if ((PlaceObjection(name, isPerBroker) ?? LoginObjection(name) ?? LimitObjection(name, value)) is { } reason)
+        catalog ??= ConfigCatalog.Broker;
+        if ((PlaceObjection(name, isPerBroker, catalog) ?? LoginObjection(name) ?? LimitObjection(name, value)) is { } reason)
             return reason;
-        if (Find(name) is not { } key)
+        if (Find(name, catalog) is not { } key)
         {
             return ListenerPrefix.IsOfListener(name) && ListenerKeyNames.Correct(name, []) is { } nearest
                 ? ConfigException.Unknown(name, nearest).Message
@@ -40,10 +42,11 @@ public static class DynamicKeys
     }
 
     /// <summary>Returns the key for a name, with or without the prefix of a listener; null if it is unknown.</summary>
-    public static ConfigKey? Find(string name) =>
-        ListenerPrefix.TryGetKey(name, out ConfigKey? key)
-        || ConfigCatalog.Broker.TryGet(name, out key)
-        || ThrottleKeys.TryGet(name, out key)
+    public static ConfigKey? Find(string name) => Find(name, ConfigCatalog.Broker);
+
+    /// <summary>As the other overload, for a node with further keys.</summary>
+    public static ConfigKey? Find(string name, ConfigCatalog catalog) =>
+        ListenerPrefix.TryGetKey(name, out ConfigKey? key) || catalog.TryGet(name, out key) || ThrottleKeys.TryGet(name, out key)
             ? key
             : null;
 
@@ -68,9 +71,9 @@ public static class DynamicKeys
             : null;
 
     /// <summary>Returns why a key cannot be set dynamically in a place, whatever its value; null if it can.</summary>
-    internal static string? PlaceObjection(string name, bool isPerBroker)
+    internal static string? PlaceObjection(string name, bool isPerBroker, ConfigCatalog catalog)
     {
-        if (Find(name) is not { } key)
+        if (Find(name, catalog) is not { } key)
             return null;
         bool isListenerKey = ListenerPrefix.TryGetKey(name, out _);
         if (isListenerKey && !ListenerOverrides.IsDynamic(key))

@@ -45,16 +45,16 @@ public static class ForeignKeys
     /// Returns the key that was probably meant by an unknown name; null if the name more likely belongs to another program or version.
     /// Kafka ignores such names.
     /// </summary>
-    public static string? LikelyMeant(string unknown)
+    public static string? LikelyMeant(string unknown, ConfigCatalog node)
     {
         if (IsRemoved(unknown) || IsKnownElsewhere(unknown))
             return null;
         if (ListenerKeyNames.CorrectPrefix(unknown) is { } ofListener)
             return ofListener;
         string canonical = Canonical(unknown);
-        return ConfigCatalog.Broker.Keys.FirstOrDefault(key => Canonical(key.Name) == canonical)?.Name
+        return node.Keys.FirstOrDefault(key => Canonical(key.Name) == canonical)?.Name
             ?? NearestName.Among(
-                ConfigCatalog.Broker.Keys.Concat(ConfigCatalog.Authorizer.Keys).Select(static key => key.Name),
+                node.Keys.Concat(ConfigCatalog.Authorizer.Keys).Select(static key => key.Name),
                 unknown,
                 unknown.Length < 8 ? 1 : 2
             );

@@ -7,13 +7,19 @@ namespace Moldau.Metadata.Configuration;
 /// catalog.
 /// </summary>
 /// <param name="title">The heading of the section in the documentation.</param>
-internal sealed class KeySection(string title)
+public sealed class KeySection(string title)
 {
     private readonly List<ConfigKey> keys = [];
 
     public string Title => title;
 
     public IReadOnlyList<ConfigKey> Keys => keys;
+
+    /// <summary>Gets the prefixes of further keys, whose names are checked by the code that reads them.</summary>
+    public IReadOnlyList<string> OpenPrefixes { get; init; } = [];
+
+    /// <summary>Gets the chapter of the reference with the keys under such a prefix; null if there is none.</summary>
+    public (string Title, string Note, ConfigCatalog Catalog)? Appendix { get; init; }
 
     public ConfigKey<bool> Bool(string name, bool value, KeyTraits traits) =>
         Add(new ConfigKey<bool>(name, ConfigType.Boolean, value, value ? "true" : "false", ConfigText.Bool, null, traits));

@@ -1,7 +1,7 @@
 namespace Moldau.Metadata.Configuration;
 
 /// <summary>Creates the <see cref="KeyTraits"/> of declarations in short form.</summary>
-internal static class Traits
+public static class Traits
 {
     public static KeyTraits High(UpdateMode mode, string documentation) =>
         new(documentation, Importance.High, mode, false, false, KeyEffect.InForce, []);

@@ -15,12 +15,20 @@ public sealed class MemoryBudget
     /// <summary>The size of a budget that nobody has chosen. It does not depend on the machine, so that simulations repeat.</summary>
     public const long AmpleBytes = 64L << 30;
 
+    private const int ServicesPercent = 7;
+
     private readonly List<MemoryShare> shares = [];
     private readonly Lazy<BufferPool> buffers;
     private long outOfMemory;
 
     /// <summary>Initializes a budget for a heap.</summary>
     public MemoryBudget(long bytes = AmpleBytes)
+        : this(bytes, []) { }
+
+    /// <summary>Initializes a budget with shares for built-in services.</summary>
+    /// <param name="bytes">The size of the heap.</param>
+    /// <param name="services">The percentages that they ask for. If the sum exceeds their part, all shrink in proportion.</param>
+    public MemoryBudget(long bytes, IReadOnlyList<(string Name, int Percent)> services)
     {
         Bytes = bytes;
         Produce = Add("produce", percent: 8);
@@ -37,7 +45,9 @@ public sealed class MemoryBudget
         FetchSessions = Add("fetch-sessions", percent: 2);
         ClientMetrics = Add("client-metrics", percent: 2);
         Http = Add("http", percent: 3);
-        Tables = Add("tables", percent: 7);
+        int asked = Math.Max(ServicesPercent, services.Sum(static each => each.Percent));
+        foreach ((string name, int percent) in services)
+            Add(name, percent * ServicesPercent, divisor: asked);
         State = new StateMemory(Add("state", percent: 25), bytes);
         buffers = new Lazy<BufferPool>(() => new BufferPool(SocketBuffers));
     }
@@ -99,9 +109,6 @@ public sealed class MemoryBudget
     /// <summary>Gets the share for the requests of the console and the schema registry.</summary>
     public MemoryShare Http { get; }
 
-    /// <summary>Gets the share for the rows of tables.</summary>
-    public MemoryShare Tables { get; }
-
     /// <summary>Gets the share for producers, groups, committed offsets, transactional ids and share partitions.</summary>
     public StateMemory State { get; }
 
@@ -120,6 +127,9 @@ public sealed class MemoryBudget
     /// <summary>Gets how often background work has run out of memory.</summary>
     public long OutOfMemoryCount => Volatile.Read(ref outOfMemory);
 
+    /// <summary>Returns the share with a name, such as that of a built-in service.</summary>
+    public MemoryShare Named(string name) => shares.Single(each => each.Name == name);
+
     /// <summary>Counts and reports that background work has run out of memory, and will be repeated.</summary>
     public void ReportOutOfMemory(string work)
     {
@@ -127,9 +137,9 @@ public sealed class MemoryBudget
         OutOfMemory?.Invoke(work);
     }
 
-    private MemoryShare Add(string name, int percent)
+    private MemoryShare Add(string name, int percent, int divisor = 1)
     {
-        shares.Add(new MemoryShare(name, Bytes / 100 * percent, share => Exhausted?.Invoke(share)));
+        shares.Add(new MemoryShare(name, Bytes / 100 * percent / divisor, share => Exhausted?.Invoke(share)));
         return shares[^1];
     }
 }

@@ -1,5 +1,6 @@
 using Moldau.Broker;
 using Moldau.Hosting;
+using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Testing.Nodes;
@@ -52,7 +53,7 @@ internal static class NodeSettings
         settings.AddRange(configuration);
         try
         {
-            return NodeConfiguration.Load(null, settings).Embedded().Options;
+            return NodeConfiguration.Load(null, settings, null, BuiltInServices.All).Options;
         }
         catch (ConfigException e)
         {

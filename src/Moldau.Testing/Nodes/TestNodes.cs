@@ -2,6 +2,7 @@ using Moldau.Broker;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Hosting;
+using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -52,7 +53,7 @@ internal sealed class TestNodes : IAsyncDisposable
     public string BootstrapServers => string.Join(',', addresses.Select(static node => $"{node.Host}:{node.Port}"));
 
     /// <summary>Gets the address of the schema registry; null if there is none.</summary>
-    public string? RegistryUrl => nodes.ServiceAddresses.FirstOrDefault(static each => each.Name == TestServices.Registry).Address;
+    public string? RegistryUrl => nodes.ServiceAddresses.FirstOrDefault(static each => each.Name == BuiltInServices.Registry.Name).Address;
 
     /// <summary>Starts all nodes and their services.</summary>
     /// <exception cref="TimeoutException">They are not ready in time, and have been stopped.</exception>
@@ -183,7 +184,7 @@ internal sealed class TestNodes : IAsyncDisposable
         BrokerNode? created = null;
         NodeOptions configured = NodeSettings.Of(node, addresses, options);
         if (node == 1)
-            TestServices.WarnOfOthers(configured, options.LoggerFactory);
+            TestServices.WarnOfOthers(configured, options);
         // A run that has failed has not ended its timers.
         clocks[node - 1]?.End();
         var time = new NodeClock(clock);

@@ -5,7 +5,7 @@ using Moldau.Client;
 using Moldau.Client.Security;
 using Moldau.Hosting;
 using Moldau.Hosting.Services;
-using Moldau.Metadata.Configuration;
+using Moldau.Hosting.Services.Web;
 using Moldau.Web.Schemas;
 
 namespace Moldau.Testing.Nodes;
@@ -13,29 +13,23 @@ namespace Moldau.Testing.Nodes;
 /// <summary>Lists the built-in services of a <see cref="TestKafka"/>. Tests without a registry do not load the web server.</summary>
 internal static class TestServices
 {
-    /// <summary>The name of the schema registry.</summary>
-    public const string Registry = "schemas";
-
     /// <summary>Logs a warning for each key of a service that this package does not contain.</summary>
-    public static void WarnOfOthers(NodeOptions node, ILoggerFactory loggers)
+    public static void WarnOfOthers(NodeOptions node, TestKafkaOptions options)
     {
-        foreach (string warning in ProgramKeys.Warnings(node.Values, [ProgramKeys.RegistryPrefix]))
-            loggers.CreateLogger("Moldau.Hosting").ConfigurationWarning(warning);
+        foreach (string warning in Of(options).Services.SelectMany(each => each.WarningsOf(node.Values)))
+            options.LoggerFactory.CreateLogger("Moldau.Hosting").ConfigurationWarning(warning);
     }
 
     /// <summary>Returns the services. They have the system's clock: requests in progress must not expire when the test moves its own.</summary>
     public static ServiceCatalog Of(TestKafkaOptions options)
     {
-        var registry = new ServiceDefinition(
-            Registry,
-            node => options.SchemaRegistry || node.Values.Get(MoldauKeys.RegistryListener) is { Length: > 0 },
-            static context =>
-                RegistryService.PrepareAsync(context, WebOptions.ForRegistry(context.Options.Values) ?? OnFreePort(context.Options))
-        )
+        ServiceDefinition registry = BuiltInServices.Registry with
         {
-            IsShared = true,
+            IsWanted = values => options.SchemaRegistry || BuiltInServices.Registry.IsWanted(values),
+            PrepareAsync = static context =>
+                RegistryService.PrepareAsync(context, WebOptions.ForRegistry(context.Options.Values) ?? OnFreePort(context.Options)),
         };
-        return new ServiceCatalog(TestClock.Real, options.LoggerFactory, [registry])
+        return new ServiceCatalog(TestClock.Real, options.LoggerFactory, BuiltInServices.With(registry))
         {
             Clients = new ClientOptions
             {

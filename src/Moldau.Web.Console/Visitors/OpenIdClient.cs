@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text.Json;
 using Duende.IdentityModel;
 using Duende.IdentityModel.Client;
-using Moldau.Broker.Configuration;
 using Moldau.Client.Security;
+using Moldau.Hosting.Services.Web;
 
 namespace Moldau.Web.Visitors;
 

@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Moldau.Broker.Configuration;
+using Moldau.Hosting.Services.Web;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Web.Visitors;

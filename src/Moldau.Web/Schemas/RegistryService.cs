@@ -1,6 +1,6 @@
-using Moldau.Broker.Configuration;
 using Moldau.Client;
 using Moldau.Hosting.Services;
+using Moldau.Hosting.Services.Web;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Web.Schemas;

@@ -5,6 +5,7 @@ using Moldau.Broker.Requests.Connections;
 using Moldau.Client;
 using Moldau.Client.Security;
 using Moldau.Commands.Schemas;
+using Moldau.Hosting.Services.Web;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Security.Sasl;

@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Declarative;
 using Moldau.Hosting;
+using Moldau.Hosting.Services;
 using Moldau.Operations.Registries;
 using Moldau.Output;
 
@@ -19,7 +20,7 @@ internal sealed class DevResources(IReadOnlyList<string> paths)
         try
         {
             await using KafkaClient client = KafkaClient.Create(string.Join(',', nodes.Running.Select(ClientAddress.Of)));
-            string? address = nodes.ServiceAddresses.FirstOrDefault(static each => each.Name == ProgramServices.Registry).Address;
+            string? address = nodes.ServiceAddresses.FirstOrDefault(static each => each.Name == BuiltInServices.Registry.Name).Address;
             using RegistryApi? registry = address is null ? null : new RegistryApi(SchemaRegistryOptions.For(address));
             await start.ApplyAsync(
                 new ResourceTarget(client, cancellation)

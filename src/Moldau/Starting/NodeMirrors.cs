@@ -11,19 +11,15 @@ using Moldau.Security;
 namespace Moldau.Starting;
 
 /// <summary>Runs the mirrors as a built-in service of a broker. Their code is loaded with the first request, or when the cluster has any.</summary>
-internal sealed class NodeMirrors : ServiceLoop
+internal sealed class NodeMirrors(ServiceContext context) : ServiceLoop("mirrors", context), IAnsweringService
 {
     private readonly Lock gate = new();
     private IAsyncDisposable? started;
     private bool isRunning;
 
-    /// <summary>Registers the requests, which are answered with a retriable error until the service starts.</summary>
-    public NodeMirrors(ServiceContext context)
-        : base("mirrors", context)
-    {
-        context.Node.Desk.Endpoints[MirrorRequest.Service] = AnswerUserAsync;
-        context.Node.Desk.Endpoints[NodeRequest.Service] = AnswerNodeAsync;
-    }
+    /// <inheritdoc/>
+    public Task<byte[]> AnswerAsync(string endpoint, Access caller, byte[] request) =>
+        endpoint == NodeRequest.Service ? Service().AnswerNodeAsync(caller, request) : Service().AnswerUserAsync(caller, request);
 
     /// <inheritdoc/>
     protected override async Task RunAsync(CancellationToken stopped)
@@ -47,10 +43,6 @@ internal sealed class NodeMirrors : ServiceLoop
                 await service.DisposeAsync();
         }
     }
-
-    private Task<byte[]> AnswerUserAsync(Access caller, byte[] request) => Service().AnswerUserAsync(caller, request);
-
-    private Task<byte[]> AnswerNodeAsync(Access caller, byte[] request) => Service().AnswerNodeAsync(caller, request);
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void Load()
@@ -81,7 +73,7 @@ internal sealed class NodeMirrors : ServiceLoop
                 throw MirrorException.Invalid(missing.Message);
             }
 
-            return (MirrorService)(started ??= new MirrorService(Context.Node, Context.AsNode("mirrors"), Context.Node.Memory.Replication));
+            return (MirrorService)(started ??= new MirrorService(Context.Node, Context.AsNode("mirrors"), Context.Memory));
         }
     }
 }

@@ -1,7 +1,7 @@
-using Moldau.Broker;
-using Moldau.Broker.Configuration;
 using Moldau.Hosting.Services;
-using Moldau.Metadata.Configuration;
+using Moldau.Hosting.Services.Web;
+using Moldau.Mirroring;
+using Moldau.Mirroring.Hosting;
 using Moldau.Starting.Tables;
 using Moldau.Web;
 using Moldau.Web.Schemas;
@@ -9,42 +9,32 @@ using Moldau.Web.Schemas;
 namespace Moldau.Starting;
 
 /// <summary>
-/// Lists the built-in services of <c>moldau start</c> and <c>moldau dev</c>. The code of a service is named only inside a lambda, so that
-/// its assemblies are loaded when it is on, and not before.
+/// Adds their code to the built-in services of <c>moldau start</c> and <c>moldau dev</c>. Apart from constants it is named only inside
+/// a lambda, so that the assemblies of a service are loaded when it is on, and not before.
 /// </summary>
 internal static class ProgramServices
 {
-    /// <summary>The name of the schema registry.</summary>
-    public const string Registry = "schemas";
-
     /// <summary>Gets the services in the order in which they start.</summary>
     public static IReadOnlyList<ServiceDefinition> All { get; } =
-    [
-        new(
-            Registry,
-            static node => node.Values.Get(MoldauKeys.RegistryListener) is { Length: > 0 },
-            static context => RegistryService.PrepareAsync(context, WebOptions.ForRegistry(context.Options.Values)!)
-        )
-        {
-            IsShared = true,
-        },
-        new(
-            "console",
-            static node => node.Values.Get(MoldauKeys.ConsoleListener) is { Length: > 0 },
-            static context => Task.FromResult<INodeService>(new ConsoleService(context, WebOptions.ForConsole(context.Options.Values)!))
-        )
-        {
-            IsShared = true,
-        },
-        new(
-            "tables",
-            static node => IsBroker(node) && TableOptions.Find(node.Values) is not null,
-            static context => NodeTables.PrepareAsync(context)
-        ),
-        new("mirrors", IsBroker, static context => Task.FromResult<INodeService>(new NodeMirrors(context))),
-        // Its key can be set while the node runs.
-        new("balancer", IsBroker, static context => Task.FromResult<INodeService>(new NodeBalancing(context))),
-    ];
+        BuiltInServices.With(
+            Run(BuiltInServices.Registry, static context =>
+                RegistryService.PrepareAsync(context, WebOptions.ForRegistry(context.Options.Values)!)
+            ),
+            Run(BuiltInServices.Console, static context => new ConsoleService(context, WebOptions.ForConsole(context.Options.Values)!)),
+            Run(BuiltInServices.Tables, static context => NodeTables.PrepareAsync(context)),
+            Run(BuiltInServices.Mirrors, static context => new NodeMirrors(context)) with
+            {
+                Endpoints = [MirrorRequest.Service, NodeRequest.Service],
+            },
+            Run(BuiltInServices.Balancer, static context => new NodeBalancing(context))
+        );
 
-    private static bool IsBroker(NodeOptions node) => NodeRoles.OrBoth(node.Values).IsBroker;
+    private static ServiceDefinition Run(ServiceDefinition service, Func<ServiceContext, Task<INodeService>> prepare) =>
+        service with
+        {
+            PrepareAsync = prepare,
+        };
+
+    private static ServiceDefinition Run(ServiceDefinition service, Func<ServiceContext, INodeService> create) =>
+        Run(service, context => Task.FromResult(create(context)));
 }

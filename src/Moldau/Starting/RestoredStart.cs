@@ -40,7 +40,7 @@ internal sealed class RestoredStart(RestoredSettings restored, NodeOptions given
         return loaded with { Warnings = [.. loaded.Warnings, .. warnings], IsDrill = restored.DrillOf is not null };
     }
 
-    private static bool IsOfTables(string keyOrSet) => keyOrSet.TrimStart().StartsWith(TableKeys.Prefix, StringComparison.Ordinal);
+    private static bool IsOfIdleService(string key) => ProgramServices.All.Any(service => !service.RunsInDrill && service.Owns(key));
 
     private static bool IsOfStore(string key) =>
         key.StartsWith(MoldauKeys.Store.Name, StringComparison.Ordinal)
@@ -50,7 +50,6 @@ internal sealed class RestoredStart(RestoredSettings restored, NodeOptions given
     private static bool IsLocalPath(string key) =>
         key == MoldauKeys.AuditFile.Name || key.EndsWith(".cache.path", StringComparison.Ordinal);
 
-    // A table that its cluster has not claimed yet would go to the drill, so no worker runs, wherever its places are.
     private StartSettings Isolate(StartSettings settings, string origin)
     {
         IReadOnlyList<KeyValuePair<string, string>> file = settings.ReadKeys();
@@ -58,7 +57,7 @@ internal sealed class RestoredStart(RestoredSettings restored, NodeOptions given
         bool namesOrigin = store is not null && store.IsSamePlace(StoreSettings.ParseOther(origin, StoreOptions.PluginKeys(values))),
             lacksStore = store is null || namesOrigin;
         ignored.UnionWith(
-            file.Select(static each => each.Key).Where(key => IsOfTables(key) || IsLocalPath(key) || (lacksStore && IsOfStore(key)))
+            file.Select(static each => each.Key).Where(key => IsOfIdleService(key) || IsLocalPath(key) || (lacksStore && IsOfStore(key)))
         );
         // The restore's own list follows, and replaces this one.
         if (lacksStore && values.Get(RemoteStorageKeys.RemoteLogStorageSystemEnable))
@@ -66,8 +65,7 @@ internal sealed class RestoredStart(RestoredSettings restored, NodeOptions given
         if (ignored.Contains(MoldauKeys.AuditFile.Name))
             defaults.Add(new(MoldauKeys.AuditFile.Name, Path.Join(given.MetadataLogDir, "audit.log")));
         SortedSet<string> named = new(ignored, StringComparer.Ordinal);
-        if (values.Get(TableKeys.Places) is { Count: > 0 })
-            named.Add(TableKeys.Places.Name);
+        named.UnionWith(values.Given.Keys.Concat(values.Others.Keys).Where(IsOfIdleService));
         if (TelemetryExport.IsWanted)
             named.Add(TelemetryExport.Endpoint);
         if (named.Count > 0)
@@ -82,8 +80,7 @@ internal sealed class RestoredStart(RestoredSettings restored, NodeOptions given
         return settings with
         {
             FileKeys = [.. file.Where(each => !ignored.Contains(each.Key))],
-            Tables = [],
-            Sets = [.. settings.Sets.Where(static set => !IsOfTables(set))],
+            IgnoresOption = IsOfIdleService,
         };
     }
 

@@ -39,6 +39,9 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     /// <summary>Gets the keys that are used instead of <see cref="ReadKeys"/>; null for all of those.</summary>
     public IReadOnlyList<KeyValuePair<string, string>>? FileKeys { get; init; }
 
+    /// <summary>Gets the function that tells the keys for which options have no effect.</summary>
+    public Func<string, bool> IgnoresOption { get; init; } = static _ => false;
+
     /// <summary>Gets <c>--default</c>: the values of keys that neither the file nor another option sets.</summary>
     public IReadOnlyDictionary<string, string> Defaults { get; init; } = new Dictionary<string, string>();
 
@@ -61,8 +64,13 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
             ConfigFile is not null && FileKeys is null ? ReadFile(ConfigFile)
                 : ConfigFile is not null || HasKafkaDefaults ? ""
                 : null,
-            [.. Implied(), .. FileKeys ?? DefaultsBesides(Defaults.Count == 0 ? [] : ParseFile()), .. Overrides()],
-            new HostConfigSources()
+            [
+                .. Implied(),
+                .. FileKeys ?? DefaultsBesides(Defaults.Count == 0 ? [] : ParseFile()),
+                .. Overrides().Where(each => !IgnoresOption(each.Key)),
+            ],
+            new HostConfigSources(),
+            ProgramServices.All
         );
 
     /// <summary>Returns the configuration as <see cref="Load"/> does, with the defaults that a restore has left in the directory.</summary>

@@ -20,7 +20,7 @@ public sealed class LimitedValuesTests
     {
         foreach (ConfigCatalog catalog in (ConfigCatalog[])[ConfigCatalog.Topic, ConfigCatalog.Group, ConfigCatalog.ClientMetrics])
             Assert.All(catalog.Keys.Where(static key => !ConfigCatalog.Broker.TryGet(key.Name, out _)), static key =>
-                Assert.Null(ForeignKeys.LikelyMeant(key.Name))
+                Assert.Null(ForeignKeys.LikelyMeant(key.Name, ConfigCatalog.Broker))
             );
     }
 

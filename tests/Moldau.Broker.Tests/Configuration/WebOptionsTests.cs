@@ -1,4 +1,4 @@
-using Moldau.Broker.Configuration;
+using Moldau.Hosting.Services.Web;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Tests.Configuration;

@@ -9,6 +9,7 @@ using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Simulation;
+using Moldau.Starting;
 
 namespace Moldau.Cli.Fixtures.Diagnosing;
 
@@ -34,7 +35,11 @@ internal sealed class Ward : IAsyncDisposable
                 .Select(static port => new NodeAddress("127.0.0.1", port, port + 1)),
         ];
         Disks = [.. addresses.Select(static _ => new AilingDisk())];
-        Nodes = new ClusterNodes(count, Create, new ServiceCatalog(TimeProvider.System, NullLoggerFactory.Instance, services));
+        Nodes = new ClusterNodes(
+            count,
+            Create,
+            new ServiceCatalog(TimeProvider.System, NullLoggerFactory.Instance, BuiltInServices.With(services))
+        );
         Client = KafkaClient.Create(Bootstrap);
     }
 
@@ -162,7 +167,12 @@ internal sealed class Ward : IAsyncDisposable
             .. settings(this, id),
         ];
         return NodeConfiguration
-            .Load(null, all.Select(static each => each.Split('=', 2)).Select(static pair => KeyValuePair.Create(pair[0], pair[1])))
+            .Load(
+                null,
+                all.Select(static each => each.Split('=', 2)).Select(static pair => KeyValuePair.Create(pair[0], pair[1])),
+                null,
+                ProgramServices.All
+            )
             .Options;
     }
 

@@ -3,6 +3,7 @@ using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.Commands.Stores;
+using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Registry;

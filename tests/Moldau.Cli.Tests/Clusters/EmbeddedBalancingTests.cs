@@ -1,4 +1,3 @@
-using Moldau.Broker;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Hosting;
@@ -7,7 +6,7 @@ using Moldau.Testing;
 
 namespace Moldau.Cli.Tests.Clusters;
 
-/// <summary>Nodes inside another program have no balancer, console or registry beside them, and say so.</summary>
+/// <summary>Nodes inside another program have no balancer beside them, and say so.</summary>
 public sealed class EmbeddedBalancingTests
 {
     private const string Reason = "runs inside another program";
@@ -36,10 +35,4 @@ public sealed class EmbeddedBalancingTests
                 [new ConfigChange(AutoBalanceOptions.EnableKey, ConfigOperation.Set, value)]
             );
     }
-
-    [Fact]
-    public void A_listener_for_the_console_gets_a_warning() =>
-        Assert.Contains(NodeConfiguration.Load(null, [new("moldau.console.listener", "8080")]).Embedded().Warnings, static warning =>
-            warning.Contains(Reason, StringComparison.Ordinal)
-        );
 }

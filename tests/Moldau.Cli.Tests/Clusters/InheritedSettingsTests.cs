@@ -7,6 +7,7 @@ using Moldau.Cli.Fixtures.Consoles;
 using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Cli.Fixtures.Tiering;
 using Moldau.Client;
+using Moldau.Hosting.Services;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
@@ -117,7 +118,7 @@ public sealed class InheritedSettingsTests(MoldauCli cli) : IDisposable
             "storage.azure.account.key",
             "a.key.of.a.later.release",
         ];
-        ConfigValues values = Values([
+        NodeOptions node = Options([
             "remote.log.storage.system.enable=true",
             "moldau.store=s3://bucket/prod",
             "moldau.backup.enable=true",
@@ -126,7 +127,7 @@ public sealed class InheritedSettingsTests(MoldauCli cli) : IDisposable
             "moldau.tables.catalog.lake.token=HIDDEN",
             .. credentials.SelectMany(static key => (string[])[$"rsm.config.{key}=HIDDEN", $"moldau.tables.{key}=HIDDEN"]),
         ]);
-        SettingsReport report = ClusterWideSettings.Report(values, "s3://bucket/prod");
+        SettingsReport report = ClusterWideSettings.Report(node, "s3://bucket/prod");
         Assert.Equal("s3://bucket/prod", report.Inheritable["moldau.store"]);
         Assert.DoesNotContain(report.Inheritable.Concat(report.Compared), static each =>
             each.Value.Contains("HIDDEN", StringComparison.Ordinal)
@@ -136,14 +137,14 @@ public sealed class InheritedSettingsTests(MoldauCli cli) : IDisposable
     [Fact]
     public void Keys_of_the_plugin_get_the_prefix_of_the_heir_and_folders_become_absolute()
     {
-        ConfigValues first = Values([
+        NodeOptions first = Options([
             "remote.log.storage.system.enable=true",
             "remote.log.storage.manager.impl.prefix=one.",
             "one.storage.root=store",
             "one.chunk.size=4096",
         ]);
         ConfigValues second = ClusterWideSettings.With(
-            Values(["remote.log.storage.manager.impl.prefix=two.", "two.chunk.size=8192"]),
+            Options(["remote.log.storage.manager.impl.prefix=two.", "two.chunk.size=8192"]).Values,
             SettingGroup.Store,
             ClusterWideSettings.Report(first, null).Inheritable
         );
@@ -152,7 +153,8 @@ public sealed class InheritedSettingsTests(MoldauCli cli) : IDisposable
 
     public void Dispose() => Directory.Delete(store, recursive: true);
 
-    private static ConfigValues Values(string[] sets) => NodeOptions.Parse(sets.Select(NodeConfiguration.ParseSet)).Values;
+    private static NodeOptions Options(string[] sets) =>
+        new(ConfigValues.Parse(BuiltInServices.Keys, sets.Select(NodeConfiguration.ParseSet))) { Services = BuiltInServices.All };
 
     private static async Task<ClusterStatus> StatusAsync(Ward ward)
     {

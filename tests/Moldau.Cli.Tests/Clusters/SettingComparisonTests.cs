@@ -1,5 +1,5 @@
+using Moldau.Broker;
 using Moldau.Broker.Configuration;
-using Moldau.Metadata.Configuration;
 using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
 using Moldau.Protocol;
@@ -54,7 +54,7 @@ public sealed class SettingComparisonTests
             ["moldau.backup.secret"] = "0123456789abcdef0123456789abcdef",
         };
         static ComparedBroker Of(int id, Dictionary<string, string> keys) =>
-            new(id, ClusterWideSettings.Report(ConfigValues.Parse(ConfigCatalog.Broker, keys), "s3://bucket").Compared);
+            new(id, ClusterWideSettings.Report(NodeOptions.Parse(keys), "s3://bucket").Compared);
         SettingDifference found = Assert.Single(SettingComparison.Of([Of(1, usual), Of(2, usual), Of(3, new(usual) { [key] = value })]));
         Assert.Equal((3, expected), (found.Broker, found.Key));
         Assert.DoesNotContain("characters", found.Text, StringComparison.Ordinal);

@@ -1,13 +1,13 @@
 using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
-using Moldau.Broker.Configuration;
 using Moldau.Cli.Fixtures.Consoles;
 using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Cli.Fixtures.Http;
 using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Client.Security;
+using Moldau.Hosting.Services.Web;
 using Moldau.Processes;
 using Moldau.Testing;
 using Moldau.Web;

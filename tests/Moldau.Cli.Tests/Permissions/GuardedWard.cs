@@ -3,6 +3,7 @@ using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Commands;
+using Moldau.Hosting.Services;
 using Moldau.Operations.Permissions;
 using Moldau.Processes;
 using Moldau.Starting;
@@ -51,7 +52,7 @@ public sealed class GuardedWard : IAsyncLifetime
             Spare,
             SettingsOf,
             IsKafka,
-            [.. ProgramServices.All.Where(static each => each.Name == ProgramServices.Registry)]
+            [.. ProgramServices.All.Where(static each => each.Name == BuiltInServices.Registry.Name)]
         );
         // Internal topics have no replicas on the broker that comes and goes.
         await DrainSpareAsync();

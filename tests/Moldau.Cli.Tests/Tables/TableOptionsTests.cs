@@ -1,6 +1,7 @@
 using Moldau.Broker;
-using Moldau.Broker.Configuration;
-using Moldau.Hosting;
+using Moldau.Commands.Tables;
+using Moldau.Hosting.Services;
+using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Cli.Tests.Tables;
@@ -27,6 +28,7 @@ public sealed class TableOptionsTests
     [InlineData("moldau.tables.catalog.lake.uri: expected", Place, "moldau.tables.catalog.lake.uri=https://a:SECRET@catalog.example")]
     [InlineData("moldau.tables.registry.url: expected", Place, "moldau.tables.registry.url=https://a:SECRET@registry.example")]
     [InlineData("Missing configuration moldau.tables.registry.url", Place, "moldau.tables.registry.token=SECRET")]
+    [InlineData("would not be encrypted", "moldau.tables.places=lake", "moldau.tables.storage.s3.server.side.encryption=AES256")]
     [InlineData("moldau.tables.memory.bytes", Place, "moldau.tables.memory.bytes=1000")]
     public void A_wrong_key_is_named_without_its_secret(string expected, params string[] sets)
     {
@@ -39,10 +41,6 @@ public sealed class TableOptionsTests
     [InlineData("moldau.tables.catalog.lake.uri has no effect without moldau.tables.places", Catalog)]
     [InlineData("moldau.tables.storage.hdfs.user is accepted and has no effect here", Place, "moldau.tables.storage.hdfs.user=ann")]
     public void A_key_without_effect_gets_a_warning(string expected, params string[] sets) => Assert.Equal([expected], Load(sets).Warnings);
-
-    [Fact]
-    public void A_node_inside_another_program_says_that_it_writes_no_tables() =>
-        Assert.Contains("Run 'moldau table worker'", Assert.Single(Load(Place).Embedded().Warnings), StringComparison.Ordinal);
 
     [Fact]
     public void Places_credentials_and_catalogs_are_read_and_secrets_are_not_described()
@@ -62,8 +60,9 @@ public sealed class TableOptionsTests
         Assert.Equal(["s3://bucket/lake", Pair], options.Places);
         Assert.Equal("SECRET", options.StoreKeys["storage.aws.secret.access.key"]);
         Assert.Equal("id:SECRET", options.Catalogs["lake"].Get(TableCatalogKeys.Credential));
-        Assert.DoesNotContain(new ConfigDescriber(new ConfigLayers(configuration.Options.FileValues())).Broker(), static each =>
-            $"{each.Value} {string.Join(' ', each.Synonyms)}".Contains("SECRET", StringComparison.Ordinal)
+        Assert.DoesNotContain(
+            new ConfigDescriber(new ConfigLayers(configuration.Options.FileValues(), catalog: BuiltInServices.Keys)).Broker(),
+            static each => $"{each.Value} {string.Join(' ', each.Synonyms)}".Contains("SECRET", StringComparison.Ordinal)
         );
     }
 
@@ -81,14 +80,14 @@ public sealed class TableOptionsTests
     [Fact]
     public void A_worker_takes_its_keys_from_the_file_of_a_node_and_names_the_others()
     {
-        NodeConfiguration configuration = NodeConfiguration.LoadForTables(
+        NodeConfiguration configuration = TableWorkerCommand.LoadKeys(
             $"process.roles=broker\r\n{Place}\r\nmoldau.tables.memory.bytes=10000000\r\n",
-            [new("moldau.tables.memory.bytes", "20000000")],
-            new HostConfigSources()
+            [new("moldau.tables.memory.bytes", "20000000")]
         );
         Assert.Equal(20_000_000, configuration.Options.Values.Get(TableKeys.MemoryBytes));
         Assert.EndsWith("ignores process.roles", Assert.Single(configuration.Warnings), StringComparison.Ordinal);
     }
 
-    private static NodeConfiguration Load(params string[] sets) => NodeConfiguration.Load(null, sets.Select(NodeConfiguration.ParseSet));
+    private static NodeConfiguration Load(params string[] sets) =>
+        NodeConfiguration.Load(null, sets.Select(NodeConfiguration.ParseSet), null, BuiltInServices.All);
 }

@@ -22,6 +22,9 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
     /// <summary>The key of <see cref="DrillOf"/>.</summary>
     public const string DrillKey = "drill.of";
 
+    /// <summary>The key of <see cref="CopyOf"/>.</summary>
+    public const string CopyKey = "copy.of";
+
     private const string NodeKey = "node",
         ClusterKey = "cluster",
         OriginKey = "origin.cluster.id",
@@ -33,6 +36,9 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
 
     /// <summary>Gets the store of that cluster if it was not taken over; otherwise null.</summary>
     public string? DrillOf { get; init; }
+
+    /// <summary>Gets the id of the cluster from which this copy was detached; null after a restore, and after earlier releases.</summary>
+    public string? CopyOf { get; init; }
 
     /// <summary>Gets the security features without which a broker does not start.</summary>
     public Protections Required { get; init; }
@@ -52,11 +58,13 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
             keys.Remove(NodeKey, out string? node);
             keys.Remove(OriginKey, out string? origin);
             keys.Remove(DrillKey, out string? drill);
+            keys.Remove(CopyKey, out string? copied);
             keys.Remove(RequiredKey, out string? required);
             return new RestoredSettings(int.Parse(node ?? "1", CultureInfo.InvariantCulture), cluster, [.. keys])
             {
                 OriginId = origin,
                 DrillOf = drill,
+                CopyOf = copied,
                 Required = required is { Length: > 0 } ? Enum.Parse<Protections>(required, ignoreCase: true) : Protections.None,
             };
         }
@@ -96,6 +104,7 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
             (ClusterKey, Cluster),
             (OriginKey, OriginId),
             (DrillKey, DrillOf),
+            (CopyKey, CopyOf),
             (RequiredKey, Required == Protections.None ? null : $"{Required}"),
         ];
         IEnumerable<KeyValuePair<string, string>> known =

@@ -78,9 +78,8 @@ internal sealed class NodeConfigChanges(int nodeId, NodeLogger logger, DynamicCo
         ConfigResource resource = asked.Resource;
         return resource.Type switch
         {
-            ConfigResourceType.Broker when config.AtStart.IsEmbedded && ProgramKeys.Objection(asked.Changes) is { } objection => Invalid(
-                objection.Message
-            ),
+            ConfigResourceType.Broker when ServiceSettings.Objection(config.AtStart, key => TurnsOn(asked, key)) is { } objection =>
+                Invalid(objection.Message),
             ConfigResourceType.Broker when resource.Name.Length > 0 && ServesBroker(origin) => CheckNode(resource.Name, "broker"),
             ConfigResourceType.Broker when resource.Name.Length > 0 && !origin.IsForwarded => CheckCordoned(asked),
             ConfigResourceType.BrokerLogger when supportsLoggers => CheckAccess(resource, origin)
@@ -90,6 +89,11 @@ internal sealed class NodeConfigChanges(int nodeId, NodeLogger logger, DynamicCo
             _ => Invalid($"Unknown resource type {(sbyte)resource.Type}"),
         };
     }
+
+    private static bool TurnsOn(ResourceChanges asked, ConfigKey key) =>
+        asked.Changes.Any(change =>
+            change.Name == key.Name && change.Operation == ConfigOperation.Set && bool.TryParse(change.Value, out bool isOn) && isOn
+        );
 
     // The controllers do not know the paths of a broker. Apache Kafka's brokers ignore all dynamic configurations while one of these paths
     // is wrong.

@@ -66,7 +66,7 @@ internal sealed class Inheritance(NodeOptions own, IFileSystem files, IScheduler
     private async Task ApplyAsync(Dictionary<string, string> inherited, CancellationToken cancellation)
     {
         hasInherited = true;
-        foreach (SettingGroup group in SettingGroup.All)
+        foreach (SettingGroup group in own.SettingGroups)
         {
             if (!group.IsOpen(Options.Values) || !inherited.ContainsKey(group.Switch.Name))
                 continue;

@@ -28,7 +28,7 @@ internal sealed class SettingsInquiry(NodeContext node)
         Dictionary<string, string> found = new(StringComparer.Ordinal);
         List<SettingGroup> wanted =
         [
-            .. SettingGroup.All.Where(group => group.IsOpen(node.Options.Values) && Users(node.Metadata.Image, [group]).Any()),
+            .. node.Options.SettingGroups.Where(group => group.IsOpen(node.Options.Values) && Users(node.Metadata.Image, [group]).Any()),
         ];
         if (wanted.Count == 0)
             return found;

@@ -62,7 +62,7 @@ internal sealed class ControllerPart(NodeContext node, NodeRoles roles, StorageP
             ClusterId = storage.Identity.ClusterId,
             NodeId = options.NodeId,
             QuorumNodeIds = [.. quorum.Raft.Status.Voters.Nodes.Select(static voter => voter.Id)],
-            ConfigRules = new CatalogConfigRules(options.FileValues()),
+            ConfigRules = new CatalogConfigRules(options.FileValues(), options.Values.Catalog),
             Random = new ControllerRandom(node.Scheduler),
             HasAuthorizer = node.Authorizer is not AllowAll,
             LocalBroker = roles.IsBroker ? node.IncarnationId : null,

@@ -12,7 +12,7 @@ internal static class BrokerRules
         string broker,
         IReadOnlyDictionary<string, string> proposed,
         IReadOnlyDictionary<string, string> current,
-        IReadOnlyDictionary<string, string> file
+        ConfigLayers atStart
     )
     {
         bool isPerBroker = broker.Length > 0;
@@ -27,26 +27,23 @@ internal static class BrokerRules
         {
             if (current.TryGetValue(name, out string? before) && before == value)
                 continue;
-            string? reason = DynamicKeys.Objection(name, value, isPerBroker) ?? ListenerObjection(name, value, file);
+            string? reason = DynamicKeys.Objection(name, value, isPerBroker, atStart.Catalog)
+                ?? ListenerObjection(name, value, atStart.File);
             if (reason is not null)
                 return Invalid(reason);
         }
 
-        return CheckTogether(proposed, file, isPerBroker);
+        return CheckTogether(proposed, atStart, isPerBroker);
     }
 
     // If the file itself is inconsistent, it was not checked at the start either, and a dynamic change is not to blame.
-    private static ApiError CheckTogether(
-        IReadOnlyDictionary<string, string> proposed,
-        IReadOnlyDictionary<string, string> file,
-        bool isPerBroker
-    )
+    private static ApiError CheckTogether(IReadOnlyDictionary<string, string> proposed, ConfigLayers atStart, bool isPerBroker)
     {
-        if (CrossChecks.Objection(new ConfigLayers(file)) is not null)
+        if (CrossChecks.Objection(atStart) is not null)
             return ApiError.None;
-        var layers = new ConfigLayers(file, isPerBroker ? null : proposed, isPerBroker ? proposed : null);
+        var layers = new ConfigLayers(atStart.File, isPerBroker ? null : proposed, isPerBroker ? proposed : null);
         // Kafka checks the copy lags of a change, but not those of the file.
-        ConfigException? lag = TierRules.LagObjection(new ConfigLayers(file)) is null ? TierRules.LagObjection(layers) : null;
+        ConfigException? lag = TierRules.LagObjection(atStart) is null ? TierRules.LagObjection(layers) : null;
         return (CrossChecks.Objection(layers) ?? lag) is { } reason ? Invalid(reason.Message) : ApiError.None;
     }
 

@@ -5,11 +5,12 @@ namespace Moldau.Metadata.Configuration.Rules;
 
 /// <summary>Provides the controller with the rules of the declared configuration keys, and with the values of the node's file.</summary>
 /// <param name="file">The values set in the node's file.</param>
-public sealed class CatalogConfigRules(IReadOnlyDictionary<string, string> file) : IConfigRules
+/// <param name="keys">The keys of the node; null for <see cref="ConfigCatalog.Broker"/>.</param>
+public sealed class CatalogConfigRules(IReadOnlyDictionary<string, string> file, ConfigCatalog? keys = null) : IConfigRules
 {
     private static readonly Dictionary<string, string> Nothing = [];
 
-    private readonly ConfigLayers atStart = new(file);
+    private readonly ConfigLayers atStart = new(file, catalog: keys);
     private ConfigValues? topicsAtStart;
 
     /// <inheritdoc/>
@@ -25,7 +26,7 @@ public sealed class CatalogConfigRules(IReadOnlyDictionary<string, string> file)
                 WithoutStoredUnknown(ConfigCatalog.Topic, proposed, current),
                 atStart
             ),
-            ConfigResourceType.Broker => BrokerRules.Check(resource.Name, proposed, current, file),
+            ConfigResourceType.Broker => BrokerRules.Check(resource.Name, proposed, current, atStart),
             ConfigResourceType.Group => GroupRules.Check(
                 resource.Name,
                 WithoutStoredUnknown(ConfigCatalog.Group, proposed, current),
@@ -100,12 +101,12 @@ public sealed class CatalogConfigRules(IReadOnlyDictionary<string, string> file)
     private static EffectiveConfig Show(ConfigKey key, string? value, ConfigSource source) =>
         new(key.Name, key.IsSensitive ? null : value, (sbyte)source, key.IsSensitive, false);
 
-    private static ConfigKey? Find(ConfigResourceType type, string name)
+    private ConfigKey? Find(ConfigResourceType type, string name)
     {
         ConfigCatalog? catalog = type switch
         {
             ConfigResourceType.Topic => ConfigCatalog.Topic,
-            ConfigResourceType.Broker => ConfigCatalog.Broker,
+            ConfigResourceType.Broker => atStart.Catalog,
             ConfigResourceType.Group => ConfigCatalog.Group,
             ConfigResourceType.ClientMetrics => ConfigCatalog.ClientMetrics,
             _ => null,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 using Moldau.Output;
 
@@ -37,11 +38,11 @@ internal static class ConfigDocsCommand
             "topic" => ConfigCatalog.Topic,
             "group" => ConfigCatalog.Group,
             "client-metrics" => ConfigCatalog.ClientMetrics,
-            _ => ConfigCatalog.Broker,
+            _ => BuiltInServices.Keys,
         };
         string part = parsed.GetValue(Key) ?? "";
         // The file of a node has those of the authorizer too.
-        IEnumerable<ConfigKey> all = catalog == ConfigCatalog.Broker ? catalog.Keys.Concat(ConfigCatalog.Authorizer.Keys) : catalog.Keys;
+        IEnumerable<ConfigKey> all = catalog == BuiltInServices.Keys ? catalog.Keys.Concat(ConfigCatalog.Authorizer.Keys) : catalog.Keys;
         ConfigKey[] keys = catalog.TryGet(part, out ConfigKey? exact)
             ? [exact]
             : [.. all.Where(key => !key.IsInternal && key.Name.Contains(part, StringComparison.Ordinal))];

@@ -1,4 +1,5 @@
 using Moldau.Broker.Configuration;
+using Moldau.Hosting.Services;
 
 namespace Moldau.Commands.Security;
 
@@ -12,10 +13,8 @@ internal static class CarriedSettings
     [
         "moldau.store",
         "moldau.backup.",
-        "moldau.tables.",
         "moldau.audit.topic",
         "moldau.audit.allowed",
-        "moldau.auto.balance.",
         "moldau.scrub.",
         "remote.",
         "config.providers",
@@ -35,5 +34,6 @@ internal static class CarriedSettings
     // Two nodes on one machine must not share the folder of a cache.
     private static bool IsCarried(string key, IReadOnlyDictionary<string, string> settings) =>
         Array.Exists(Prefixes, prefix => key.StartsWith(prefix, StringComparison.Ordinal))
+        || BuiltInServices.All.Any(service => service.AreKeysCarried && service.Owns(key))
         || (StoreOptions.IsPluginKey(key, settings) && !key.EndsWith(".cache.path", StringComparison.Ordinal));
 }

@@ -3,6 +3,7 @@ using Moldau.Broker;
 using Moldau.Broker.Configuration;
 using Moldau.ObjectStores;
 using Moldau.Operations;
+using Moldau.Starting;
 
 namespace Moldau.Commands.Security;
 
@@ -65,7 +66,7 @@ internal sealed class FurtherSettings
         text += $"\n{lines}";
         // What providers refer to may exist on the nodes only.
         if (!text.Contains("config.providers", StringComparison.Ordinal))
-            NodeConfiguration.Load(text, []);
+            NodeConfiguration.Load(text, [], null, ProgramServices.All);
         return text;
     }
 }

@@ -1,7 +1,7 @@
-using Moldau.Broker.Configuration;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations.Tables;
 using Moldau.Protocol;

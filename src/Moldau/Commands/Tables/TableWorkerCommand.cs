@@ -6,6 +6,8 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Hosting;
+using Moldau.Hosting.Services;
+using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
@@ -111,12 +113,31 @@ internal static class TableWorkerCommand
         return ExitCode.Success;
     }
 
+    /// <summary>Reads and validates the keys of a worker that runs without a node. One warning lists all other keys.</summary>
+    /// <exception cref="ConfigException">A key is invalid.</exception>
+    internal static NodeConfiguration LoadKeys(string? fileText, IEnumerable<KeyValuePair<string, string>> sets)
+    {
+        ILookup<bool, KeyValuePair<string, string>> byUse = (fileText is null ? [] : NodeConfiguration.ParseFile(fileText))
+            .Concat(sets)
+            .ToLookup(static pair =>
+                BuiltInServices.Tables.Owns(pair.Key) || pair.Key.StartsWith(NodeKeys.ConfigProviders.Name, StringComparison.Ordinal)
+            );
+        NodeConfiguration loaded = NodeConfiguration.Load(null, byUse[true], new HostConfigSources(), [BuiltInServices.Tables]);
+        string ignored = string.Join(", ", byUse[false].Select(static pair => pair.Key).Distinct().Order(StringComparer.Ordinal));
+        return ignored.Length == 0
+            ? loaded
+            : loaded with
+            {
+                Warnings = [.. loaded.Warnings, $"a worker reads only the keys {TableKeys.Prefix}*, and ignores {ignored}"],
+            };
+    }
+
     private static TableOptions Load(ParseResult parsed)
     {
         List<KeyValuePair<string, string>> sets = parsed.GetValue(Places) is [_, ..] places ? [TablePlaces.SettingOf(places)] : [];
         sets.AddRange(KeyValueParser.ForNode(parsed.GetValue(Set)).Select(NodeConfiguration.ParseSet));
         string? file = parsed.GetValue(Config) is { } path ? StartSettings.ReadFile(path) : null;
-        NodeConfiguration configuration = NodeConfiguration.LoadForTables(file, sets, new HostConfigSources());
+        NodeConfiguration configuration = LoadKeys(file, sets);
         foreach (string warning in configuration.Warnings)
             Terminal.Warning(warning);
         return TableOptions.Find(configuration.Options.Values)

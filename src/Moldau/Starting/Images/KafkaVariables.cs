@@ -1,7 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Moldau.Broker.Configuration;
+using Moldau.Broker;
 using Moldau.Broker.Configuration.Providers;
+using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Starting.Images;
@@ -89,11 +90,7 @@ internal sealed partial class KafkaVariables
     public string? this[string key] => settings.TryGetValue(key, out (string Value, string Origin) setting) ? setting.Value : null;
 
     /// <summary>Returns whether a node reads a name.</summary>
-    public static bool IsKey(string name) =>
-        ConfigCatalog.Broker.TryGet(name, out _)
-        || ListenerPrefix.IsOfListener(name)
-        || ForeignKeys.IsOfPlugin(name)
-        || TableOptions.IsNestedKey(name);
+    public static bool IsKey(string name) => NodeConfiguration.IsKnown(name, BuiltInServices.Keys);
 
     /// <summary>Returns whether a variable is set, and not empty.</summary>
     public bool Has(string variable) => variables.GetValueOrDefault(variable) is { Length: > 0 };

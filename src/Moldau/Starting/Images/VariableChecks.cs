@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Moldau.Broker.Configuration;
+using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Starting.Images;
@@ -95,7 +96,7 @@ internal static partial class VariableChecks
             return ("other variables are for Bitnami's image, which does not read this one. Remove it, or write KAFKA_CFG_", Stops(plain));
         if (ConfigCatalog.Topic.TryGet(key, out ConfigKey? ofTopics) && ofTopics.BrokerKeys is [var ofNodes, ..])
             return ($"{key} is a key of topics: did you mean {ofNodes}?", Stops(ofNodes));
-        if (ForeignKeys.LikelyMeant(key) is { } near)
+        if (ForeignKeys.LikelyMeant(key, BuiltInServices.Keys) is { } near)
             return ($"did you mean the key {near}?", Stops(near));
         return InFamilyOfSecurityOrData().IsMatch(key) && !AsksNothingOfNodes().IsMatch(key) && value is not ("" or "false")
             ? ($"it concerns security or data, and there is no key {key}", true)
@@ -116,7 +117,7 @@ internal static partial class VariableChecks
     private static bool IsInForce(string key, string value, KafkaVariables variables)
     {
         if (!RetentionUnits.Any(unit => unit.Key == key))
-            return value == (variables[key] ?? (ConfigCatalog.Broker.TryGet(key, out ConfigKey? known) ? known.DefaultText : null) ?? "");
+            return value == (variables[key] ?? (BuiltInServices.Keys.TryGet(key, out ConfigKey? known) ? known.DefaultText : null) ?? "");
         string inForce = RetentionUnits.Select(static unit => unit.Key).FirstOrDefault(name => variables[name] is not null, Hours);
         return MsOf(key, value) is { } ms && ms == MsOf(inForce, variables[inForce] ?? RetentionKeys.LogRetentionHours.DefaultText);
     }

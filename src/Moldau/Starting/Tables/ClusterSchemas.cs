@@ -1,6 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Schemas;
-using Moldau.Metadata.Configuration;
+using Moldau.Hosting.Services.Tables;
 using Moldau.Operations;
 using Moldau.Operations.Registries;
 using Moldau.Protocol;

@@ -1,6 +1,6 @@
-using Moldau.Broker.Configuration;
 using Moldau.Broker.Node.Parts;
 using Moldau.Hosting.Services;
+using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Starting.Tables;
@@ -30,7 +30,7 @@ internal sealed class NodeTables(ServiceContext context, TableOptions options, T
         if (service.Memory is null)
         {
             Context.Node.Part<MonitoringPart>().Metrics.AddForScrapes(service.Metrics);
-            service.Memory = Context.Node.Memory.Tables;
+            service.Memory = Context.Memory;
             service.Memory.Measure = () => service.MemoryBytes;
         }
 

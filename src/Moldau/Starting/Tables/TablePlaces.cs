@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Configuration;
+using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 using Moldau.Operations;

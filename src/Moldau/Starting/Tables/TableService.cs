@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Moldau.Broker.Configuration;
 using Moldau.Broker.Metrics;
 using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Commands;
+using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
 using Moldau.Protocol.Transport;

@@ -1,8 +1,10 @@
+using Moldau.Broker;
+using Moldau.Broker.Configuration;
 using Moldau.Client.Security;
 using Moldau.Metadata.Configuration;
 using Moldau.Security.Sasl;
 
-namespace Moldau.Broker.Configuration;
+namespace Moldau.Hosting.Services.Web;
 
 /// <summary>Represents where a node serves the web console or the schema registry, and how its users reach the cluster.</summary>
 /// <param name="Address">The address to bind.</param>
@@ -29,7 +31,7 @@ internal sealed record WebOptions(HttpAddress Address, bool IsEncrypted, Listene
     /// <exception cref="ConfigException">The value is no address, or others could open the console without a login or read passwords.</exception>
     public static WebOptions? ForConsole(ConfigValues values)
     {
-        if (Place.Find(values, MoldauKeys.ConsoleListener) is not { } place)
+        if (Place.Find(values, ConsoleKeys.Listener) is not { } place)
             return null;
         if (OpenIdOptions.From(values) is not { } openId)
             return Find(values, place, mayBeOpen: true, PasswordMechanismIn)

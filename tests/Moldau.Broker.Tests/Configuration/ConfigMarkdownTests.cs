@@ -1,7 +1,8 @@
+using Moldau.Hosting.Services;
 using Moldau.Metadata.Configuration;
 using Moldau.Processes;
 
-namespace Moldau.Metadata.Tests.Configuration;
+namespace Moldau.Broker.Tests.Configuration;
 
 /// <summary>Checks the documentation page of the configuration keys. With MOLDAU_WRITE_DOCS=1 the test updates the page.</summary>
 public sealed class ConfigMarkdownTests
@@ -12,7 +13,7 @@ public sealed class ConfigMarkdownTests
     public void The_page_of_keys_is_up_to_date()
     {
         string path = Path.Combine(RepositoryFolder.Root, Page);
-        string now = ConfigMarkdown.Write();
+        string now = ConfigMarkdown.Write(BuiltInServices.Keys);
         if (Environment.GetEnvironmentVariable("MOLDAU_WRITE_DOCS") == "1")
         {
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
@@ -22,17 +23,18 @@ public sealed class ConfigMarkdownTests
         bool isFresh = File.Exists(path) && File.ReadAllText(path).ReplaceLineEndings("\n") == now;
         Assert.True(
             isFresh,
-            $"{Page} is out of date. Update it with: MOLDAU_WRITE_DOCS=1 dotnet run --project tests/Moldau.Metadata.Tests -- --filter-class {typeof(ConfigMarkdownTests).FullName}"
+            $"{Page} is out of date. Update it with: MOLDAU_WRITE_DOCS=1 dotnet run --project tests/Moldau.Broker.Tests "
+                + $"-- --filter-class {typeof(ConfigMarkdownTests).FullName}"
         );
     }
 
     [Fact]
     public void Every_key_has_its_row()
     {
-        string page = ConfigMarkdown.Write();
+        string page = ConfigMarkdown.Write(BuiltInServices.Keys);
         foreach (
             ConfigCatalog catalog in (ConfigCatalog[])
-                [ConfigCatalog.Broker, ConfigCatalog.Topic, ConfigCatalog.Group, ConfigCatalog.ClientMetrics]
+                [BuiltInServices.Keys, ConfigCatalog.Topic, ConfigCatalog.Group, ConfigCatalog.ClientMetrics]
         )
         {
             Assert.Equal(catalog.Keys.Count, catalog.Sections.Sum(section => section.Keys.Count));

@@ -1,7 +1,8 @@
+using Moldau.Broker.Configuration;
 using Moldau.Metadata.Configuration;
 using Moldau.ObjectStores;
 
-namespace Moldau.Broker.Configuration;
+namespace Moldau.Hosting.Services.Tables;
 
 /// <summary>
 /// Reads and checks the keys <c>moldau.tables.*</c>. The program runs the worker that they describe, beside a node or alone. A class and not
@@ -9,8 +10,6 @@ namespace Moldau.Broker.Configuration;
 /// </summary>
 internal sealed class TableOptions
 {
-    private const string StorePrefix = TableKeys.Prefix + "storage.";
-
     // Each place has these in its URL.
     private static readonly string[] KeysOfUrls =
     [
@@ -27,12 +26,9 @@ internal sealed class TableOptions
         Values = values;
         Places = JoinEndpoints(values.Get(TableKeys.Places) ?? []).ConvertAll(Resolve);
         StoreKeys = values
-            .Others.Where(static pair => pair.Key.StartsWith(StorePrefix, StringComparison.Ordinal))
+            .Others.Where(static pair => pair.Key.StartsWith(TableKeys.StorePrefix, StringComparison.Ordinal))
             .ToDictionary(static pair => pair.Key[TableKeys.Prefix.Length..], static pair => pair.Value);
-        Catalogs = values
-            .Others.Where(static pair => pair.Key.StartsWith(TableCatalogKeys.Prefix, StringComparison.Ordinal))
-            .GroupBy(static pair => pair.Key[TableCatalogKeys.Prefix.Length..].Split('.')[0])
-            .ToDictionary(static catalog => catalog.Key, static catalog => ReadCatalog(catalog.Key, catalog));
+        Catalogs = ByCatalog(values).ToDictionary(static catalog => catalog.Key, static catalog => ReadCatalog(catalog.Key, catalog));
     }
 
     /// <summary>Gets the values of <see cref="TableKeys"/>.</summary>
@@ -46,10 +42,6 @@ internal sealed class TableOptions
 
     /// <summary>Gets the values of <see cref="TableCatalogKeys"/> by the name of the catalog.</summary>
     public IReadOnlyDictionary<string, ConfigValues> Catalogs { get; }
-
-    /// <summary>Returns whether a name is that of a store's or a catalog's key, which the catalog of a node's keys does not have.</summary>
-    public static bool IsNestedKey(string name) =>
-        name.StartsWith(StorePrefix, StringComparison.Ordinal) || name.StartsWith(TableCatalogKeys.Prefix, StringComparison.Ordinal);
 
     /// <summary>Returns the options; null if no place is allowed.</summary>
     /// <exception cref="ConfigException">A place is mistyped, or a key of a catalog is unknown or invalid.</exception>
@@ -70,6 +62,18 @@ internal sealed class TableOptions
             warnings.Add($"{TableKeys.Places.Name} has no effect on a node that is only a controller");
         options.CheckStores(warnings);
         options.CheckRegistry();
+    }
+
+    /// <summary>Adds the places and the names of the catalogs, which all workers should share.</summary>
+    public static void Compare(ConfigValues values, IDictionary<string, string> found)
+    {
+        if (values.Get(TableKeys.Places) is not { Count: > 0 } places)
+            return;
+        found[TableKeys.Places.Name] = string.Join(',', places.Order(StringComparer.Ordinal));
+        found[$"{TableCatalogKeys.Prefix}*"] = string.Join(
+            ',',
+            ByCatalog(values).Select(static catalog => catalog.Key).Order(StringComparer.Ordinal).DefaultIfEmpty("none")
+        );
     }
 
     /// <summary>Returns the settings of the store of a place.</summary>
@@ -110,6 +114,11 @@ internal sealed class TableOptions
         return ConfigException.Secret(TableKeys.Places.Name, $"{shown.Split('?')[0]}: {reason}");
     }
 
+    private static IEnumerable<IGrouping<string, KeyValuePair<string, string>>> ByCatalog(ConfigValues values) =>
+        values
+            .Others.Where(static pair => pair.Key.StartsWith(TableCatalogKeys.Prefix, StringComparison.Ordinal))
+            .GroupBy(static pair => pair.Key[TableCatalogKeys.Prefix.Length..].Split('.')[0]);
+
     private static bool NeedsPlaces(string name) =>
         name.StartsWith(TableKeys.Prefix, StringComparison.Ordinal) && name != TableKeys.Places.Name;
 
@@ -143,8 +152,8 @@ internal sealed class TableOptions
             if (name.Length == 0 || !key.StartsWith(prefix, StringComparison.Ordinal))
                 throw ConfigException.Unknown(key, $"{TableCatalogKeys.Prefix}NAME.{TableCatalogKeys.Address.Name}");
             string own = key[prefix.Length..];
-            if (!ConfigCatalog.TableCatalog.TryGet(own, out _))
-                throw ConfigException.Unknown(key, ConfigCatalog.TableCatalog.Nearest(own) is { } meant ? prefix + meant : null);
+            if (!TableCatalogKeys.All.TryGet(own, out _))
+                throw ConfigException.Unknown(key, TableCatalogKeys.All.Nearest(own) is { } meant ? prefix + meant : null);
             if (value.Trim().Length > 0)
                 given[own] = value.Trim();
         }
@@ -157,7 +166,7 @@ internal sealed class TableOptions
                 throw ConfigException.Secret(prefix + key, "expected http://HOST:PORT/PATH or https://HOST/PATH, without a password");
         }
 
-        return ConfigValues.Parse(ConfigCatalog.TableCatalog, given);
+        return ConfigValues.Parse(TableCatalogKeys.All, given);
     }
 
     private static bool IsHttp(string text) =>

@@ -1,15 +1,28 @@
+using Moldau.Metadata.Configuration;
 using static Moldau.Metadata.Configuration.Traits;
 using static Moldau.Metadata.Configuration.UpdateMode;
 
-namespace Moldau.Metadata.Configuration;
+namespace Moldau.Hosting.Services.Tables;
 
 /// <summary>Declares the keys of the worker that writes topics as tables, which Kafka does not have.</summary>
-public static class TableKeys
+internal static class TableKeys
 {
     /// <summary>The prefix of all keys of the worker.</summary>
     public const string Prefix = "moldau.tables.";
 
-    internal static readonly KeySection Section = new("Tables (only in Moldau)");
+    /// <summary>The prefix of the keys of their object stores.</summary>
+    public const string StorePrefix = Prefix + "storage.";
+
+    public static readonly KeySection Section = new("Tables (only in Moldau)")
+    {
+        OpenPrefixes = [StorePrefix, TableCatalogKeys.Prefix],
+        Appendix = (
+            "REST catalog for tables",
+            "These keys are set in the file of a node or worker with the prefix `moldau.tables.catalog.NAME.`, where `NAME` is the catalog "
+                + "in the destinations of [tables](tables.md#rest-catalogs).",
+            TableCatalogKeys.All
+        ),
+    };
 
     public static readonly ConfigKey<IReadOnlyList<string>?> Places = Section.List(
         "moldau.tables.places",

@@ -1,9 +1,11 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
+using Moldau.Hosting.Services;
+using Moldau.Hosting.Services.Tables;
 using Moldau.Metadata.Configuration;
 using Moldau.Processes;
 
-namespace Moldau.Metadata.Tests.Configuration;
+namespace Moldau.Broker.Tests.Configuration;
 
 /// <summary>Checks the declared effect of keys: a key with an effect must be read somewhere in the source, and others must not.</summary>
 public sealed class KeyEffectTests
@@ -56,10 +58,10 @@ public sealed class KeyEffectTests
         }
 
         Assert.Equal(
-            ConfigCatalog.Broker.Keys.Count
+            BuiltInServices.Keys.Keys.Count
                 + ConfigCatalog.Authorizer.Keys.Count
                 + ConfigCatalog.RemoteLogTopic.Keys.Count
-                + ConfigCatalog.TableCatalog.Keys.Count
+                + TableCatalogKeys.All.Keys.Count
                 + ConfigCatalog.Topic.Keys.Count
                 + ConfigCatalog.Group.Keys.Count
                 + ConfigCatalog.ClientMetrics.Keys.Count,
@@ -76,15 +78,15 @@ public sealed class KeyEffectTests
     }
 
     private static IEnumerable<(ConfigKey Key, string Place)> Declared() =>
-        from type in typeof(ConfigKey).Assembly.GetTypes()
-        where type is { IsAbstract: true, IsSealed: true, Namespace: "Moldau.Metadata.Configuration" }
+        from type in typeof(ConfigKey).Assembly.GetTypes().Concat(typeof(BuiltInServices).Assembly.GetTypes())
+        where type is { IsAbstract: true, IsSealed: true }
         from field in type.GetFields(BindingFlags.Public | BindingFlags.Static)
         where field.FieldType.IsSubclassOf(typeof(ConfigKey))
         select ((ConfigKey)field.GetValue(null)!, $"{type.Name}.{field.Name}");
 
     // Different catalogs may have keys with the same name.
     private static string Scoped(ConfigKey key, string place) =>
-        ConfigCatalog.Broker.TryGet(key.Name, out ConfigKey? broker) && ReferenceEquals(broker, key) ? key.Name : place;
+        BuiltInServices.Keys.TryGet(key.Name, out ConfigKey? broker) && ReferenceEquals(broker, key) ? key.Name : place;
 
     private static string Source(params string[] part)
     {

@@ -1,15 +1,16 @@
+using Moldau.Metadata.Configuration;
 using static Moldau.Metadata.Configuration.Traits;
 using static Moldau.Metadata.Configuration.UpdateMode;
 
-namespace Moldau.Metadata.Configuration;
+namespace Moldau.Hosting.Services.Tables;
 
 /// <summary>Declares the keys of an Iceberg REST catalog, which follow <see cref="Prefix"/>, the catalog's name and a dot.</summary>
-public static class TableCatalogKeys
+internal static class TableCatalogKeys
 {
     /// <summary>The prefix before the name of a catalog.</summary>
     public const string Prefix = "moldau.tables.catalog.";
 
-    internal static readonly KeySection Section = new("REST catalog");
+    private static readonly KeySection Section = new("REST catalog");
 
     public static readonly ConfigKey<string?> Address = Text("uri", "The address of the catalog, without `/v1`. Required.");
 
@@ -61,6 +62,9 @@ public static class TableCatalogKeys
     public static readonly ConfigKey<string?> SecretAccessKey = Secret("secret.access.key", "The secret of `access.key.id`.");
 
     public static readonly ConfigKey<string?> SessionToken = Secret("session.token", "The session token of a temporary `access.key.id`.");
+
+    /// <summary>Gets the keys above.</summary>
+    public static ConfigCatalog All { get; } = new("table catalog", Section);
 
     private static ConfigKey<string?> Text(string name, string documentation) =>
         Section.String(name, null, null, Low(ReadOnly, documentation));

@@ -1,6 +1,6 @@
 using Moldau.Metadata.Configuration;
 
-namespace Moldau.Broker.Configuration;
+namespace Moldau.Hosting.Services.Web;
 
 /// <summary>Represents the identity provider (OpenID Connect) where users of the web console can log in.</summary>
 /// <param name="Issuer">Its URL.</param>
@@ -13,19 +13,19 @@ internal sealed record OpenIdOptions(Uri Issuer, string ClientId, string? Client
     /// <summary>Reads the options. Returns null if there is no identity provider.</summary>
     /// <exception cref="ConfigException">A URL is invalid, or another key is missing.</exception>
     public static OpenIdOptions? From(ConfigValues values) =>
-        values.Get(MoldauKeys.ConsoleOidcIssuer) is not { Length: > 0 }
+        values.Get(ConsoleKeys.OidcIssuer) is not { Length: > 0 }
             ? null
             : new OpenIdOptions(
-                UrlOf(values, MoldauKeys.ConsoleOidcIssuer),
-                values.Get(MoldauKeys.ConsoleOidcClientId) is { Length: > 0 } id
+                UrlOf(values, ConsoleKeys.OidcIssuer),
+                values.Get(ConsoleKeys.OidcClientId) is { Length: > 0 } id
                     ? id
                     : throw ConfigException.Missing(
-                        MoldauKeys.ConsoleOidcClientId.Name,
+                        ConsoleKeys.OidcClientId.Name,
                         "the identity provider has to know the console by a name"
                     ),
-                values.Get(MoldauKeys.ConsoleOidcClientSecret),
-                values.Get(MoldauKeys.ConsoleOidcScope)!,
-                UrlOf(values, MoldauKeys.ConsoleUrl)
+                values.Get(ConsoleKeys.OidcClientSecret),
+                values.Get(ConsoleKeys.OidcScope)!,
+                UrlOf(values, ConsoleKeys.Url)
             );
 
     private static Uri UrlOf(ConfigValues values, ConfigKey<string?> key) =>
