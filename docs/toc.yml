@@ -33,6 +33,8 @@
       href: operations/built-in-services.md
     - name: Migrating from Apache Kafka
       href: operations/adopting-a-kafka-directory.md
+    - name: Mirroring another cluster
+      href: operations/mirroring.md
     - name: Rolling back to Apache Kafka
       href: operations/going-back.md
   - name: Security

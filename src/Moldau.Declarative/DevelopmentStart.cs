@@ -17,7 +17,13 @@ internal sealed class DevelopmentStart
     /// <exception cref="ResourceException">A file is missing or invalid.</exception>
     public DevelopmentStart(IEnumerable<string> paths, ResourceKind? tables, Action<string> warn)
     {
-        files = new ResourceFiles(ResourceKind.All(tables ?? new NoTables(warn)), warn);
+        files = new ResourceFiles(
+            ResourceKind.All(
+                tables ?? new Skipped("tables", "this cluster has no worker for tables", warn),
+                new Skipped("mirrors", "a cluster for development copies nothing from the sources of production", warn)
+            ),
+            warn
+        );
         files.Read(paths);
     }
 
@@ -38,14 +44,14 @@ internal sealed class DevelopmentStart
         await plan.ApplyAsync();
     }
 
-    private sealed class NoTables(Action<string> warn) : ResourceKind
+    private sealed class Skipped(string section, string reason, Action<string> warn) : ResourceKind
     {
-        public override IReadOnlyList<string> Sections => ["tables"];
+        public override IReadOnlyList<string> Sections => [section];
 
         public override void Read(YamlFields document, ProblemList problems)
         {
-            if (document["tables"] is { } tables)
-                warn($"{tables.Place}: skipped: this cluster has no worker for tables");
+            if (document[section] is { } declared)
+                warn($"{declared.Place}: skipped: {reason}");
         }
 
         public override Task PlanAsync(Planner planner) => Task.CompletedTask;

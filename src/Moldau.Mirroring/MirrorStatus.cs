@@ -181,6 +181,9 @@ internal sealed record NotCopied(CopiedKind Kind, string Name, string Reason)
 {
     /// <summary>Gets whether it needs attention. Otherwise it is left out by design, like the config of a vendor.</summary>
     public bool IsProblem { get; init; }
+
+    /// <summary>Gets whether it is a topic for which the mirror's owner lacks an ACL.</summary>
+    public bool IsDenied { get; init; }
 }
 
 /// <summary>Describes the last pass over offsets, ACLs or schemas.</summary>

@@ -2,6 +2,8 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Protocol;
+using MirrorSource = Moldau.Metadata.Configuration.MirrorSource;
+using TopicKeys = Moldau.Metadata.Configuration.TopicKeys;
 using TopicNames = Moldau.Metadata.TopicNames;
 
 namespace Moldau.Declarative.Kinds;
@@ -57,6 +59,12 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
     public IReadOnlyList<ConfigEntry> ConfigsOf(string topic) =>
         configs.GetValueOrDefault(topic) ?? throw new ResourceException($"reading the topic '{topic}' needs describe-configs on it");
 
+    /// <summary>Returns the mirror that keeps a topic read-only; null if there is none, or the topic's configs were not read.</summary>
+    public string? MirrorOf(string topic) =>
+        MirrorSource
+            .Parse(configs.GetValueOrDefault(topic)?.FirstOrDefault(static each => each.Name == TopicKeys.MirrorSource.Name)?.Value)
+            ?.Mirror;
+
     /// <summary>
     /// Returns what tells the records of a topic from later ones. A restore brings back the id, and shows only in higher leader epochs.
     /// </summary>
@@ -71,7 +79,7 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
             .DefaultIfEmpty()
             .Min();
 
-    /// <summary>Returns the names within a scope, without the topics of Kafka itself and of the built-in services.</summary>
+    /// <summary>Returns the names within a scope, without the topics of Kafka itself, of the built-in services and of mirrors.</summary>
     public async Task<string[]> OfUsersAsync(Scope scope)
     {
         string? audit = await target.SettingAsync("moldau.audit.topic");
@@ -79,7 +87,7 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
         [
             .. from topic in all.Values
             where !topic.IsInternal && !IsOfKafka(topic.Name) && !ServiceTopics.Contains(topic.Name, audit)
-            where scope.Includes("topic", topic.Name)
+            where scope.Includes("topic", topic.Name) && MirrorOf(topic.Name) is null
             select topic.Name,
         ];
     }

@@ -15,8 +15,9 @@ internal abstract class ResourceKind
     /// registered.
     /// </summary>
     /// <param name="tables">The kind for tables, which needs a library that not every host has.</param>
-    public static ResourceKind[] All(ResourceKind tables) =>
-        [new SchemaKind(), new ConfigKind(), new TopicKind(), tables, new QuotaKind(), new UserKind(), new AclKind()];
+    /// <param name="mirrors">The kind for mirrors, likewise. It comes before the topics, which leave its topics to it.</param>
+    public static ResourceKind[] All(ResourceKind tables, ResourceKind mirrors) =>
+        [new SchemaKind(), new ConfigKind(), mirrors, new TopicKind(), tables, new QuotaKind(), new UserKind(), new AclKind()];
 
     /// <summary>Returns the resources of a cluster as a document, without secrets.</summary>
     public static async Task<JsonObject> ExportAsync(IEnumerable<ResourceKind> kinds, ResourceTarget target, Scope scope)

@@ -61,8 +61,8 @@ internal static class RetentionRisks
         return null;
     }
 
-    // An unknown value counts as the worst.
-    private static string? Of(string key, string? before, string? after) =>
+    /// <summary>Returns the consequence of a change of a topic's key; null if it has none. An unknown value counts as the worst.</summary>
+    public static string? Of(string key, string? before, string? after) =>
         key switch
         {
             "cleanup.policy" when before is null || !Words(before).SetEquals(Words(after ?? "")) =>

@@ -42,7 +42,10 @@ internal sealed class TopicKind : ResourceKind
         List<Topic> wanted = [.. declared.All.Select(static each => each.Value)];
         if (planner.IsDevelopment)
             wanted = await FitAsync(wanted, planner);
-        ExistingTopics existing = await ExistingTopics.ReadAsync(planner.Target, declared.Contains);
+        ExistingTopics existing = await ExistingTopics.ReadAsync(planner.Target, name =>
+            declared.Contains(name) || planner.Pruned.Includes(Noun, name)
+        );
+        wanted.RemoveAll(topic => IsLeftToMirror(topic, existing, planner));
         CheckCollisions(planner.Problems);
         PlanCreations(wanted.FindAll(topic => !existing.All.ContainsKey(topic.Name)), planner);
         IReadOnlyList<ConfigEntry> broker = await planner.Target.SettingsAsync() ?? [];
@@ -93,6 +96,19 @@ internal sealed class TopicKind : ResourceKind
                 Configs = topic.Configs with { Settings = [.. topic.Configs.Settings.Where(Fits)] },
             }
         );
+    }
+
+    // The files of the source can be applied here during a migration. Created now, the topic would keep the mirror from copying it.
+    private static bool IsLeftToMirror(Topic topic, ExistingTopics existing, Planner planner)
+    {
+        string? mirror = existing.All.ContainsKey(topic.Name)
+            ? existing.MirrorOf(topic.Name)
+            : planner.MirrorTopics.GetValueOrDefault(topic.Name);
+        if (mirror is not null)
+            planner.Target.Warn(
+                $"{topic.Configs.Place}: skipped until its promotion: the mirror '{mirror}' gives '{topic.Name}' its partitions and configs"
+            );
+        return mirror is not null;
     }
 
     // A controller notices this only when the first of the two exists.
@@ -251,7 +267,8 @@ internal sealed class TopicKind : ResourceKind
         string[] names =
         [
             .. from name in await existing.OfUsersAsync(planner.Pruned)
-            where !declared.Contains(name) && (!name.StartsWith("__", StringComparison.Ordinal) || named.Includes(Noun, name))
+            where !declared.Contains(name) && !planner.MirrorTopics.ContainsKey(name)
+            where !name.StartsWith("__", StringComparison.Ordinal) || named.Includes(Noun, name)
             select name,
         ];
         var allowed = await planner.Admin.Acls.TopicOperationsAsync(names, planner.Cancellation);

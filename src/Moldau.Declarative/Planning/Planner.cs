@@ -26,6 +26,9 @@ internal sealed class Planner(ResourceTarget target, ResourceFiles files)
     /// <summary>Gets the changes that are planned so far: all of them, once the checks run.</summary>
     public IEnumerable<ResourceChange> Changes => steps.SelectMany(static step => step.Changes);
 
+    /// <summary>Gets the names of mirrors by the topics that they copy, have copied, or will copy after this plan.</summary>
+    public Dictionary<string, string> MirrorTopics { get; } = [];
+
     /// <inheritdoc cref="ResourcePlan.Drift"/>
     public List<string> Drift { get; } = [];
 

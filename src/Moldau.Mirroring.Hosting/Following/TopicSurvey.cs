@@ -66,7 +66,7 @@ internal sealed class TopicSurvey
         Predicate<string> selects = MirrorDefinition.Selecting(mirror.Definition.Topics);
         foreach (ListedTopic topic in await source.Admin.Topics.ListNamesAsync(cancellation))
         {
-            if (!topic.IsInternal && (selects(topic.Name) || state.Endings.ContainsKey(topic.Name)))
+            if (!topic.IsInternal && (selects(topic.Name) || state.Endings.GetValueOrDefault(topic.Name)?.Mirror == mirror.Definition.Name))
                 survey.AtSource[topic.Name] = topic.Describe();
         }
 
@@ -114,7 +114,7 @@ internal sealed class TopicSurvey
             else if (Conflict(mirror, topic, here, image) is { } conflict)
                 conflicts[topic] = conflict;
             else if (objectionTo(topic) is { } objection)
-                Refuse(topic, objection);
+                NotCopied.Add(new NotCopied(CopiedKind.Topic, topic, objection) { IsProblem = true, IsDenied = selects(topic) });
             else if (!AtSource.TryGetValue(topic, out TopicMetadata? there))
                 Refuse(topic, "the source does not have it, or hides it from the mirror's user");
             else if (there.Error != ErrorCode.None || there.Partitions.Count == 0)

@@ -9,6 +9,7 @@ using Moldau.Commands.Diagnosing;
 using Moldau.Commands.Groups;
 using Moldau.Commands.Insight;
 using Moldau.Commands.Logs;
+using Moldau.Commands.Mirrors;
 using Moldau.Commands.Profiles;
 using Moldau.Commands.Protocol;
 using Moldau.Commands.Records;
@@ -43,6 +44,7 @@ internal static class MoldauCommands
         ("consume", ConsumeCommand.Create),
         ("schema", SchemaCommand.Create),
         ("table", TableCommand.Create),
+        ("mirror", MirrorCommand.Create),
         ("group", GroupCommand.Create),
         ("transaction", TransactionCommand.Create),
         ("client", ClientCommand.Create),

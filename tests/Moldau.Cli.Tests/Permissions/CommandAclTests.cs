@@ -195,7 +195,7 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
             type = resource.Split(':')[0] is "user" ? "owner" : resource.Split(':')[0].Replace('-', '.');
         return Regex.IsMatch(
             errors,
-            $@"\b({operation.Replace("-", "-?")}|{weaker})(,[a-z-]+)? (on|for) (it\b|(the |a |each of its )?{type})",
+            $@"\b({operation.Replace("-", "-?")}|{weaker})(,[a-z-]+)?'? (on|for) (it\b|(the |a |each of its )?{type})",
             RegexOptions.IgnoreCase
         );
     }

@@ -56,6 +56,7 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
             command.Split(' ')[0] switch
             {
                 "produce" or "consume" or "topic" => OfTopicsAsync(command),
+                _ when command.Contains("mirror", StringComparison.Ordinal) => OfMirrorsAsync(command),
                 "apply" => OfFilesAsync(command),
                 "group" => OfGroupsAsync(command),
                 "transaction" => OfTransactionsAsync(command),
@@ -435,6 +436,13 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
             "table delete" => Gone($"{command} {Topic}", "table list", Topic),
             _ => throw Unknown(command),
         };
+    }
+
+    private Task<CommandRun> OfMirrorsAsync(string command)
+    {
+        var mirror = new MirrorTrial(ward, Other, Topic);
+        clients.Add(mirror);
+        return mirror.PrepareAsync(command);
     }
 
     private string TableOf(string topic) =>

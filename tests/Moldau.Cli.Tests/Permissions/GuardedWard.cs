@@ -27,6 +27,7 @@ public sealed class GuardedWard : IAsyncLifetime
     private readonly int[] ports = [.. Enumerable.Range(0, Spare + 1).Select(static _ => FreePorts.NextPair())];
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-acls-").FullName;
     private int names;
+    private MoldauCli? source;
 
     internal Ward Ward { get; private set; } = null!;
 
@@ -52,7 +53,7 @@ public sealed class GuardedWard : IAsyncLifetime
             Spare,
             SettingsOf,
             IsKafka,
-            [.. ProgramServices.All.Where(static each => each.Name == BuiltInServices.Registry.Name)]
+            [.. ProgramServices.All.ExceptBy([BuiltInServices.Tables.Name, BuiltInServices.Balancer.Name], static each => each.Name)]
         );
         // Internal topics have no replicas on the broker that comes and goes.
         await DrainSpareAsync();
@@ -63,7 +64,17 @@ public sealed class GuardedWard : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await Ward.DisposeAsync();
+        if (source is not null)
+            await source.DisposeAsync();
         Directory.Delete(folder, recursive: true);
+    }
+
+    /// <summary>Returns the address of another cluster, which is started for the first mirror.</summary>
+    internal async Task<string> SourceAsync()
+    {
+        if (source is null)
+            await (source = new MoldauCli()).InitializeAsync();
+        return source.Bootstrap;
     }
 
     /// <summary>Returns a number that no other name has.</summary>

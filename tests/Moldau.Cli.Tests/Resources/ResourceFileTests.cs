@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Moldau.Declarative;
 using Moldau.Declarative.Kinds;
 using Moldau.Declarative.Yaml;
+using Moldau.Operations.Mirrors;
 using Moldau.Operations.Tables;
 
 namespace Moldau.Cli.Tests.Resources;
@@ -195,5 +196,8 @@ public sealed class ResourceFileTests
     private static string Refusal(byte[] file) => Assert.Throws<ResourceException>(() => Read(file)).Message;
 
     private static void Read(byte[] file) =>
-        new ResourceFiles(ResourceKind.All(new TableKind()), Assert.Fail) { OpenInput = () => new MemoryStream(file) }.Read(["-"]);
+        new ResourceFiles(ResourceKind.All(new TableKind(), new MirrorKind()), Assert.Fail)
+        {
+            OpenInput = () => new MemoryStream(file),
+        }.Read(["-"]);
 }

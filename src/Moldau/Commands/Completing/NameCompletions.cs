@@ -4,13 +4,14 @@ using Moldau.Client;
 using Moldau.Commands.Connecting;
 using Moldau.Commands.Profiles;
 using Moldau.Commands.Schemas;
+using Moldau.Mirroring;
 using Moldau.Operations.Registries;
 using Moldau.Output;
 using Moldau.Tables;
 
 namespace Moldau.Commands.Completing;
 
-/// <summary>Completes the names of profiles, and those of topics, groups, tables and subjects from the cluster or its registry.</summary>
+/// <summary>Completes the names of profiles, and of the topics, groups, tables, mirrors and subjects of a cluster.</summary>
 internal static class NameCompletions
 {
     /// <summary>Nobody waits longer after the tab key.</summary>
@@ -51,6 +52,7 @@ internal static class NameCompletions
             ("TOPIC" or "SOURCE", _, _) => Topics,
             ("NAME", "topic", not "create") => Topics,
             ("TABLE", _, _) => TableNames,
+            ("MIRROR", _, _) => MirrorNames,
             ("GROUP", _, _) => Groups,
             ("NAME", "profile", not "add") => Profiles,
             ("SUBJECT", _, _) => Subjects,
@@ -80,6 +82,11 @@ internal static class NameCompletions
     private static IEnumerable<CompletionItem> TableNames(CompletionContext context) =>
         Ask(context, static async (client, cancellation) =>
             (await new TableAdmin(client).ListAsync(cancellation)).Select(static table => table.Definition.Name)
+        );
+
+    private static IEnumerable<CompletionItem> MirrorNames(CompletionContext context) =>
+        Ask(context, static async (client, cancellation) =>
+            (await new MirrorAdmin(client).ListAsync(cancellation)).Select(static mirror => mirror.Definition.Name)
         );
 
     private static IEnumerable<CompletionItem> Profiles(CompletionContext context)

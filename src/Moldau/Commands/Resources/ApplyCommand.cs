@@ -4,6 +4,7 @@ using Moldau.Declarative;
 using Moldau.Declarative.Kinds;
 using Moldau.Declarative.Planning;
 using Moldau.Operations;
+using Moldau.Operations.Mirrors;
 using Moldau.Operations.Registries;
 using Moldau.Operations.Tables;
 using Moldau.Output;
@@ -49,7 +50,10 @@ internal static class ApplyCommand
 
     public static Command Create()
     {
-        var command = new Command("apply", "Make topics, configs, users, ACLs, roles, quotas, schemas and tables match YAML files.")
+        var command = new Command(
+            "apply",
+            "Make topics, configs, users, ACLs, roles, quotas, schemas, tables and mirrors match YAML files."
+        )
         {
             Files,
             DryRun.Option,
@@ -80,7 +84,7 @@ internal static class ApplyCommand
         if (parsed.GetValue(Consent) is not null && parsed.GetValue(Confirmation.Yes))
             throw new UsageException("--consent is for one plan, and --yes for any: give one of them");
         Scope pruned = ResourceSession.ScopeOf(scopes);
-        var files = new ResourceFiles(ResourceKind.All(new TableKind()), Terminal.Warning, parsed.GetValue(Secrets)!)
+        var files = new ResourceFiles(ResourceKind.All(new TableKind(), new MirrorKind()), Terminal.Warning, parsed.GetValue(Secrets)!)
         {
             OpenInput = Console.OpenStandardInput,
         };

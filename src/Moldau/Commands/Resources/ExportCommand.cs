@@ -6,6 +6,7 @@ using Moldau.Client.Clusters;
 using Moldau.Declarative;
 using Moldau.Declarative.Kinds;
 using Moldau.Declarative.Yaml;
+using Moldau.Operations.Mirrors;
 using Moldau.Operations.Registries;
 using Moldau.Operations.Tables;
 using Moldau.Output;
@@ -60,7 +61,7 @@ internal static class ExportCommand
         using RegistryApi? registry = ResourceSession.FindRegistry(session)
             ?? (scope.Reaches("schema") && await HasSchemasAsync(session) ? new RegistryApi(topic.Options) : null);
         ResourceTarget target = ResourceSession.TargetOf(session, registry);
-        JsonObject document = await ResourceKind.ExportAsync(ResourceKind.All(new TableKind()), target, scope);
+        JsonObject document = await ResourceKind.ExportAsync(ResourceKind.All(new TableKind(), new MirrorKind()), target, scope);
         if (session.Parsed.GetValue(Pin))
         {
             string cluster = (await target.DescribeAsync()).ClusterId;

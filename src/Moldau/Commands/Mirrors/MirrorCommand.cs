@@ -1,0 +1,122 @@
+using System.CommandLine;
+using Moldau.Mirroring;
+using Moldau.Protocol;
+
+namespace Moldau.Commands.Mirrors;
+
+/// <summary><c>moldau mirror</c>.</summary>
+internal static class MirrorCommand
+{
+    /// <summary>Gets the argument that names an existing mirror.</summary>
+    public static Argument<string> Name { get; } = new("MIRROR") { Description = "The mirror." };
+
+    /// <summary>Gets the option that selects some topics of a mirror.</summary>
+    public static Option<string[]> Topics { get; } =
+        new("--topics", "--topic")
+        {
+            Description = "Only these topics of the mirror: a name, 'orders-*', or '!*-test' for exceptions. Repeatable.",
+            HelpName = "PATTERN",
+            DefaultValueFactory = static _ => [],
+        };
+
+    public static Command Create() =>
+        Session
+            .AddOptions(
+                new Command("mirror", "Copy topics from another Kafka cluster with equal offsets, to migrate or for a second site.")
+                {
+                    MirrorDefineCommand.Create(),
+                    MirrorDefineCommand.Alter(),
+                    MirrorStatusCommand.List(),
+                    MirrorStatusCommand.Status(),
+                    MirrorVerifyCommand.Create(),
+                    Pausing("pause", "Stop copying until the mirror is resumed. Its topics stay read-only.", isPaused: true),
+                    Pausing("resume", "Copy again after a pause.", isPaused: false),
+                    MirrorOrderCommand.Continue(),
+                    MirrorOrderCommand.Promote(),
+                    MirrorOrderCommand.FailOver(),
+                    Delete(),
+                }
+            )
+            .WithExamples(
+                "moldau mirror create prod --from old:9093 --from-config old.properties --topics 'orders-*'",
+                "moldau mirror status prod",
+                "moldau mirror promote prod"
+            );
+
+    /// <summary>Returns the patterns of topics that an option has. A topic has no comma in its name, so a value may be a list.</summary>
+    /// <exception cref="Operations.UsageException">A pattern is invalid.</exception>
+    public static string[] PatternsOf(Session session, Option<string[]> option)
+    {
+        string[] patterns =
+        [
+            .. session.Parsed.GetValue(option)!.SelectMany(static each => each.Split(',', StringSplitOptions.TrimEntries)),
+        ];
+        try
+        {
+            MirrorDefinition.Selecting(patterns);
+            return patterns;
+        }
+        catch (MirrorException invalid)
+        {
+            throw new Operations.UsageException($"{option.Name} {invalid.Message}");
+        }
+    }
+
+    /// <summary>Returns the mirror of the command line, with only the topics of <see cref="Topics"/>.</summary>
+    /// <exception cref="MirrorException">No topic matches.</exception>
+    public static async Task<MirrorStatus> DescribeAsync(Session session, MirrorAdmin admin)
+    {
+        string[] patterns = PatternsOf(session, Topics);
+        MirrorStatus mirror = await admin.DescribeAsync(session.Parsed.GetValue(Name)!, session.Cancellation);
+        if (patterns.Length == 0)
+            return mirror;
+        Predicate<string> selects = MirrorDefinition.Selecting(patterns);
+        mirror = mirror with
+        {
+            Topics = [.. mirror.Topics.Where(each => selects(each.Name))],
+            NotCopied = [.. mirror.NotCopied.Where(each => each.Kind is CopiedKind.Topic or CopiedKind.Config && selects(each.Name))],
+        };
+        string hint = mirror.HiddenTopics > 0 ? "; you need 'describe' on a topic to see it" : "";
+        return mirror.Topics.Count + mirror.NotCopied.Count > 0
+            ? mirror with
+            {
+                HiddenTopics = 0,
+            }
+            : throw MirrorException.Invalid(
+                $"no topic of the mirror '{mirror.Definition.Name}' matches {string.Join(", ", patterns)}{hint}"
+            );
+    }
+
+    private static Command Pausing(string verb, string description, bool isPaused) =>
+        Session
+            .SetAction(new Command(verb, description) { Name }, async session =>
+            {
+                await new MirrorAdmin(session.Client).SetPausedAsync(session.Parsed.GetValue(Name)!, isPaused, session.Cancellation);
+                return Report(session, $"{verb}d");
+            })
+            .WithExamples(isPaused ? "moldau mirror pause prod" : "moldau mirror resume prod");
+
+    private static Command Delete() =>
+        Session
+            .SetAction(
+                new Command("delete", "Delete a mirror whose topics are promoted, failed over or deleted. No topic is changed.")
+                {
+                    Name,
+                    DryRun.Option,
+                },
+                static async session =>
+                {
+                    var admin = new MirrorAdmin(session.Client);
+                    await admin.DeleteAsync(session.Parsed.GetValue(Name)!, DryRun.IsRequested(session), session.Cancellation);
+                    return Report(session, DryRun.Verb(session, "deleted", "delete"));
+                }
+            )
+            .WithExamples("moldau mirror delete prod");
+
+    private static int Report(Session session, string verb)
+    {
+        var report = new ResultReport(session.Json, verb);
+        report.Add(session.Parsed.GetValue(Name)!, ErrorCode.None, null);
+        return report.Complete();
+    }
+}

@@ -1,0 +1,141 @@
+using System.CommandLine;
+using Moldau.Mirroring;
+using Moldau.Operations;
+using Moldau.Output;
+
+namespace Moldau.Commands.Mirrors;
+
+/// <summary><c>moldau mirror promote</c>, <c>failover</c> and <c>continue</c>: each shows a plan, and runs it with consent.</summary>
+internal static class MirrorOrderCommand
+{
+    private static readonly TimeSpan UsualDeadline = TimeSpan.FromMinutes(1),
+        WaitsInterval = TimeSpan.FromSeconds(5);
+
+    private static readonly Option<string?> Consent = new("--consent")
+    {
+        Description = "Start without asking, but only if the plan and the cluster are those that have shown this code.",
+        HelpName = "CODE",
+    };
+
+    private static readonly Option<bool> KeepCopy = new("--keep-copy")
+    {
+        Description = "Keep a compacted topic that has lagged, instead of copying it again. It may then have keys that were deleted.",
+    };
+
+    public static Command Promote() =>
+        Define(MirrorAction.Promote, "promote", "Make topics writable once the source's clients have stopped. Waits 60 s, or --timeout.")
+            .WithExamples(
+                "moldau mirror promote prod --dry-run",
+                "moldau mirror promote prod",
+                "moldau mirror promote prod --topics 'orders-*' --timeout 300 --yes"
+            );
+
+    public static Command FailOver() =>
+        Define(MirrorAction.FailOver, "failover", "Make topics writable without their source, and abort their open transactions.")
+            .WithExamples("moldau mirror failover prod --dry-run", "moldau mirror failover prod");
+
+    public static Command Continue()
+    {
+        Command command = Define(MirrorAction.Continue, "continue", "Continue stopped partitions: after a gap, or with a new copy.");
+        command.Add(KeepCopy);
+        return command.WithExamples("moldau mirror continue prod", "moldau mirror continue prod --topics customers --keep-copy");
+    }
+
+    private static Command Define(MirrorAction action, string name, string description) =>
+        Session.SetAction(
+            new Command(name, description) { MirrorCommand.Name, MirrorCommand.Topics, DryRun.Option, Consent, Confirmation.Yes },
+            session => RunAsync(session, action)
+        );
+
+    private static async Task<int> RunAsync(Session session, MirrorAction action)
+    {
+        ParseResult parsed = session.Parsed;
+        if (parsed.GetValue(Consent) is not null && parsed.GetValue(Confirmation.Yes))
+            throw new UsageException("--consent is for one plan, and --yes for any: give one of them");
+        if (session.Json && !DryRun.IsRequested(session) && !parsed.GetValue(Confirmation.Yes) && parsed.GetValue(Consent) is null)
+            throw new UsageException("--json needs --yes, --consent or --dry-run");
+        var order = new MirrorOrder(action, MirrorCommand.PatternsOf(session, MirrorCommand.Topics))
+        {
+            KeepsCopy = action == MirrorAction.Continue && parsed.GetValue(KeepCopy),
+        };
+        var text = new PlanText(parsed.GetValue(MirrorCommand.Name)!, order);
+        var admin = new MirrorAdmin(session.Client);
+        MirrorPlan plan = await admin.OrderAsync(text.Mirror, order, session.Cancellation);
+        if (action == MirrorAction.Continue && plan.Topics.Count == 0)
+            return Finish(session, plan, [("Result", "nothing is stopped")], isDone: true);
+        if (!session.Json && !plan.IsDecided)
+            MirrorOutput.Write(
+                text.Before(plan, $"{session.Client.Snapshot.ClusterId} at {string.Join(',', session.Options.BootstrapServers)}")
+            );
+        if (DryRun.IsRequested(session))
+            return Finish(session, plan, plan.IsComplete ? text.After(plan) : [], plan.IsComplete);
+        if (!plan.IsDecided && PlanText.Obstacle(text.Mirror, plan) is { } obstacle)
+            return Finish(session, plan, [], isDone: false, $"nothing was changed: {obstacle}");
+        if (!plan.IsDecided && !await HasConsentAsync(session, plan, text.Question(plan)))
+            return Finish(session, plan, [], isDone: false, "nothing was changed");
+        order = order with { Consent = plan.Consent };
+        if (action != MirrorAction.Continue)
+            return await EndAsync(session, admin, text, order, plan);
+        plan = await admin.OrderAsync(text.Mirror, order, session.Cancellation);
+        return Finish(session, plan, text.After(plan), isDone: true);
+    }
+
+    /// <exception cref="UsageException">Nobody can answer, and the options do not consent to this plan.</exception>
+    private static async Task<bool> HasConsentAsync(Session session, MirrorPlan plan, string question)
+    {
+        if (session.Parsed.GetValue(Consent) is { } given)
+            return given == plan.Consent
+                ? true
+                : throw new UsageException(
+                    $"nothing was changed: the consent '{given}' is not for this plan on this cluster, which has {plan.Consent}"
+                );
+        if (Console.IsInputRedirected && !session.Parsed.GetValue(Confirmation.Yes))
+            throw new UsageException($"nothing was changed: add --consent {plan.Consent}, or --yes");
+        return await Confirmation.AskAsync(session.Parsed, question, session.Cancellation);
+    }
+
+    private static async Task<int> EndAsync(Session session, MirrorAdmin admin, PlanText text, MirrorOrder order, MirrorPlan plan)
+    {
+        TimeSpan deadline = session.IsTimeoutGiven ? session.Timeout : UsualDeadline;
+        (IReadOnlyList<string> shown, long shownAt) = (plan.Waits, session.Time.GetTimestamp());
+        try
+        {
+            plan = await admin.CompleteAsync(text.Mirror, order, deadline, Show, session.Cancellation);
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or Client.KafkaException { IsRetriable: true })
+        {
+            Terminal.Error($"the cluster may have decided already: repeat the command, or see 'moldau mirror status {text.Mirror}'");
+            throw;
+        }
+
+        if (plan.IsComplete)
+            return Finish(session, plan, text.After(plan), isDone: true);
+        string failed = plan.IsDecided
+            ? "it is decided, but not all topics are writable yet. The cluster completes it; the same command waits again"
+            : $"nothing was changed: the promotion was not ready within {deadline.TotalSeconds:0.#} s. --timeout waits longer";
+        return Finish(session, plan, PlanText.Waits(plan), isDone: false, failed);
+
+        void Show(MirrorPlan attempt)
+        {
+            if (
+                attempt.Waits is not [var first, ..]
+                || attempt.Waits.SequenceEqual(shown)
+                || session.Time.GetElapsedTime(shownAt) < WaitsInterval
+            )
+                return;
+            (shown, shownAt) = (attempt.Waits, session.Time.GetTimestamp());
+            Console.Error.WriteLine(Terminal.Printable($"Waiting: {first}{(shown.Count > 1 ? ", and more" : "")}"));
+        }
+    }
+
+    private static int Finish(Session session, MirrorPlan plan, IEnumerable<(string, string)> facts, bool isDone, string? failure = null)
+    {
+        if (session.Json)
+            JsonText.Write(MirrorOutput.ToJson(plan, isDone));
+        else
+            MirrorOutput.Write(facts);
+        if (failure is not null)
+            Terminal.Error(failure);
+        return failure is null ? ExitCode.Success : ExitCode.Failure;
+    }
+}

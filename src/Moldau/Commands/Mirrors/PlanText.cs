@@ -1,0 +1,136 @@
+using Moldau.Mirroring;
+using Moldau.Operations.Diagnosing;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Mirrors;
+using Moldau.Protocol;
+
+namespace Moldau.Commands.Mirrors;
+
+/// <summary>Describes what an order will do, and what it has done.</summary>
+/// <param name="Mirror">The name of the mirror.</param>
+/// <param name="Order">The order.</param>
+internal sealed record PlanText(string Mirror, MirrorOrder Order)
+{
+    /// <summary>Returns why a promotion would wait in vain; null if it would not.</summary>
+    public static string? Obstacle(string mirror, MirrorPlan plan) =>
+        With(plan, TopicStep.Promote).Any(static each => each.State == TopicState.Stopped)
+            ? $"a partition has stopped. 'moldau mirror continue {mirror}' goes on, and a failover keeps the copy as it is"
+        : With(plan, TopicStep.Promote).Any(static each => each.State == TopicState.Paused)
+            ? $"the mirror is paused. 'moldau mirror resume {mirror}' goes on"
+        : null;
+
+    /// <summary>Returns what an order that is not complete waits for.</summary>
+    public static IEnumerable<(string Title, string Text)> Waits(MirrorPlan plan) =>
+        plan
+            .Waits.Concat(
+                MirrorFacts.Failures(plan.Topics.Select(static each => each.Status).Where(static each => each.State == TopicState.Ending))
+            )
+            .Select(static each => ("Waits for", each));
+
+    /// <summary>Returns the plan.</summary>
+    public IEnumerable<(string Title, string Text)> Before(MirrorPlan plan, string cluster) =>
+        [
+            ("Cluster", cluster),
+            ("Mirror", Mirror),
+            .. Order.Action == MirrorAction.Continue ? Continuation(plan) : Ending(plan),
+            .. from topic in plan.Topics
+            where topic.Step != TopicStep.CopyAgain
+            from open in topic.Open
+            select ("Aborts", MirrorFacts.Of(new TopicPartition(topic.Status.Name, open.Partition), open.Transaction)),
+            .. Torn(plan),
+            .. Waits(plan),
+            ("Consent", plan.Consent),
+        ];
+
+    /// <summary>Returns the question that asks for consent.</summary>
+    public string Question(MirrorPlan plan) =>
+        Order.Action switch
+        {
+            MirrorAction.Promote => "Promote? Nothing more is copied into these topics afterwards.",
+            MirrorAction.FailOver => "Fail over? What is not copied by now stays missing.",
+            _ when With(plan, TopicStep.CopyAgain) is { Length: > 0 } topics =>
+                $"Delete {Numbers.Of(topics.Length, "topic")} with all records here, and continue?",
+            _ => "Accept the loss, and continue?",
+        };
+
+    /// <summary>Returns the result of a complete order.</summary>
+    public IEnumerable<(string Title, string Text)> After(MirrorPlan plan)
+    {
+        if (Order.Action == MirrorAction.Continue)
+            return [.. Listed("Continued", With(plan, TopicStep.Continue)), .. Listed("Copying again", With(plan, TopicStep.CopyAgain))];
+        TopicStatus[] all = [.. plan.Topics.Select(static each => each.Status)],
+            failedOver = Array.FindAll(all, static each => each.State == TopicState.FailedOver);
+        return
+        [
+            .. Listed("Promoted", Array.FindAll(all, static each => each.State == TopicState.Promoted)),
+            .. Listed("Failed over", failedOver),
+            .. failedOver.Length > 0 ? [("Last known lag", $"{MirrorLag.Of(failedOver)}")] : Array.Empty<(string, string)>(),
+            .. MirrorFacts.Losses(all),
+            .. Torn(plan),
+            ("Next", "start the clients against this cluster. Producers must be new processes, not reconnected ones"),
+            ("Later", $"'moldau mirror status {Mirror}' and the doctor report late writes to the source, until the mirror is deleted"),
+        ];
+    }
+
+    private static TopicStatus[] With(MirrorPlan plan, TopicStep step) =>
+        [.. plan.Topics.Where(each => each.Step == step).Select(static each => each.Status)];
+
+    private static IEnumerable<(string, string)> Listed(string title, TopicStatus[] topics) =>
+        topics.Length == 0 ? [] : [(title, $"{MirrorFacts.Size(topics)}: {Phrases.List(topics.Select(static each => each.Name))}")];
+
+    private static IEnumerable<(string, string)> Torn(MirrorPlan plan) =>
+        plan.Torn.Select(static each =>
+            (
+                "May be torn",
+                $"a transaction of producer {each.ProducerId}: aborted in {Phrases.List(each.Aborted)}"
+                    + (each.Ended.Count > 0 ? $", and possibly committed in {Phrases.List(each.Ended)}" : "")
+            )
+        );
+
+    private IEnumerable<(string, string)> Ending(MirrorPlan plan)
+    {
+        bool promotes = Order.Action == MirrorAction.Promote;
+        TopicStatus[] topics = With(plan, promotes ? TopicStep.Promote : TopicStep.FailOver);
+        return
+        [
+            .. Listed(promotes ? "Promotes" : "Fails over", topics),
+            .. Listed("Ended already", With(plan, TopicStep.None)),
+            .. Order.Topics.Count == 0 ? [("Ends", "the whole mirror: it takes no new topics")] : Array.Empty<(string, string)>(),
+            (promotes ? "Lag" : "Last known lag", $"{MirrorLag.Of(topics)}"),
+            .. from topic in MirrorFacts.Ranked(topics)
+            let lag = MirrorLag.Of([topic])
+            where !promotes && lag.Records > 0
+            select ("Loses at least", $"{topic.Name}: {lag}"),
+            .. MirrorFacts.Of(plan.Followers),
+            .. MirrorFacts.LeftOut(plan.NotCopied).Select(static each => ("Not copied", each)),
+            .. MirrorFacts.Losses(topics),
+            .. MirrorFacts.Stops(topics).Select(static each => ("Stopped", each)),
+            .. MirrorFacts.Failures(promotes ? [] : topics).Select(static each => ("Problem", each)),
+        ];
+    }
+
+    private static IEnumerable<(string, string)> Continuation(MirrorPlan plan)
+    {
+        TopicStatus[] deleted = With(plan, TopicStep.CopyAgain);
+        foreach (string stop in MirrorFacts.Stops(plan.Topics.Select(static each => each.Status)))
+            yield return ("Stopped", stop);
+        foreach (MirroredPartition each in MirroredPartition.Of(With(plan, TopicStep.Continue)))
+        {
+            if (each.Status.Stop is { Kind: StopKind.Overtaken } stop)
+                yield return ("Leaves out", $"{each.Id}: from offset {stop.Offset} to the first that the source still has");
+            else if (each.Status.Stop is not null)
+                yield return ("Keeps", $"{each.Id}, which may then have keys that the source has deleted");
+        }
+
+        foreach (TopicStatus topic in deleted)
+            yield return ("Deletes", $"{topic.Name} here, with all records and committed offsets, and copies what the source has now");
+        if (deleted.Length > 0)
+            yield return ("Instead", "a failover of a topic keeps its records, and ends its copy");
+        if (
+            deleted.Any(static topic =>
+                topic.Partitions.All(static each => each.Stop?.Kind is null or StopKind.Overtaken or StopKind.Compacted)
+            )
+        )
+            yield return ("Instead", "--keep-copy continues a compacted topic, which may then have keys that the source has deleted");
+    }
+}
