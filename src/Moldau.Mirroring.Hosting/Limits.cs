@@ -40,6 +40,9 @@ internal static class Limits
     /// <summary>The time after which a part of a comparison begins no further fetch.</summary>
     public static readonly TimeSpan ComparisonTime = TimeSpan.FromSeconds(2);
 
+    /// <summary>The partitions of a fetcher from which its <see cref="FetchPace"/> grows, since each fetch looks at all of them.</summary>
+    public const int PartitionsPerPace = 2000;
+
     /// <summary>How often a worker reads the definitions, and follows trims.</summary>
     public static readonly TimeSpan WorkerTurn = TimeSpan.FromSeconds(1);
 
@@ -71,6 +74,9 @@ internal static class Limits
 
     /// <summary>The time limit of a request to the source or to another broker, with its retries.</summary>
     public static readonly TimeSpan RequestTime = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long all requests to a source fail before its client is replaced.</summary>
+    public static readonly TimeSpan ReconnectAfter = TimeSpan.FromSeconds(30);
 
     /// <summary>The least time between two passes over topics, configs, offsets, ACLs and schemas.</summary>
     public static readonly TimeSpan PassInterval = TimeSpan.FromSeconds(2);

@@ -1,4 +1,3 @@
-using Moldau.Protocol;
 using Moldau.Security;
 
 namespace Moldau.Mirroring.Hosting;
@@ -37,16 +36,5 @@ internal sealed record Mirror(string Id, int Revision, MirrorDefinition Definiti
             : TopicOperations.FirstOrDefault(each => !host.Allows(Owner, each.Operation, ResourceType.Topic, topic)).Name is { } missing
                 ? $"the mirror's owner {Owner} lacks '{missing}' on the topic"
             : null;
-    }
-
-    /// <summary>Checks that a client has reached the pinned cluster.</summary>
-    /// <exception cref="MirrorException">It has reached another one.</exception>
-    public void CheckSource(string? clusterId)
-    {
-        if (clusterId != SourceClusterId)
-            throw new MirrorException(
-                ErrorCode.InconsistentClusterId,
-                $"{Definition.From} is the cluster {clusterId}, and the mirror was created for {SourceClusterId}"
-            );
     }
 }

@@ -90,6 +90,8 @@ internal sealed class MirrorHost(BrokerNode node, ClientOptions asNode, MemorySh
     /// <exception cref="MirrorException">The properties are invalid, or refer to what this node does not allow or have.</exception>
     public KafkaClient Connect(MirrorDefinition definition)
     {
+        if (definition.From.Length == 0)
+            throw MirrorException.Invalid("the definition of the mirror is lost; fail its topics over, or delete them");
         ClientOptions plain = WithLimits(ClientOptions.For(definition.From)) with
         {
             ClientId = $"moldau-mirror-{definition.Name}",

@@ -33,10 +33,25 @@ internal static class ServiceCall
         if (response.ErrorCode != 0)
             throw new MirrorException((ErrorCode)response.ErrorCode, response.ErrorMessage ?? "the broker has refused the request");
         return OwnTags.DescribeCluster.ServiceMessage.In(response.UnknownTags) is { } json
-            ? JsonSerializer.Deserialize(json, answer)!
+            ? Read(json, answer)
             : throw new MirrorException(
                 ErrorCode.UnsupportedVersion,
                 "the cluster has no mirrors: all its brokers must be started by 'moldau start' or 'moldau dev', in a release with 'moldau mirror'"
             );
+    }
+
+    private static TAnswer Read<TAnswer>(byte[] json, JsonTypeInfo<TAnswer> type)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, type) ?? throw new JsonException("it is empty");
+        }
+        catch (JsonException unknown)
+        {
+            throw new MirrorException(
+                ErrorCode.UnsupportedVersion,
+                $"the broker's answer is not understood by this release: {unknown.Message}"
+            );
+        }
     }
 }

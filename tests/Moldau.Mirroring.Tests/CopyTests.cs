@@ -201,6 +201,28 @@ public sealed class CopyTests
             );
         });
 
+    [Fact]
+    public void A_compacted_topic_is_copied_under_a_throttle_that_pauses_for_seconds() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync(
+                "t",
+                1,
+                ("cleanup.policy", "compact"),
+                ("segment.ms", "100"),
+                ("min.cleanable.dirty.ratio", "0")
+            );
+            for (int i = 0; i < 4; i++)
+            {
+                await sites.Source.WriteAsync("t", 0, "replaced=1", $"k{i}={new string('x', 4000)}");
+                await sites.WaitAsync(1);
+            }
+
+            await sites.CreateAsync(sites.Definition with { BytesPerSecond = 1024 });
+            await sites.CopiedAsync("t");
+            Assert.Equal(await sites.Source.ReadAsync("t"), await sites.Here.ReadAsync("t"));
+        });
+
     private static async Task RefusedAsync(string reason, Task request) =>
         Assert.Contains(reason, (await Assert.ThrowsAsync<MirrorException>(() => request)).Message, StringComparison.Ordinal);
 }

@@ -116,6 +116,34 @@ public sealed class EndingTests
             Assert.Equal(["0:a", "1:b"], await sites.Here.ReadAsync("t"));
         });
 
+    [Fact]
+    public void A_promotion_waits_for_a_selected_topic_that_is_not_copied() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("t");
+            await sites.Here.CreateAsync("t");
+            await sites.CreateAsync();
+            MirrorPlan waiting = await sites.OrderAsync(new MirrorOrder(MirrorAction.Promote, []), seconds: 1);
+            Assert.StartsWith("t is not copied", Assert.Single(waiting.Waits), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void A_topic_is_copied_again_after_a_drill() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("t");
+            await sites.Source.WriteAsync("t", 0, "a");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("t");
+            await sites.OrderAsync(MirrorAction.FailOver, "t");
+            await sites.Here.WriteAsync("t", 0, "drill");
+            await sites.Here.Admin.Topics.DeleteAsync(["t"]);
+            await sites.UntilAsync(static each => each.NotCopied.Count > 0);
+            await sites.OrderAsync(MirrorAction.Continue, "t");
+            await sites.CopiedAsync("t");
+            Assert.Equal(["0:a"], await sites.Here.ReadAsync("t"));
+        });
+
     private static async Task CommitAsync(Site site, string text)
     {
         await using var producer = new Producer(site.Client, new ProducerOptions { TransactionalId = "x" });

@@ -389,9 +389,7 @@ internal sealed class HostedPartition : IPartition
     }
 
     public ErrorCode TrimCopied(long before, LeaderEpoch epoch) =>
-        CheckLeader(epoch) is not ErrorCode.None and var error ? error
-        : Log.DeleteRecords((Offset)before) is not ErrorCode.None and var refusal ? refusal
-        : PersistLogStart();
+        CheckLeader(epoch) is not ErrorCode.None and var error ? error : Log.DeleteRecords((Offset)before);
 
     public ErrorCode PersistLogStart() => Log.PersistLogStart();
 

@@ -168,7 +168,7 @@ internal interface IPartition
     /// </summary>
     ErrorCode DeleteRecords(long before);
 
-    /// <summary>Advances the log start of a mirror's partition durably, whatever its cleanup policy. Waits for the disk.</summary>
+    /// <summary>As <see cref="DeleteRecords"/>, for the mirror of the partition, and whatever its cleanup policy.</summary>
     ErrorCode TrimCopied(long before, LeaderEpoch epoch);
 
     /// <inheritdoc cref="PartitionLog.PersistLogStart"/>

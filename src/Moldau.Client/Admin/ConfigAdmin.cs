@@ -189,6 +189,7 @@ public sealed class ConfigAdmin
         );
         return response
             .Results.Where(static result => result.ErrorCode == 0)
+            .DistinctBy(static result => result.ResourceName)
             .ToDictionary(
                 static result => result.ResourceName,
                 static result => (IReadOnlyList<ConfigEntry>)[.. result.Configs.Select(Read)],

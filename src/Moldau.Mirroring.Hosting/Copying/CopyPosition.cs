@@ -21,6 +21,9 @@ internal readonly record struct CopyProgress(long SourceEnd, long CompleteTo, lo
 /// <param name="LeaderEpoch">The epoch of the latest leader that has asked for the position. Earlier ones cannot change it.</param>
 internal sealed record CopyPosition(int LeaderEpoch)
 {
+    /// <summary>Gets the number of changes, by which an update that arrives after a later one is refused.</summary>
+    public int Revision { get; init; }
+
     /// <summary>Gets the first offset that is copied; -1 before it is looked up.</summary>
     public long Start { get; init; } = -1;
 

@@ -85,14 +85,10 @@ internal static class CopyRules
     public static CopyPosition Located(CopyPosition position, long logEnd, long first, long end)
     {
         long next = Math.Max(logEnd, position.SkipTo);
+        if (!position.IsBegun && logEnd > 0)
+            return Stop(position, StopKind.Undecided, logEnd, "the record of the copy's position is lost");
         if (!position.IsBegun)
-            return logEnd == 0
-                ? position with
-                {
-                    Start = first,
-                    SkipTo = first,
-                }
-                : Stop(position, StopKind.Undecided, logEnd, "the record of the copy's position is lost");
+            return first == position.Start ? position : position with { Start = first, SkipTo = first };
         if (position.Stop is { IsAccepted: true } accepted)
             return accepted.Kind == StopKind.Overtaken
                 ? position with

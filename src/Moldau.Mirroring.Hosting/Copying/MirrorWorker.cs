@@ -175,26 +175,34 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
             .. mirrors.Where(static each => each.Definition.FollowsTrims()).Select(static each => each.Definition.Name),
         ];
         bool isSealing = false;
-        List<Task> disks =
-        [
-            .. from copy in copies
-            let start = copy.NextTrim(trimming.Contains(copy.Source.Mirror))
-            let isSealed = copy.Partition.Config.WriteMode == WriteMode.Sealed
-            where (start is not null || isSealed) && !copy.Partition.IsHanging
-            group (copy, start, isSealed) by copy.Partition.Disk into disk
-            select disk.First()
-                .copy.Partition.RunBlockingAsync(host.Threads, () =>
-                {
-                    foreach ((PartitionCopy copy, long? start, bool isSealed) in disk)
-                    {
-                        if (start is not null && copy.Partition.TrimCopied(start.Value, copy.Epoch) is not ErrorCode.None and var error)
-                            copy.Failed($"the log here cannot be trimmed: {error.KafkaName()}");
-                        if (isSealed && !copy.Seal())
-                            isSealing = true;
-                    }
-                }),
-        ];
-        return await DiskWait.EndsAsync(host, disks, stopped) && isSealing;
+        IEnumerable<(PartitionCopy Copy, long? Start)> due = copies
+            .Select(copy => (Copy: copy, Start: copy.NextTrim(trimming.Contains(copy.Source.Mirror))))
+            .Where(static each =>
+                (each.Start is not null || each.Copy.Partition.Config.WriteMode == WriteMode.Sealed) && !each.Copy.Partition.IsHanging
+            );
+        return await DiskWork.RunAsync(host, due, static each => each.Copy, TrimAndSeal, stopped) && isSealing;
+
+        // All starts are raised first, because making one durable writes those of the whole directory.
+        void TrimAndSeal(IEnumerable<(PartitionCopy Copy, long? Start)> disk)
+        {
+            ErrorCode[] errors =
+            [
+                .. disk.Select(static each =>
+                    each.Start is { } start ? each.Copy.Partition.TrimCopied(start, each.Copy.Epoch) : ErrorCode.None
+                ),
+            ];
+            foreach (((PartitionCopy copy, long? start), ErrorCode raised) in disk.Zip(errors))
+            {
+                if (
+                    (start is null || raised != ErrorCode.None ? raised : copy.Partition.PersistLogStart())
+                    is not ErrorCode.None
+                        and var error
+                )
+                    copy.Failed($"the log here cannot be trimmed: {error.KafkaName()}");
+                if (copy.Partition.Config.WriteMode == WriteMode.Sealed && !copy.Seal())
+                    isSealing = true;
+            }
+        }
     }
 
     // One event for each topic and reason, since the partitions of a topic mostly fail together.

@@ -27,12 +27,20 @@ internal enum CopyNeed
 }
 
 /// <summary>Represents the source's answer for a partition.</summary>
+/// <param name="SourceEpoch">The epoch of the leader that was asked.</param>
 /// <param name="FetchOffset">The offset that was asked for.</param>
 /// <param name="Records">The bytes, which are changed in place.</param>
 /// <param name="Start">The log start offset of the source.</param>
 /// <param name="End">Its high watermark.</param>
 /// <param name="SentMs">When the request was sent.</param>
-internal readonly record struct FetchedPartition(long FetchOffset, Memory<byte> Records, long Start, long End, long SentMs);
+internal readonly record struct FetchedPartition(
+    int SourceEpoch,
+    long FetchOffset,
+    Memory<byte> Records,
+    long Start,
+    long End,
+    long SentMs
+);
 
 /// <summary>
 /// Copies one partition for as long as this node leads it in one epoch. Thread-safe: a lock guards the state and is never held during IO.
@@ -163,11 +171,19 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         });
 
     /// <summary>Takes the range of the source's log.</summary>
-    public void Located(long logEnd, long first, long end) => Decide(logEnd, known =>
+    public void Located(long logEnd, long first, long end)
+    {
+        bool isContradiction = false;
+        Decide(logEnd, known =>
         {
-            (isOutOfRange, progress) = (false, progress with { SourceEnd = end });
-            return CopyRules.Located(known, logEnd, first, end);
+            CopyPosition next = CopyRules.Located(known, logEnd, first, end);
+            (isContradiction, isOutOfRange, progress) = (ReferenceEquals(next, known), false, progress with { SourceEnd = end });
+            return next;
         });
+        // Apache Kafka does so for a remote segment that is missing.
+        if (isContradiction)
+            Failed($"the source refuses an offset as out of range, although it lists the offsets from {first} to {end}");
+    }
 
     /// <summary>Notes that the source does not have the fetch offset.</summary>
     public void OutOfRange()
@@ -215,6 +231,9 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             lock (gate)
             {
                 if (!IsCurrent(logEnd) || position!.Stop is not null || Math.Max(logEnd, position.SkipTo) != fetched.FetchOffset)
+                    return true;
+                // A late response of a replaced leader may have records that its successor, which was asked meanwhile, does not.
+                if (fetched.SourceEpoch != validatedIn)
                     return true;
                 if (run.HasHoles && logEnd > position.Start && tombstoneMs is null)
                     return false;
@@ -332,17 +351,15 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     private List<ProducerInfo> OpenTransactions() =>
         [.. partition.ActiveProducers().Where(static each => each.CurrentTransactionStartOffset >= 0)];
 
-    // After an unclean election here, the log may have other records than those that a later leader has described.
+    // After an unclean election here, the log may end with records of an earlier leader than the one that has described their offsets.
     private CopyPosition Fitted(CopyPosition recorded)
     {
         return recorded.Epochs.All(Fits) ? recorded : recorded with { Epochs = [.. recorded.Epochs.Where(Fits)] };
 
         bool Fits(SourceEpoch entry) =>
             entry.RecordedIn == 0
-            || !(
-                partition.EndOffsetForEpoch(new LeaderEpoch(entry.RecordedIn - 1))?.StartOffset
-                > Math.Max(entry.Offset, partition.LogStartOffset)
-            );
+            || Math.Max(entry.Offset, partition.LogStartOffset) >= partition.LogEndOffset
+            || partition.EndOffsetForEpoch(new LeaderEpoch(entry.RecordedIn - 1))?.StartOffset != partition.LogEndOffset;
     }
 
     private void Decide(long logEnd, Func<CopyPosition, CopyPosition> rule)
@@ -360,7 +377,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         CopyPosition last = position!;
         if (ReferenceEquals(next, last))
             return false;
-        (position, IsInformed) = (next, false);
+        (position, IsInformed) = (next with { Revision = last.Revision + 1 }, false);
         if (next.Stop is { IsAccepted: false } stop && stop != last.Stop)
         {
             problem = null;

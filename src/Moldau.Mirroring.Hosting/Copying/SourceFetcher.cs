@@ -21,8 +21,15 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
 
     private readonly FetchSession session = new();
     private readonly int owner = source.Cluster.NextOwner();
+    private readonly Dictionary<TopicPartition, (Route Route, long Offset)> fetching = [];
+
+    // They take turns, because the session keeps the one of the last request. With thousands of partitions each is a large object.
+    private Dictionary<TopicPartition, FetchPosition> wanted = [],
+        wantedBefore = [];
     private volatile List<Route> routes = [];
     private int rotation;
+
+    public IEnumerable<PartitionCopy> Copies => routes.Select(static each => each.Copy);
 
     /// <summary>Returns an error of the source as the problem of a partition.</summary>
     public static string Describe(ErrorCode error) =>
@@ -53,7 +60,7 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         List<Route> all = routes,
             validating = [],
             locating = [];
-        Dictionary<TopicPartition, (Route Route, long Offset)> fetching = new(all.Count);
+        fetching.Clear();
         bool isAnyHeld = false;
         long nowMs = host.NowMs,
             began = host.Time.GetTimestamp();
@@ -81,10 +88,11 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
             if (fetching.Count == 0)
                 return NextTurn.Within(isAnyHeld ? Limits.FetchPace : Limits.FetchWait);
             long bytes = await FetchAsync(connection, questions, fetching, isAnyHeld ? Limits.FetchPace : Limits.FetchWait, stopped);
-            TimeSpan pace = bytes < Limits.FetchBytesMin / 2 ? Limits.FetchPace - host.Time.GetElapsedTime(began) : TimeSpan.Zero;
+            TimeSpan least = Limits.FetchPace * Math.Max(1, (double)all.Count / Limits.PartitionsPerPace);
+            TimeSpan pace = bytes < Limits.FetchBytesMin / 2 ? least - host.Time.GetElapsedTime(began) : TimeSpan.Zero;
             return NextTurn.After(TimeSpan.FromTicks(Math.Max(pace.Ticks, link.Throttle(bytes).Ticks)));
         }
-        catch (KafkaException failure)
+        catch (Exception failure) when (SourceClient.IsFailure(failure))
         {
             session.Restart();
             foreach (Route route in all)
@@ -124,13 +132,16 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
             MinBytes = 1,
             MaxBytes = (int)Math.Clamp(link.BytesPerSecond / 4 ?? long.MaxValue, 1, lease.Bytes),
         };
-        foreach (TopicPartition uninformed in asked.Keys.Where(name => !asked[name].Route.Copy.IsInformed))
-            session.Require(uninformed);
-        session.Fill(
-            request,
-            asked.ToDictionary(static each => each.Key, static each => PositionOf(each.Value)),
-            version >= FirstVersionByTopicId
-        );
+        (wanted, wantedBefore) = (wantedBefore, wanted);
+        wanted.Clear();
+        foreach ((TopicPartition name, ((PartitionCopy copy, int epoch), long offset)) in asked)
+        {
+            wanted[name] = new FetchPosition(copy.Source.TopicId, offset, LastEpoch: -1, epoch, Limits.PartitionFetchBytes);
+            if (!copy.IsInformed)
+                session.Require(name);
+        }
+
+        session.Fill(request, wanted, version >= FirstVersionByTopicId);
         var buffer = new ResponseBuffer();
         long sentMs = host.NowMs;
         FetchResponse response = await connection.FetchAsync(request, buffer, Limits.RequestTime + wait, version).OrCancelled(stopped);
@@ -152,13 +163,25 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         // A session leaves out the partitions that have not changed, and a throttled response leaves out all.
         foreach ((Route route, _) in response.ThrottleTimeMs == 0 ? asked.Values : Enumerable.Empty<(Route, long)>())
             route.Copy.Unchanged(sentMs);
-        if (await AppendAsync(answers, stopped))
-            buffer.Release();
-        return answers.Sum(static each => (long)each.Fetched.Records.Length);
-    }
+        long bytes = answers.Sum(static each => (long)each.Fetched.Records.Length);
+        List<(PartitionCopy Copy, FetchedPartition Fetched)>? left = await AppendAsync(answers, stopped);
+        if (left is { Count: > 0 })
+        {
+            await link.ReadTombstoneMsAsync(source, [.. left.Select(static each => each.Copy)], stopped);
+            left = await AppendAsync(left, stopped);
+        }
 
-    private static FetchPosition PositionOf((Route Route, long Offset) asked) =>
-        new(asked.Route.Copy.Source.TopicId, asked.Offset, LastEpoch: -1, asked.Route.SourceEpoch, Limits.PartitionFetchBytes);
+        if (left is not null)
+            buffer.Release();
+        // Some brokers have offsets without a batch at the end of a compacted log. Nothing tells those from a read that has failed.
+        foreach ((PartitionCopy copy, FetchedPartition fetched) in bytes == 0 && response.ThrottleTimeMs == 0 ? answers : [])
+        {
+            if (fetched.FetchOffset < fetched.End)
+                copy.Failed($"the source returns no records from offset {fetched.FetchOffset}, although its end is {fetched.End}");
+        }
+
+        return bytes;
+    }
 
     // Removes the partitions that the response has from those that were asked for, and returns those without an error.
     private List<(PartitionCopy, FetchedPartition)> Take(
@@ -183,39 +206,36 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
                 if (data.ErrorCode != 0)
                     Refused(question.Route.Copy, (ErrorCode)data.ErrorCode);
                 else
-                    answers.Add((question.Route.Copy, new(question.Offset, records, data.LogStartOffset, data.HighWatermark, sentMs)));
+                    answers.Add(
+                        (
+                            question.Route.Copy,
+                            new(question.Route.SourceEpoch, question.Offset, records, data.LogStartOffset, data.HighWatermark, sentMs)
+                        )
+                    );
             }
         }
 
         return answers;
     }
 
-    // Returns false if a disk hangs, whose thread then still has the response.
-    private async Task<bool> AppendAsync(List<(PartitionCopy Copy, FetchedPartition Fetched)> answers, CancellationToken stopped)
+    // Returns the answers that need the source's delete.retention.ms; null if a disk hangs, whose thread then still has the response.
+    private async Task<List<(PartitionCopy, FetchedPartition)>?> AppendAsync(
+        List<(PartitionCopy Copy, FetchedPartition Fetched)> answers,
+        CancellationToken stopped
+    )
     {
-        List<PartitionCopy> needingRetention = [];
-        List<Task> disks =
-        [
-            .. answers
-                .GroupBy(static each => each.Copy.Partition.Disk)
-                .Select(disk =>
-                    disk.First()
-                        .Copy.Partition.RunBlockingAsync(host.Threads, () =>
-                        {
-                            PartitionCopy[] left =
-                            [
-                                .. disk.Where(each => !each.Copy.Append(each.Fetched, link.TombstoneMsOf(each.Copy.Name.Topic)))
-                                    .Select(static each => each.Copy),
-                            ];
-                            lock (needingRetention)
-                                needingRetention.AddRange(left);
-                        })
-                ),
-        ];
-        if (!await DiskWait.EndsAsync(host, disks, stopped))
-            return false;
-        if (needingRetention.Count > 0)
-            await link.ReadTombstoneMsAsync(source, needingRetention, stopped);
-        return true;
+        bool[] isDone = new bool[answers.Count];
+        bool hasEnded = await DiskWork.RunAsync(
+            host,
+            answers.Index(),
+            static each => each.Item.Copy,
+            disk =>
+            {
+                foreach ((int index, (PartitionCopy copy, FetchedPartition fetched)) in disk)
+                    isDone[index] = copy.Append(fetched, link.TombstoneMsOf(copy.Name.Topic));
+            },
+            stopped
+        );
+        return hasEnded ? [.. answers.Where((_, index) => !isDone[index])] : null;
     }
 }

@@ -19,9 +19,9 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
 
     private readonly Dictionary<BrokerEndpoint, SourceFetcher> fetchers = [];
     private readonly ConcurrentDictionary<string, (long Ms, long ReadAt)> tombstones = new(StringComparer.Ordinal);
+    private readonly SourceClient source = new(host, mirror);
     private readonly Lock gate = new();
     private volatile IReadOnlyList<PartitionCopy> copies = [];
-    private KafkaClient? client;
     private long refreshedAt;
     private double freeAtMs;
 
@@ -60,9 +60,9 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
             : null;
 
     /// <summary>Reads that value for the topics of partitions.</summary>
-    public async Task ReadTombstoneMsAsync(KafkaClient source, List<PartitionCopy> needing, CancellationToken cancellation)
+    public async Task ReadTombstoneMsAsync(KafkaClient client, List<PartitionCopy> needing, CancellationToken cancellation)
     {
-        IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs = await source.Admin.Configs.DescribeTopicsAsync(
+        IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs = await client.Admin.Configs.DescribeTopicsAsync(
             [.. needing.Select(static each => each.Name.Topic).Distinct()],
             [DeleteRetention],
             cancellation
@@ -98,28 +98,31 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
         IReadOnlyList<PartitionCopy> wanted = copies;
         try
         {
-            Cluster cluster = (client ??= host.Connect(mirror.Definition)).Cluster;
+            KafkaClient client = await source.GetAsync(stopped);
+            Cluster cluster = client.Cluster;
             HashSet<string> topics = [.. wanted.Select(static each => each.Name.Topic)];
             cluster.Release(Interest, kept: topics);
             foreach (string topic in topics)
                 cluster.AddInterest(topic, mayCreate: false, Interest);
             await cluster.RefreshAsync(stopped);
-            mirror.CheckSource(cluster.Snapshot.ClusterId);
-            return NextTurn.Within(await RouteAsync(wanted, cluster.Snapshot) ? Limits.MetadataAge : Limits.Backoff * 2);
+            source.Worked();
+            return NextTurn.Within(await RouteAsync(wanted, client) ? Limits.MetadataAge : Limits.Backoff * 2);
         }
-        catch (KafkaException failure)
+        catch (Exception failure) when (SourceClient.IsFailure(failure))
         {
-            foreach (PartitionCopy copy in wanted)
+            if (source.IsSpentBy(failure))
+                await DisconnectAsync();
+            // Otherwise the fetchers go on, and report their own failures.
+            foreach (PartitionCopy copy in wanted.Except(fetchers.Values.SelectMany(static each => each.Copies)))
                 copy.Failed(failure.Message);
-            // A new client reads the secrets again, and looks the bootstrap servers up.
-            await DisconnectAsync();
-            return NextTurn.After(Limits.WorkerTurn);
+            return NextTurn.After(Limits.Backoff * 2);
         }
     }
 
     // Returns whether each partition has a leader.
-    private async Task<bool> RouteAsync(IReadOnlyList<PartitionCopy> wanted, ClusterSnapshot known)
+    private async Task<bool> RouteAsync(IReadOnlyList<PartitionCopy> wanted, KafkaClient client)
     {
+        ClusterSnapshot known = client.Snapshot;
         Dictionary<BrokerEndpoint, List<Route>> routes = [];
         foreach (PartitionCopy copy in wanted)
         {
@@ -144,7 +147,7 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
         foreach ((BrokerEndpoint leader, List<Route> led) in routes)
         {
             if (!fetchers.TryGetValue(leader, out SourceFetcher? fetcher))
-                fetchers[leader] = fetcher = new SourceFetcher(host, this, client!, leader);
+                fetchers[leader] = fetcher = new SourceFetcher(host, this, client, leader);
             fetcher.Assign(led);
         }
 
@@ -167,8 +170,7 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
         foreach (SourceFetcher fetcher in fetchers.Values)
             await fetcher.StopAsync();
         fetchers.Clear();
-        if (Interlocked.Exchange(ref client, null) is { } closed)
-            await closed.DisposeAsync();
+        await source.DisposeAsync();
     }
 }
 

@@ -27,7 +27,7 @@ internal sealed class TopicSurvey
     private readonly Dictionary<string, string> conflicts = new(StringComparer.Ordinal);
 
     /// <summary>Gets the id of the source.</summary>
-    public string ClusterId { get; private set; } = "";
+    public string ClusterId { get; private init; } = "";
 
     /// <summary>Gets the topics of the source that the patterns select or that have an ending, by name.</summary>
     public Dictionary<string, TopicMetadata> AtSource { get; } = new(StringComparer.Ordinal);
@@ -44,9 +44,9 @@ internal sealed class TopicSurvey
 
     /// <summary>Asks the source.</summary>
     /// <param name="host">The broker.</param>
-    /// <param name="mirror">The mirror. Its source is checked, unless that has no id yet.</param>
+    /// <param name="mirror">The mirror.</param>
     /// <param name="state">Has the endings.</param>
-    /// <param name="source">A client of the source.</param>
+    /// <param name="source">A client from <see cref="SourceClient"/>.</param>
     /// <param name="cancellation">Stops waiting.</param>
     public static async Task<TopicSurvey> TakeAsync(
         MirrorHost host,
@@ -56,13 +56,7 @@ internal sealed class TopicSurvey
         CancellationToken cancellation
     )
     {
-        var survey = new TopicSurvey();
-        // The client refuses every later connection to another cluster than that of its first.
-        if (source.Snapshot.ClusterId is null)
-            await source.Cluster.RefreshAsync(cancellation);
-        survey.ClusterId = source.Snapshot.ClusterId ?? throw MirrorException.Invalid($"{mirror.Definition.From} has no cluster id");
-        if (mirror.SourceClusterId.Length > 0)
-            mirror.CheckSource(survey.ClusterId);
+        var survey = new TopicSurvey { ClusterId = source.Snapshot.ClusterId! };
         Predicate<string> selects = MirrorDefinition.Selecting(mirror.Definition.Topics);
         foreach (ListedTopic topic in await source.Admin.Topics.ListNamesAsync(cancellation))
         {
@@ -106,7 +100,18 @@ internal sealed class TopicSurvey
         {
             MirrorTopic? here = copies.GetValueOrDefault(topic);
             if (state.Endings.GetValueOrDefault(topic)?.Mirror == name)
+            {
+                if (!mirror.IsEnded && image.Topics.Find(topic) is null)
+                    NotCopied.Add(
+                        new NotCopied(
+                            CopiedKind.Topic,
+                            topic,
+                            $"it has ended and was deleted here; 'moldau mirror continue {name} --topics {topic}' copies it again"
+                        )
+                    );
                 continue;
+            }
+
             if (ServiceTopics.Contains(topic, host.Node.Options.Values.Get(MoldauKeys.AuditTopic)))
                 NotCopied.Add(
                     new NotCopied(CopiedKind.Topic, topic, "it belongs to a built-in service; schemas are copied with --schemas")
@@ -156,5 +161,13 @@ internal sealed class TopicSurvey
             Refuse(topic.Name, "the source does not show its configs; the mirror's user needs DescribeConfigs on it");
         else
             Copied.Add(surveyed);
+        if (topic.Id == Uuid.Zero)
+            NotCopied.Add(
+                new NotCopied(
+                    CopiedKind.Config,
+                    topic.Name,
+                    "the source has no topic id, so a topic that is created again may go unnoticed"
+                )
+            );
     }
 }

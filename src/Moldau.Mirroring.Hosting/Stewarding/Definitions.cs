@@ -1,5 +1,4 @@
 using Moldau.Broker.Controllers;
-using Moldau.Client;
 using Moldau.Mirroring.Hosting.Following;
 using Moldau.Protocol;
 using Moldau.Security;
@@ -25,10 +24,10 @@ internal static class Definitions
         TopicSurvey survey;
         try
         {
-            await using KafkaClient source = host.Connect(definition);
-            survey = await TopicSurvey.TakeAsync(host, mirror, state, source, cancellation);
+            await using var source = new SourceClient(host, mirror);
+            survey = await TopicSurvey.TakeAsync(host, mirror, state, await source.GetAsync(cancellation), cancellation);
         }
-        catch (KafkaException failure) when (failure is not MirrorException)
+        catch (Exception failure) when (SourceClient.IsFailure(failure) && failure is not MirrorException)
         {
             throw MirrorException.Invalid($"broker {host.NodeId} cannot use the source {definition.From}: {failure.Message}");
         }
@@ -58,11 +57,7 @@ internal static class Definitions
     public static IEnumerable<LedgerRecord> Put(LedgerState state, Mirror mirror)
     {
         Mirror? known = state.Mirrors.GetValueOrDefault(mirror.Definition.Name);
-        if (
-            known is null
-                ? mirror.Revision != 1
-                : known.Id != mirror.Id || known.Revision < mirror.Revision - 1 || known.Revision > mirror.Revision
-        )
+        if ((known?.Id ?? mirror.Id) != mirror.Id || (known?.Revision ?? 0) != mirror.Revision - 1)
             throw MirrorException.Invalid($"the mirror '{mirror.Definition.Name}' was changed meanwhile; try again");
         return [LedgerRecord.Of(mirror with { IsPaused = known?.IsPaused ?? false, IsEnded = known?.IsEnded ?? false })];
     }

@@ -26,11 +26,7 @@ internal sealed class Ledger(MirrorHost host, IPartition partition, LeaderEpoch 
 
     public LedgerState State => state;
 
-    /// <summary>Reads the partition.</summary>
-    /// <exception cref="MirrorException">Its records are not all committed, or cannot be read.</exception>
-    public Task LoadAsync(CancellationToken cancellation) => ChangeAsync(static _ => [], cancellation);
-
-    /// <summary>Commits the records that a function makes of the latest state, all or none.</summary>
+    /// <summary>Reads what the partition has, and commits the records that a function makes of that state, all or none.</summary>
     /// <exception cref="MirrorException">The function refuses, or the records are not known to be committed.</exception>
     public async Task ChangeAsync(Func<LedgerState, IEnumerable<LedgerRecord>> change, CancellationToken cancellation)
     {

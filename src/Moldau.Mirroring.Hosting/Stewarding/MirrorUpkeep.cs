@@ -40,8 +40,8 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
     private readonly SemaphoreSlim turn = new(1);
     private readonly IFollower[] followers = [.. Followers.Of(mirror.Definition)];
     private readonly HashSet<string> reported = [];
+    private readonly SourceClient source = new(host, mirror);
     private volatile SourceView view = earlier;
-    private KafkaClient? source;
 
     public int Revision => mirror.Revision;
 
@@ -61,18 +61,17 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
         try
         {
             Stopping.ThrowIfCancellationRequested();
-            source ??= host.Connect(mirror.Definition);
-            // The client refuses every later connection to another cluster than that of its first.
-            if (source.Snapshot.ClusterId is null)
-                await source.Cluster.RefreshAsync(Stopping);
-            mirror.CheckSource(source.Snapshot.ClusterId);
-            return await work(source, Stopping);
+            T result = await work(await source.GetAsync(Stopping), Stopping);
+            source.Worked();
+            return result;
         }
-        catch (KafkaException)
+        catch (Exception failure) when (SourceClient.IsFailure(failure))
         {
-            // A new client reads the secrets again, and looks the bootstrap servers up.
-            await DisconnectAsync();
-            throw;
+            if (source.IsSpentBy(failure))
+                await source.DisposeAsync();
+            if (failure is KafkaException)
+                throw;
+            throw MirrorException.Invalid($"the source is not understood: {failure.Message}");
         }
         finally
         {
@@ -142,7 +141,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
         await turn.WaitAsync(CancellationToken.None);
         foreach (IFollower follower in followers)
             await follower.DisposeAsync();
-        await DisconnectAsync();
+        await source.DisposeAsync();
         turn.Release();
     }
 
@@ -152,10 +151,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
         long began = host.Time.GetTimestamp();
         try
         {
-            if (Current.Definition.From.Length > 0)
-                await WithSourceAsync(PassAsync);
-            else
-                view = view with { Problem = "its definition is lost; fail its topics over, or delete them" };
+            await WithSourceAsync(PassAsync);
         }
         catch (KafkaException failure)
         {
@@ -248,11 +244,5 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
             : position is null ? 0
             : Math.Max(position.Start, position.FinalEnd ?? long.MaxValue);
         return Math.Max(0, sourceEnd - end);
-    }
-
-    private async Task DisconnectAsync()
-    {
-        if (Interlocked.Exchange(ref source, null) is { } closed)
-            await closed.DisposeAsync();
     }
 }

@@ -76,6 +76,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
             let step = selects(topic.Name) ? PlanRules.StepOf(order, topic) : null
             where step is not null
             select new PlannedTopic(topic, step.Value, [.. OpenIn(topic, producers)]),
+            .. order is { Action: MirrorAction.Continue, Topics.Count: > 0 } && !now.IsEnded ? Deleted() : [],
         ];
         IEnumerable<(TopicPartition, OpenTransaction)> aborted =
             from topic in topics
@@ -99,6 +100,17 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
             Followers = status.Followers,
         };
     }
+
+    // Topics that have ended and were deleted here. They are copied again only if the order names them, as after a drill.
+    private IEnumerable<PlannedTopic> Deleted() =>
+        from each in steward.Ledger.State.Endings
+        where each.Value.Mirror == Name && selects(each.Key) && host.Image.Topics.Find(each.Key) is null
+        let state = each.Value.SourceEnds is null ? TopicState.FailedOver : TopicState.Promoted
+        select new PlannedTopic(
+            new TopicStatus(each.Key, each.Value.TopicId, state, []) { EndedAt = each.Value.At },
+            TopicStep.CopyAgain,
+            []
+        );
 
     // Of a topic that goes on, only the transactions before a gap are aborted.
     private IEnumerable<PartitionTransaction> OpenIn(
@@ -187,7 +199,20 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
                 let position = state.Positions.GetValueOrDefault(key) is { } known && known.Stop == partition.Stop
                     ? known
                     : throw new MirrorException(ErrorCode.CoordinatorLoadInProgress, "a stop has not been recorded yet")
-                select LedgerRecord.Of(key, position with { Stop = partition.Stop! with { IsAccepted = true } }),
+                select LedgerRecord.Of(
+                    key,
+                    position with
+                    {
+                        Stop = partition.Stop! with { IsAccepted = true },
+                        Revision = position.Revision + 1,
+                    }
+                ),
+            steward.Stopping
+        );
+        await steward.Ledger.ChangeAsync(
+            _ =>
+                plan.Topics.Where(static each => each.Status.EndedAt is not null)
+                    .Select(static each => LedgerRecord.Of(each.Status.Name, null)),
             steward.Stopping
         );
         // By id, so that a repeated request cannot delete the new copy.

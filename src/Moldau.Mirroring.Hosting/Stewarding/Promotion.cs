@@ -93,15 +93,17 @@ internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror,
 
     private IEnumerable<string> WaitsOf(MirrorTopic[] topics, TopicSurvey survey, HashSet<string> changed)
     {
-        ILookup<string, NotCopied> problems = survey.NotCopied.Where(static each => each.IsProblem).ToLookup(static each => each.Name);
-        foreach (string name in topics.Select(static each => each.Name).Union(changed.Where(each => selects(each))))
+        HashSet<string> copied = [.. topics.Select(static each => each.Name)];
+        foreach ((_, string name, string reason) in survey.NotCopied.Where(each => each.IsProblem && selects(each.Name)))
         {
-            if (problems[name].FirstOrDefault() is { } problem)
-                yield return $"{name}: {problem.Reason}";
-            else if (changed.Contains(name))
-                yield return $"{name} has just been created or changed here";
+            if (copied.Contains(name))
+                yield return $"{name}: {reason}";
+            else if (survey.AtSource.ContainsKey(name) && !mirror.IsEnded)
+                yield return $"{name} is not copied: {reason}. To go on without it, add '!{name}' to the mirror's topics";
         }
 
+        foreach (string name in changed.Where(each => selects(each)))
+            yield return $"{name} is being created or changed here";
         foreach (MirrorTopic topic in topics.Where(each => survey.Recreated.ContainsKey(each.Id)))
             yield return $"{topic.Name} has stopped: {survey.Recreated[topic.Id].Reason}";
     }

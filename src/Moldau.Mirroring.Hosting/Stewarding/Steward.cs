@@ -103,7 +103,11 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
         foreach ((PartitionKey key, int leaderEpoch, CopyPosition? sent) in updates)
         {
             CopyPosition? known = state.Positions.GetValueOrDefault(key);
-            if (!topics.TryGetValue(key.TopicId, out MirrorTopic? topic) || leaderEpoch < known?.LeaderEpoch)
+            if (
+                !topics.TryGetValue(key.TopicId, out MirrorTopic? topic)
+                || leaderEpoch < known?.LeaderEpoch
+                || sent?.Revision < known?.Revision
+            )
                 continue;
             // Whatever the source has deleted of a partition that was added later is a loss.
             CopyPosition first =
