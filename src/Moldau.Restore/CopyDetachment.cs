@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Controllers;
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
@@ -187,6 +188,9 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
             onlyVoter is { } id ? NewMetadataLog.OnlyVoter(id) : null,
             nowMs
         );
+        // They were made to the quorum of the original.
+        if (Path.Join(directory, PromiseFile.Name) is var promises && files.FileExists(promises))
+            files.DeleteFile(promises);
         if (files.DirectoryExists(folder))
             files.Rename(folder, folder + Replaced);
         files.Rename(folder + Staged, folder);

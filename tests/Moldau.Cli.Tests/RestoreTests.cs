@@ -95,6 +95,7 @@ public sealed class RestoreTests : IAsyncDisposable
         foreach (NodeProcess other in await StartAsync(copy, drill))
         {
             Assert.Equal(["a", "b"], await ConsumeAsync(other));
+            Assert.DoesNotContain("corrupt", other.Log, StringComparison.Ordinal);
             await using KafkaClient client = KafkaClient.Create(other.Setup.Bootstrap);
             MirrorException off = await Assert.ThrowsAsync<MirrorException>(() => new MirrorAdmin(client).ListAsync(Cancellation));
             Assert.Contains(other.Setup == copy ? "is a detached copy" : "is a drill", off.Message, StringComparison.Ordinal);
