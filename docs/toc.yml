@@ -35,6 +35,8 @@
       href: operations/adopting-a-kafka-directory.md
     - name: Mirroring another cluster
       href: operations/mirroring.md
+    - name: Mirroring offsets, ACLs and schemas
+      href: operations/mirroring-offsets.md
     - name: Rolling back to Apache Kafka
       href: operations/going-back.md
   - name: Security

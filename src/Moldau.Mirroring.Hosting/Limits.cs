@@ -43,6 +43,9 @@ internal static class Limits
     /// <summary>The partitions of a fetcher from which its <see cref="FetchPace"/> grows, since each fetch looks at all of them.</summary>
     public const int PartitionsPerPace = 2000;
 
+    /// <summary>The schemas of a source, which the steward keeps in memory.</summary>
+    public const int SchemaBytes = 128 << 20;
+
     /// <summary>How often a worker reads the definitions, and follows trims.</summary>
     public static readonly TimeSpan WorkerTurn = TimeSpan.FromSeconds(1);
 

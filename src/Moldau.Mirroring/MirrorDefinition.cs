@@ -84,7 +84,8 @@ internal sealed class NamePatterns(Scope scope, string noun)
     /// <summary>Gets the patterns that include names, each with a name that stands for all that it matches.</summary>
     public IEnumerable<(string Pattern, string Name)> Samples => scope.Samples(noun);
 
-    public bool Includes(string name) => scope.Includes(noun, name);
+    /// <summary>Returns whether a name is selected; for null, whether the pattern <c>*</c> is among them.</summary>
+    public bool Includes(string? name) => scope.Includes(noun, name);
 }
 
 /// <summary>Specifies where the schemas of the source are.</summary>

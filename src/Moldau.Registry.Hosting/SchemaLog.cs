@@ -53,6 +53,9 @@ internal sealed class SchemaLog(
         set => receipt = value;
     }
 
+    /// <summary>Gets what turns the records of another kind of registry into those to replay; its result is null for one to skip.</summary>
+    public Func<RegistryRecord, RegistryRecord?> Translate { get; init; } = static record => record;
+
     private TimeProvider Time => client.Scheduler.Time;
 
     /// <summary>Returns the offset up to which a consumer can read.</summary>
@@ -184,9 +187,8 @@ internal sealed class SchemaLog(
 
     private void Replay(SchemaRegistry registry, ConsumedRecord record)
     {
-        string? problem = registry.Replay(
-            new RegistryRecord(record.Key.ToArray() ?? [], record.Value.ToArray()) { Offset = record.Offset }
-        );
+        RegistryRecord? read = Translate(new RegistryRecord(record.Key.ToArray() ?? [], record.Value.ToArray()) { Offset = record.Offset });
+        string? problem = read is null ? null : registry.Replay(read.Value);
         if (problem is not null)
             logger.SchemaRecordIgnored($"{Partition} at offset {record.Offset}: {problem}");
         receipt?.Note(record.Offset, problem);

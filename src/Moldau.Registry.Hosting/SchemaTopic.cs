@@ -67,8 +67,7 @@ internal sealed class SchemaTopic : IAsyncDisposable
         TopicView? newest = isLookup ? await TryReadAsync(Patience - follower.Silence, cancellation) : null;
         if (isLookup && newest is null && await FindKnownAsync(pending, cancellation) is { } known)
             return known;
-        newest ??= await WithinAsync($"the topic '{SchemaLog.Topic}' could not be read", follower.ReadAsync, cancellation);
-        SchemaRegistry registry = newest.Registry;
+        SchemaRegistry registry = newest?.Registry ?? await ReadAsync(cancellation);
         for (long begun = scheduler.Time.GetTimestamp(); ; registry = follower.View!.Registry)
         {
             RegistryResult result = await DecideAsync(registry, pending, cancellation);
@@ -76,12 +75,22 @@ internal sealed class SchemaTopic : IAsyncDisposable
             if (result.Records.Count == 0 && !(writer.IsInDoubt && pending.IsChange && result.Response.Status != 403))
                 return result.Response;
             SchemaRegistry decided = registry;
-            if (await WriteAsync(now => now == decided ? result : now.TryHandleQuickly(pending), cancellation) is { } written)
+            if (await WriteResultAsync(now => now == decided ? result : now.TryHandleQuickly(pending), cancellation) is { } written)
                 return written.Response;
             if (scheduler.Time.GetElapsedTime(begun) > timeout)
                 throw TimedOut("other changes of the subject have not left time for a comparison");
         }
     }
+
+    /// <summary>Returns the newest state of the topic, which it creates if there is none.</summary>
+    /// <exception cref="KafkaException">The topic cannot be read.</exception>
+    public async Task<SchemaRegistry> ReadAsync(CancellationToken cancellation) =>
+        (await WithinAsync($"the topic '{SchemaLog.Topic}' could not be read", follower.ReadAsync, cancellation)).Registry;
+
+    /// <summary>Writes the records that a function makes of the newest state. The topic must have been read before.</summary>
+    /// <exception cref="KafkaException">The topic cannot be written. The records may take effect all the same.</exception>
+    public Task WriteAsync(Func<SchemaRegistry, IReadOnlyList<RegistryRecord>> decide, CancellationToken cancellation) =>
+        WriteResultAsync(now => new RegistryResult(decide(now), new RegistryResponse(200, "")), cancellation);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -147,7 +156,7 @@ internal sealed class SchemaTopic : IAsyncDisposable
         }
     }
 
-    private Task<RegistryResult?> WriteAsync(Func<SchemaRegistry, RegistryResult?> decide, CancellationToken cancellation) =>
+    private Task<RegistryResult?> WriteResultAsync(Func<SchemaRegistry, RegistryResult?> decide, CancellationToken cancellation) =>
         WithinAsync(
             $"a change, which may still take effect, could not be written to the topic '{SchemaLog.Topic}' and read back",
             token => writer.WriteAsync(decide, token),
@@ -164,7 +173,7 @@ internal sealed class SchemaTopic : IAsyncDisposable
             {
                 await scheduler.Delay(pauses.Next(), stopped);
                 if (follower.View?.Registry.ProtectIds() is { Count: > 0 })
-                    await WriteAsync(static now => new RegistryResult(now.ProtectIds(), new RegistryResponse(200, "")), stopped);
+                    await WriteAsync(static now => now.ProtectIds(), stopped);
                 pauses.Reset();
             }
             catch (KafkaException e)

@@ -28,6 +28,8 @@ public sealed class SchemaRegistry
     private SchemaRegistry(RegistryOptions options, RegistryState state, ParsedSchemaCache schemas) =>
         (this.options, this.state, this.schemas) = (options, state, schemas);
 
+    internal RegistryState State => state;
+
     /// <summary>Applies a record of the topic. Records are replayed in the order of the topic, also those that requests have returned.</summary>
     /// <returns>What is wrong with the record, which is then ignored; otherwise null.</returns>
     public string? Replay(RegistryRecord record) => state.Replay(record);

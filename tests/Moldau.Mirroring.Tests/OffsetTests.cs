@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.Client.Sharing;
 using Moldau.Protocol;
 
 namespace Moldau.Mirroring.Tests;
@@ -49,14 +50,16 @@ public sealed class OffsetTests
             await sites.UntilAsync(static status => status.NotCopied.All(static each => each.Name != "g"));
         });
 
-    [Fact]
-    public void A_group_with_members_here_is_left_alone_until_they_are_gone() =>
-        TwoSites.Run(static async sites =>
+    [Theory]
+    [InlineData(GroupProtocol.Classic)]
+    [InlineData(GroupProtocol.Consumer)]
+    public void A_group_with_members_here_is_left_alone_until_they_are_gone(GroupProtocol protocol) =>
+        TwoSites.Run(async sites =>
         {
             await StartAsync(sites);
             await CommitAsync(sites.Source, "g", 3);
             await UntilAsync(sites, "g", 3);
-            await using (Consumer trial = await JoinAsync(sites.Here, "g", "t"))
+            await using (Consumer trial = await JoinAsync(sites.Here, "g", "t", protocol))
             {
                 await trial.CommitAsync();
                 await sites.WaitAsync(5);
@@ -112,14 +115,16 @@ public sealed class OffsetTests
             Assert.Equal(8, await OffsetAsync(sites.Here, "flink"));
         });
 
-    [Fact]
-    public void A_promotion_waits_for_the_members_that_consume_its_topics_also_if_no_offsets_are_copied() =>
-        TwoSites.Run(static async sites =>
+    [Theory]
+    [InlineData(GroupProtocol.Classic)]
+    [InlineData(GroupProtocol.Consumer)]
+    public void A_promotion_waits_for_the_members_that_consume_its_topics_also_if_no_offsets_are_copied(GroupProtocol protocol) =>
+        TwoSites.Run(async sites =>
         {
             await sites.Source.CreateAsync("other");
             await StartAsync(sites, sites.Definition with { Topics = ["t"], Groups = [] });
-            await using Consumer unrelated = await JoinAsync(sites.Source, "unrelated", "other");
-            await using (Consumer reader = await JoinAsync(sites.Source, "g", "t"))
+            await using Consumer unrelated = await JoinAsync(sites.Source, "unrelated", "other", protocol);
+            await using (Consumer reader = await JoinAsync(sites.Source, "g", "t", protocol))
             {
                 Assert.Equal(["group 'g' still has members at the source"], await WaitsAsync(sites));
                 await reader.CommitAsync();
@@ -144,6 +149,68 @@ public sealed class OffsetTests
             await open.CommitAsync();
             Assert.True((await sites.OrderAsync(MirrorAction.Promote)).IsComplete);
             Assert.Equal(10, await OffsetAsync(sites.Here, "g"));
+        });
+
+    [Fact]
+    public void A_share_group_is_listed_and_its_members_hold_a_promotion_up() =>
+        TwoSites.Run(
+            static async sites =>
+            {
+                await StartAsync(sites);
+                await using var consumer = new ShareConsumer(sites.Source.Client, new() { GroupId = "jobs" });
+                consumer.Subscribe(["t"]);
+                await consumer.PollAsync(TimeSpan.FromSeconds(1));
+
+                Assert.Equal(["group 'jobs' still has members at the source"], await WaitsAsync(sites));
+                await sites.UntilAsync(static status => status.NotCopied.Any(static each => each is { Name: "jobs", IsProblem: false }));
+            },
+            atSource: [("share.coordinator.state.topic.num.partitions", "1")]
+        );
+
+    [Fact]
+    public void Members_here_that_consume_other_topics_hold_a_promotion_up() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Here.CreateAsync("local");
+            await using (await JoinAsync(sites.Here, "g", "local"))
+            {
+                await StartAsync(sites);
+                await CommitAsync(sites.Source, "g", 3);
+
+                Assert.Contains("do not consume the topic", Assert.Single(await WaitsAsync(sites)));
+            }
+
+            Assert.True((await sites.OrderAsync(MirrorAction.Promote)).IsComplete);
+            Assert.Equal(3, await OffsetAsync(sites.Here, "g"));
+        });
+
+    [Fact]
+    public void Notes_end_with_their_group_or_topic_and_a_new_copy_starts_afresh() =>
+        TwoSites.Run(static async sites =>
+        {
+            await StartAsync(sites);
+            await CommitAsync(sites.Here, "kept", 9);
+            await CommitAsync(sites.Source, "kept", 3);
+            await CommitAsync(sites.Source, "gone", 3);
+            await UntilAsync(sites, "gone", 3);
+            await sites.Source.Admin.Groups.DeleteAsync("gone");
+            await sites.Here.Admin.Groups.DeleteAsync("gone");
+            await sites.WaitAsync(65);
+            string before = Assert.Single(await NotesAsync());
+
+            await sites.Here.Admin.Topics.DeleteAsync(["t"]);
+
+            await UntilAsync(sites, "kept", 3);
+            Assert.NotEqual(before, Assert.Single(await NotesAsync()));
+
+            // The keys whose last record has a value.
+            async Task<IEnumerable<string>> NotesAsync() =>
+                from record in await sites.Here.ReadAsync("_moldau_mirrors")
+                let parts = record.Split(':', 2)[1].Split('=', 2)
+                where parts[0].StartsWith("note/", StringComparison.Ordinal)
+                group parts[1] by parts[0] into values
+                where values.Last().Length > 0
+                select values.Key;
         });
 
     [Fact]
@@ -202,13 +269,14 @@ public sealed class OffsetTests
     }
 
     // Returns a member that has read all and committed nothing.
-    private static async Task<Consumer> JoinAsync(Site site, string group, string topic)
+    private static async Task<Consumer> JoinAsync(Site site, string group, string topic, GroupProtocol protocol = GroupProtocol.Classic)
     {
         var consumer = new Consumer(
             site.Client,
             new ConsumerOptions
             {
                 GroupId = group,
+                GroupProtocol = protocol,
                 AutoCommit = false,
                 OffsetReset = OffsetReset.Earliest,
             }

@@ -20,6 +20,11 @@ internal static class Definitions
     {
         MirrorDefinition definition = request.Definition ?? throw MirrorException.Invalid("the request has no definition");
         DefinitionRules.Check(definition);
+        if (definition.Acls && !caller.AllowsOnCluster(AclOperation.Alter))
+            throw new MirrorException(
+                ErrorCode.ClusterAuthorizationFailed,
+                $"{caller.Principal} needs 'alter' on the cluster to copy ACLs"
+            );
         Mirror mirror = Next(host, state, caller, definition, request.Verb == MirrorVerb.Create);
         TopicSurvey survey;
         try

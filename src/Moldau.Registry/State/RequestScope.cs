@@ -18,7 +18,7 @@ internal sealed class RequestScope(
 )
 {
     // Producers and brokers take batches of 1 MiB by default.
-    private const int RecordBytesMax = (1024 * 1024) - 256;
+    public const int RecordBytesMax = (1024 * 1024) - 256;
 
     private readonly IRegistryAccess? access = pending.Access;
     private readonly List<RegistryRecord> records = [];

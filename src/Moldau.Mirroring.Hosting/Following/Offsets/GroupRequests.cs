@@ -10,8 +10,6 @@ namespace Moldau.Mirroring.Hosting.Following.Offsets;
 /// <summary>Asks one cluster about groups, during one pass. Thread-safe.</summary>
 internal sealed class GroupRequests(KafkaClient client, CancellationToken cancellation)
 {
-    private const string OffsetsTopic = "__consumer_offsets";
-
     private readonly AdminRequests requests = new(client.Cluster);
 
     /// <summary>Returns the groups of the brokers that answer, by id, and why they may not be all.</summary>
@@ -20,12 +18,6 @@ internal sealed class GroupRequests(KafkaClient client, CancellationToken cancel
         IReadOnlyList<BrokerEndpoint> brokers = await requests.BrokersAsync(cancellation);
         SortedDictionary<string, GroupListing> groups = new(StringComparer.Ordinal);
         (KafkaException? failure, _) = await Overlap.RunAsync(brokers, brokers.Count, ListAtAsync);
-        // Nobody lists the groups of a broker that has left the cluster. The topic is hidden from some users.
-        IReadOnlyList<TopicMetadata> offsets = await client.Admin.Topics.DescribeAsync([OffsetsTopic], cancellation);
-        if (
-            offsets.SelectMany(static each => each.Partitions).FirstOrDefault(each => brokers.All(at => at.Id != each.LeaderId)) is { } lost
-        )
-            failure ??= new MirrorException(ErrorCode.CoordinatorNotAvailable, $"{OffsetsTopic}-{lost.Number} has no leader at the source");
         return (groups, failure);
 
         async Task ListAtAsync(BrokerEndpoint broker)
@@ -38,6 +30,10 @@ internal sealed class GroupRequests(KafkaClient client, CancellationToken cancel
             }
         }
     }
+
+    /// <summary>Describes the topic whose leaders are the coordinators.</summary>
+    public async Task<TopicMetadata> DescribeOffsetsTopicAsync() =>
+        (await client.Admin.Topics.DescribeAsync(["__consumer_offsets"], cancellation))[0];
 
     /// <summary>Returns whether a group of this name would be missing from the list, for lack of an ACL.</summary>
     public async Task<bool> HidesAsync(string group)

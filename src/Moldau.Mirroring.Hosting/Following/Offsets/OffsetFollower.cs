@@ -1,5 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
 using Moldau.Mirroring.Hosting.Stewarding;
 using Moldau.Protocol;
 
@@ -21,6 +22,8 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
     // The commits at the source when each group was last read.
     private readonly Dictionary<string, Dictionary<TopicPartition, Commit?>> earlier = new(StringComparer.Ordinal);
     private IReadOnlyCollection<string> listedBefore = [];
+    private List<string> hidden = [];
+    private ErrorCode offsetsTopicError;
     private long? sweptAt;
 
     /// <inheritdoc/>
@@ -126,21 +129,49 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
                 findings.Skip(group, reason);
         }
 
-        foreach ((string pattern, string sample) in patterns.Samples)
+        TimeProvider time = round.Pass.Host.Time;
+        bool sweeps = round.Pass.Final.Count > 0 || sweptAt is not { } at || time.GetElapsedTime(at) >= SweepInterval;
+        await CheckListingAsync(round, sweeps, findings);
+        IEnumerable<string> groups = listed.Keys;
+        // A group whose coordinator moves can be missing from one listing.
+        if (sweeps && !findings.HasFailed)
+            (groups, sweptAt) = (groups.Union(listedBefore).Union(round.NotedTopics.Select(static each => each.Key)), time.GetTimestamp());
+        return [.. groups.Order(StringComparer.Ordinal)];
+    }
+
+    // A listing silently lacks the groups without a coordinator, and those that the user may not describe. The source logs each refusal,
+    // so only sweeps ask what it may refuse.
+    private async Task CheckListingAsync(OffsetRound round, bool sweeps, Findings findings)
+    {
+        if (sweeps || offsetsTopicError != ErrorCode.TopicAuthorizationFailed)
         {
-            if (findings.HasFailed || !await round.Source.HidesAsync(sample))
-                continue;
+            TopicMetadata topic = await round.Source.DescribeOffsetsTopicAsync();
+            offsetsTopicError = topic.Error;
+            if (topic.Partitions.FirstOrDefault(static each => each.LeaderId < 0) is { } lost)
+                findings.Fail(
+                    new MirrorException(ErrorCode.CoordinatorNotAvailable, $"{topic.Name}-{lost.Number} has no leader at the source")
+                );
+        }
+
+        // A source without that topic has no groups, and a question about one would create it.
+        if (sweeps && !findings.HasFailed && offsetsTopicError != ErrorCode.UnknownTopicOrPartition)
+        {
+            List<string> found = [];
+            foreach ((string pattern, string sample) in patterns.Samples)
+            {
+                if (await round.Source.HidesAsync(sample))
+                    found.Add(pattern);
+            }
+
+            hidden = found;
+        }
+
+        foreach (string pattern in hidden)
+        {
             string reason = $"the source may hide groups that match '{pattern}'; the mirror's user needs Describe on them all";
             findings.Refuse(pattern, reason);
             if (round.Pass.Final.Count > 0)
                 findings.Wait(reason);
         }
-
-        IEnumerable<string> groups = listed.Keys;
-        TimeProvider time = round.Pass.Host.Time;
-        // A group whose coordinator moves can be missing from one listing.
-        if (!findings.HasFailed && (round.Pass.Final.Count > 0 || sweptAt is not { } at || time.GetElapsedTime(at) >= SweepInterval))
-            (groups, sweptAt) = (groups.Union(listedBefore).Union(round.NotedTopics.Select(static each => each.Key)), time.GetTimestamp());
-        return [.. groups.Order(StringComparer.Ordinal)];
     }
 }

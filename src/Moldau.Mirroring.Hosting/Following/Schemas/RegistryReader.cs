@@ -1,0 +1,207 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Moldau.Registry;
+
+namespace Moldau.Mirroring.Hosting.Following.Schemas;
+
+/// <summary>
+/// Reads a schema registry through the requests that all implementations of Confluent's API have. None of them tells what has changed, so
+/// the subjects are swept: now and then, when the next id appears, and for a promotion. Each schema is downloaded once.
+/// </summary>
+/// <param name="api">The registry.</param>
+/// <param name="subjects">The subjects to read, besides those that they refer to.</param>
+/// <param name="time">The clock.</param>
+internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, TimeProvider time) : ISchemaReader
+{
+    private const int Lanes = 8,
+        ProbesPerPass = 50,
+        IdleFactor = 20;
+
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(15);
+
+    // A failed sweep keeps what it has downloaded.
+    private readonly SortedDictionary<string, Subject> known = new(StringComparer.Ordinal);
+    private (SchemaRegistry Registry, long At, TimeSpan Took)? swept;
+    private int highestId;
+    private long bytes;
+
+    /// <inheritdoc/>
+    public Task<SchemaRegistry> ReadAsync(FollowerPass pass, CancellationToken cancellation) =>
+        ReadAsync(pass.Final.Count > 0, cancellation);
+
+    /// <inheritdoc cref="ISchemaReader.ReadAsync"/>
+    public async Task<SchemaRegistry> ReadAsync(bool isFinal, CancellationToken cancellation)
+    {
+        try
+        {
+            bool isDue = isFinal || swept is not var (_, at, took) || time.GetElapsedTime(at) >= SweepInterval + (took * IdleFactor);
+            if (isDue || await ProbeAsync(cancellation))
+            {
+                long began = time.GetTimestamp();
+                swept = null;
+                swept = (await SweepAsync(cancellation), time.GetTimestamp(), time.GetElapsedTime(began));
+            }
+
+            return swept!.Value.Registry;
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
+        {
+            throw MirrorException.Invalid($"the answer is not that of a schema registry: {e.Message}");
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => api.DisposeAsync();
+
+    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+
+    // The default context has no prefix.
+    private static string ContextOf(string subject) =>
+        subject.StartsWith(":.", StringComparison.Ordinal) ? subject[..(subject.IndexOf(':', 1) + 1)] : "";
+
+    private static IEnumerable<string> ReferencesOf(string subject, JsonElement version) =>
+        version.TryGetProperty("references", out JsonElement all) && all.ValueKind == JsonValueKind.Array
+            ? all.EnumerateArray()
+                .Select(static each => each.GetProperty("subject").GetString() ?? "")
+                .Select(name => name.StartsWith(":.:", StringComparison.Ordinal) ? name[3..] : name)
+                .Select(name => ContextOf(name).Length > 0 ? name : ContextOf(subject) + name)
+            : [];
+
+    private static void Replay(SchemaRegistry registry, string type, string subject, int version, JsonNode value)
+    {
+        var key = new JsonObject
+        {
+            ["keytype"] = type,
+            ["subject"] = subject,
+            ["version"] = version,
+        };
+        // An id that the source has given to two schemas is a problem of the import.
+        if (
+            registry.Replay(new RegistryRecord(BytesOf(key), BytesOf(value))) is { } problem
+            && !registry.FindConflicts().Any(each => each.Subject == subject)
+        )
+            throw new JsonException(problem);
+
+        static byte[] BytesOf(JsonNode node) => System.Text.Encoding.UTF8.GetBytes(node.ToJsonString());
+    }
+
+    // Returns whether there are new ids. They may belong to subjects that are not copied, or that are hidden.
+    private async Task<bool> ProbeAsync(CancellationToken cancellation)
+    {
+        int before = highestId;
+        while (
+            highestId - before < ProbesPerPass
+            && highestId < int.MaxValue
+            && (await api.GetAsync($"schemas/ids/{Text(highestId + 1)}", cancellation)).Status == 200
+        )
+            highestId++;
+        return highestId > before;
+    }
+
+    private async Task<SchemaRegistry> SweepAsync(CancellationToken cancellation)
+    {
+        JsonElement names = await FindAsync("subjects?deleted=true", cancellation)
+            ?? throw new JsonException("there is no list of subjects");
+        HashSet<string> listed = [.. names.EnumerateArray().Select(static each => each.GetString() ?? "")],
+            wanted = [.. listed.Where(subjects.Includes)];
+        for (string[] next = [.. wanted]; next.Length > 0; )
+        {
+            foreach (string name in next)
+                known.TryAdd(name, new Subject(name));
+            if ((await Overlap.RunAsync(next, Lanes, name => ReadAsync(known[name], cancellation))).Failure is { } failure)
+                throw failure;
+            next =
+            [
+                .. next.SelectMany(name => known[name].Versions.Values.SelectMany(each => ReferencesOf(name, each)))
+                    .Where(listed.Contains)
+                    .Where(wanted.Add),
+            ];
+        }
+
+        foreach (string gone in known.Keys.Except(wanted).ToArray())
+            known.Remove(gone);
+        bytes = known.Values.SelectMany(static each => each.Versions.Values).Sum(static each => (long)each.GetRawText().Length);
+        SortedDictionary<string, JsonElement?> configs = new(StringComparer.Ordinal);
+        foreach (string context in known.Keys.Select(ContextOf).Prepend("").Distinct())
+            configs[context] = await FindAsync(context.Length == 0 ? "config" : $"config/{Uri.EscapeDataString(context)}", cancellation);
+        return Build(configs);
+    }
+
+    private SchemaRegistry Build(SortedDictionary<string, JsonElement?> configs)
+    {
+        var registry = new SchemaRegistry(new RegistryOptions());
+        foreach (Subject subject in known.Values)
+        {
+            configs[subject.Name] = subject.Config;
+            foreach ((int version, JsonElement body) in subject.Versions)
+            {
+                JsonObject value = JsonObject.Create(body)!;
+                value["deleted"] = !subject.Live.Contains(version);
+                Replay(registry, "SCHEMA", subject.Name, version, value);
+                if (ContextOf(subject.Name).Length == 0)
+                    highestId = Math.Max(highestId, body.GetProperty("id").GetInt32());
+            }
+        }
+
+        foreach ((string name, JsonElement? config) in configs.Where(static each => each.Value is not null))
+            Replay(registry, "CONFIG", name, 0, JsonObject.Create(config!.Value) ?? []);
+        return registry;
+    }
+
+    private async Task ReadAsync(Subject subject, CancellationToken cancellation)
+    {
+        string name = Uri.EscapeDataString(subject.Name);
+        // In this order, a version that is registered in between does not look deleted.
+        int[] all = await NumbersAsync($"subjects/{name}/versions?deleted=true");
+        HashSet<int> live = [.. await NumbersAsync($"subjects/{name}/versions")];
+        foreach (int gone in subject.Versions.Keys.Except(all).ToArray())
+            subject.Versions.Remove(gone);
+        // A number comes back only after all later ones were deleted permanently, so the last known version vouches for the others.
+        if (subject.Versions.Count > 0 && subject.Versions.Last() is var (last, before))
+        {
+            if ((await VersionAsync(last))?.GetProperty("id").GetInt32() != before.GetProperty("id").GetInt32())
+                subject.Versions.Clear();
+        }
+
+        foreach (int version in all.Except(subject.Versions.Keys).Order().ToArray())
+        {
+            JsonElement body = await VersionAsync(version)
+                ?? throw MirrorException.Invalid($"the source lists version {version} of '{subject.Name}', and does not return it");
+            if (Interlocked.Add(ref bytes, body.GetRawText().Length) > Limits.SchemaBytes)
+                throw MirrorException.Invalid($"they have more than {Limits.SchemaBytes >> 20} MiB; select fewer subjects");
+            _ = (body.GetProperty("id").GetInt32(), body.GetProperty("schema").GetString());
+            subject.Versions[version] = body;
+        }
+
+        (subject.Live, subject.Config) = (live, await FindAsync($"config/{name}", cancellation));
+
+        async Task<int[]> NumbersAsync(string path) =>
+            await FindAsync(path, cancellation) is { } list ? [.. list.EnumerateArray().Select(static each => each.GetInt32())] : [];
+
+        Task<JsonElement?> VersionAsync(int version) => FindAsync($"subjects/{name}/versions/{Text(version)}?deleted=true", cancellation);
+    }
+
+    // Returns null for what the registry does not have. A proxy's 404 has no error code, and would pass for a deletion.
+    private async Task<JsonElement?> FindAsync(string path, CancellationToken cancellation)
+    {
+        (int status, string body) = await api.GetAsync(path, cancellation);
+        return status == 200 ? JsonElement.Parse(body)
+            : status == 404 && body.Contains("\"error_code\"", StringComparison.Ordinal) ? null
+            : throw MirrorException.Invalid(
+                $"the source's schema registry answers GET /{path} with HTTP {status}"
+                    + (status is 401 or 403 ? $"; check {SourceKeys.RegistryLogin} or bearer.auth.token, and what that user may read" : "")
+            );
+    }
+
+    private sealed class Subject(string name)
+    {
+        public string Name => name;
+
+        public SortedDictionary<int, JsonElement> Versions { get; } = [];
+
+        public HashSet<int> Live { get; set; } = [];
+
+        public JsonElement? Config { get; set; }
+    }
+}

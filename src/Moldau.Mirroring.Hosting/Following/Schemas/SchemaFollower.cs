@@ -1,0 +1,123 @@
+using Moldau.Client.Admin;
+using Moldau.Mirroring.Hosting.Stewarding;
+using Moldau.Registry;
+using Moldau.Registry.Hosting;
+using Moldau.Security;
+
+namespace Moldau.Mirroring.Hosting.Following.Schemas;
+
+/// <summary>Copies schemas by <see cref="SchemaImport"/>. It writes <c>_schemas</c> as any registry of this cluster does.</summary>
+/// <param name="source">Where the schemas are.</param>
+internal sealed class SchemaFollower(SchemaSource source) : IFollower
+{
+    public const string LogCategory = "Moldau";
+
+    private static readonly SchemaRegistry Empty = new(new RegistryOptions());
+
+    private readonly NamePatterns subjects = MirrorDefinition.SelectingSubjects(source.Subjects);
+    private ISchemaReader? reader;
+    private SchemaTopic? topic;
+
+    // The registries when all was last found copied.
+    private (SchemaRegistry Source, SchemaRegistry Here, ImportStep Step)? settled;
+
+    /// <inheritdoc/>
+    public CopiedKind Kind => CopiedKind.Schema;
+
+    /// <inheritdoc/>
+    public async Task<FollowerResult> PassAsync(FollowerPass pass, CancellationToken cancellation)
+    {
+        MirrorHost host = pass.Host;
+        reader ??= source.Url is null
+            ? new SchemaTopicReader()
+            : new RegistryReader(new RegistryApi(host, pass.Mirror.Definition), subjects, host.Time);
+        ImportStep step = await ImportAsync(host, await reader.ReadAsync(pass, cancellation), ScopeOf(pass), cancellation);
+        var findings = new Findings(Kind);
+        foreach ((string subject, string reason) in step.Problems)
+        {
+            findings.Refuse(subject, reason);
+            // Only the records tell which schemas a topic uses.
+            if (pass.Final.Count > 0)
+                findings.Wait($"the subject '{subject}' is not copied: {reason}");
+        }
+
+        foreach ((string subject, int version) in step.Surplus)
+            findings.Refuse(subject, $"its latest version here is {version}, which the source does not have");
+        return findings.ToResult(step.Versions);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        if (reader is not null)
+            await reader.DisposeAsync();
+        if (topic is not null)
+            await topic.DisposeAsync();
+    }
+
+    private ImportScope ScopeOf(FollowerPass pass)
+    {
+        LedgerState state = pass.Ledger.State;
+        HashSet<string> ended = [.. state.Endings.Keys.Except(pass.Topics.Select(static each => each.Name))];
+        return new ImportScope(subjects.Includes, subjects.Includes(null), ended.Contains, new OwnerAccess(pass.Host, pass.Mirror.Owner));
+    }
+
+    private async Task<ImportStep> ImportAsync(MirrorHost host, SchemaRegistry there, ImportScope scope, CancellationToken cancellation)
+    {
+        if (topic is null)
+        {
+            // Reading creates the topic.
+            if (host.Image.Topics.Find(SchemaLog.Topic) is null && await PlanAsync(Empty) is { Records.Count: 0 } nothing)
+                return nothing;
+            var logger = host.Here.Cluster.Options.LoggerFactory.CreateLogger(LogCategory);
+            topic = new SchemaTopic(host.Here, Limits.RequestTime, new RegistryOptions(), host.Scheduler, logger);
+            topic.Start();
+        }
+
+        while (true)
+        {
+            SchemaRegistry here = await topic.ReadAsync(cancellation);
+            if (settled is var (lastThere, lastHere, last) && (lastThere, lastHere) == (there, here))
+                return last;
+            ImportStep step = await PlanAsync(here);
+            if (step.Records.Count == 0)
+            {
+                settled = step.Problems.Count == 0 ? (there, here, step) : null;
+                return step;
+            }
+
+            await topic.WriteAsync(now => (now == here ? step : SchemaImport.Plan(there, now, scope)).Records, cancellation);
+        }
+
+        async Task<ImportStep> PlanAsync(SchemaRegistry here)
+        {
+            ImportStep? step = null;
+            await host.Scheduler.RunBlockingOn("schema registry", () => step = SchemaImport.Plan(there, here, scope));
+            return step!;
+        }
+    }
+
+    // Subjects have the permissions of their topics (docs/adr/0015).
+    private sealed class OwnerAccess(MirrorHost host, string owner) : IRegistryAccess
+    {
+        public bool Allows(RegistryPermission permission) =>
+            host.Allows(
+                owner,
+                OperationOf(permission),
+                permission.Topic is null ? ResourceType.Cluster : ResourceType.Topic,
+                permission.Topic ?? AclEntry.ClusterName
+            );
+
+        public string Explain(RegistryPermission missing) =>
+            $"the mirror's owner {owner} lacks '{AclText.Of(OperationOf(missing))}' on the {(missing.Topic is null ? "cluster" : $"topic {missing.Topic}")}";
+
+        private static AclOperation OperationOf(RegistryPermission permission) =>
+            permission.Operation switch
+            {
+                RegistryOperation.Read => AclOperation.Describe,
+                RegistryOperation.Write => AclOperation.Write,
+                RegistryOperation.Delete => AclOperation.Delete,
+                _ => AclOperation.AlterConfigs,
+            };
+    }
+}

@@ -1,0 +1,233 @@
+using System.Text;
+using Moldau.Mirroring.Hosting.Following.Schemas;
+using Moldau.Registry;
+
+namespace Moldau.Mirroring.Tests;
+
+public sealed class SchemaRuleTests
+{
+    private static readonly ImportScope All = new(static _ => true, true, static _ => false, new Denying(null));
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Ids_versions_references_deletions_and_settings_are_kept(bool isByUrl)
+    {
+        MemoryRegistry source = new(),
+            here = new();
+        source.Register("z", "z");
+        source.Register("y", "y", 0, "z");
+        source.Register("a/b-value", "a", 0, "y");
+        source.Register("a/b-value", "a", 1, "y");
+        source.Register(":.lab:c", "c");
+        source.Register("gone", "gone");
+        source.Send("DELETE", "/subjects/gone");
+        source.Send("DELETE", "/subjects/a%2Fb-value/versions/1");
+        source.Send("PUT", "/config", """{"compatibility":"FULL"}""");
+        source.Send("PUT", "/config/y", """{"compatibility":"NONE"}""");
+
+        ImportStep step = Import(
+            isByUrl ? await Reader(source).ReadAsync(true, TestContext.Current.CancellationToken) : source.Registry,
+            here
+        );
+
+        Assert.Equal((source.Dump(), 6, 0), (here.Dump(), step.Versions, step.Problems.Count));
+        foreach (string path in (string[])["/config", "/config/y", "/contexts", "/config/z?defaultToGlobal=true"])
+            Assert.Equal(source.Send("GET", path), here.Send("GET", path));
+        string[] order =
+        [
+            .. here.Records.Select(static each => Encoding.UTF8.GetString(each.Key)).Where(static each => each.Contains("SCHEMA")),
+        ];
+        Assert.True(
+            Array.FindIndex(order, static each => each.Contains("\"z\"")) < Array.FindIndex(order, static each => each.Contains("\"y\""))
+        );
+        Assert.Equal(5 + SchemaIdJump.Distance + 1, here.Register("local", "local"));
+    }
+
+    [Fact]
+    public void An_id_or_a_version_with_another_meaning_is_not_overwritten_nor_referred_to()
+    {
+        MemoryRegistry source = new(),
+            here = new();
+        source.Register("z", "z");
+        source.Register("mine", "theirs");
+        source.Register("user", "user", 0, "z");
+        source.Send("PUT", "/config/mine", """{"compatibility":"NONE"}""");
+        here.Register("mine", "mine");
+        string before = here.Dump();
+
+        ImportStep step = Import(source.Registry, here);
+
+        Assert.Equal(
+            [
+                ("mine", "version 1 has the id 2 at the source, and 1 here"),
+                ("user", "version 1 refers to a version that is not copied, or that the source does not show"),
+                ("z", "the id 1 of version 1 belongs to another schema here"),
+            ],
+            step.Problems
+        );
+        Assert.Equal(before, here.Dump());
+        Assert.Contains("BACKWARD", here.Send("GET", "/config/mine?defaultToGlobal=true"));
+        // The remedy of the manual.
+        here.Send("DELETE", "/subjects/mine");
+        here.Send("DELETE", "/subjects/mine?permanent=true");
+        Assert.Empty(Import(source.Registry, here).Problems);
+        Assert.Equal(source.Dump(), here.Dump());
+    }
+
+    [Fact]
+    public void Selected_subjects_bring_their_references_and_leave_the_global_setting_alone()
+    {
+        MemoryRegistry source = new(),
+            here = new();
+        source.Register("z", "z");
+        source.Register("t-value", "t", 0, "z");
+        source.Register("other", "other");
+        source.Send("PUT", "/config", """{"compatibility":"FULL"}""");
+
+        Import(source.Registry, here, All with { Selects = "t-value".Equals, SelectsAll = false });
+
+        Assert.Equal("""["t-value","z"]""", here.Send("GET", "/subjects"));
+        Assert.Contains("BACKWARD", here.Send("GET", "/config"));
+        Assert.Contains("FULL", here.Send("GET", "/config/t-value"));
+    }
+
+    [Fact]
+    public void Soft_deletions_follow_until_the_topic_has_ended_and_permanent_ones_are_listed()
+    {
+        MemoryRegistry source = new(),
+            here = new();
+        foreach (string name in (string[])["ended", "soft", "hard"])
+            source.Register($"{name}-value", name);
+        source.Register("hard-value", "hard", 1);
+        Import(source.Registry, here);
+        foreach (string path in (string[])["ended-value", "soft-value", "hard-value/versions/2", "hard-value/versions/2?permanent=true"])
+            source.Send("DELETE", $"/subjects/{path}");
+
+        ImportStep step = Import(source.Registry, here, All with { IsReleased = "ended".Equals });
+
+        Assert.Equal("""["ended-value","hard-value"]""", here.Send("GET", "/subjects"));
+        Assert.Equal([("hard-value", 2)], step.Surplus);
+    }
+
+    [Theory]
+    [InlineData(RegistryOperation.Write, "t", "t-value", """["u-value"]""")]
+    [InlineData(RegistryOperation.Configure, "t", "t-value", """["t-value","u-value"]""")]
+    [InlineData(RegistryOperation.Configure, null, "*", "[]")]
+    public void Subjects_have_the_permissions_of_their_topics(RegistryOperation denied, string? topic, string problem, string copied)
+    {
+        MemoryRegistry source = new(),
+            here = new();
+        source.Register("t-value", "t");
+        source.Register("u-value", "u");
+        source.Send("PUT", "/config/t-value", """{"compatibility":"NONE"}""");
+
+        Assert.Equal([(problem, "denied")], Import(source.Registry, here, All with { Access = new Denying(new(denied, topic)) }).Problems);
+        Assert.Equal(copied, here.Send("GET", "/subjects"));
+    }
+
+    [Fact]
+    public void A_long_chain_of_references_is_copied_in_steps()
+    {
+        MemoryRegistry source = new(),
+            here = new();
+        source.Replay(
+            from id in Enumerable.Range(1, 2500)
+            let references = id == 2500 ? "" : $$"""{"name":"n","subject":"s{{id + 1}}","version":1}"""
+            select Record(
+                $$"""{"keytype":"SCHEMA","subject":"s{{id}}","version":1}""",
+                $$"""{"id":{{id}},"schema":"x","references":[{{references}}]}"""
+            )
+        );
+
+        Assert.Equal(1000, SchemaImport.Plan(source.Registry, here.Registry, All).Records.Count);
+        Assert.Equal(2500, Import(source.Registry, here).Versions);
+    }
+
+    [Fact]
+    public void Redpandas_lost_races_are_skipped_and_its_deletions_have_no_version()
+    {
+        var source = new MemoryRegistry();
+        RegistryRecord[] topic =
+        [
+            Record("""{"keytype":"SCHEMA","subject":"a","version":1,"magic":1,"seq":0,"node":0}""", """{"id":1,"schema":"\"int\""}"""),
+            Record("""{"keytype":"SCHEMA","subject":"a","version":1,"magic":1,"seq":0,"node":1}""", """{"id":2,"schema":"\"long\""}"""),
+            Record("""{"keytype":"DELETE_SUBJECT","subject":"a","magic":0,"seq":2,"node":0}""", """{"subject":"a"}"""),
+        ];
+
+        source.Replay(
+            topic.Select(static (each, offset) => SchemaTopicReader.Translate(each with { Offset = offset })).OfType<RegistryRecord>()
+        );
+
+        Assert.Matches("""^\[\{"subject":"a","version":1,"id":1,[^{]*"deleted":true}]$""", source.Dump());
+    }
+
+    [Fact]
+    public async Task A_registry_is_swept_for_a_new_id_or_a_promotion_and_each_schema_is_downloaded_once()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        MemoryRegistry source = new(),
+            here = new();
+        source.Register("z", "z");
+        source.Register("t-value", "t", 0, "z");
+        source.Register("t-value", "t", 1, "z");
+        await using RegistryReader reader = Reader(source, "t-*");
+        SchemaRegistry first = await reader.ReadAsync(false, token);
+        source.Asked.Clear();
+
+        Assert.Same(first, await reader.ReadAsync(false, token));
+        Assert.Equal(["schemas/ids/4"], source.Asked);
+        source.Register("t-value", "t", 2, "z");
+        Assert.Equal(4, Import(await reader.ReadAsync(false, token), here).Versions);
+        Assert.DoesNotContain("subjects/t-value/versions/1?deleted=true", source.Asked);
+        source.Send("DELETE", "/subjects/t-value");
+        source.Send("DELETE", "/subjects/t-value?permanent=true");
+        source.Register("t-value", "other");
+        Assert.Contains("has the id 5 at the source", Assert.Single(Import(await reader.ReadAsync(true, token), here).Problems).Reason);
+    }
+
+    [Theory]
+    [InlineData(401, "", "basic.auth.user.info")]
+    [InlineData(404, "<html>", "HTTP 404")]
+    [InlineData(200, "<html>", "not that of a schema registry")]
+    [InlineData(200, "{}", "not that of a schema registry")]
+    [InlineData(200, """["a"]""", "not that of a schema registry")]
+    public async Task A_wrong_answer_is_not_taken_for_an_empty_registry(int status, string body, string message)
+    {
+        await using RegistryReader reader = Reader(new MemoryRegistry { Fault = new RegistryResponse(status, body) });
+
+        Assert.Contains(
+            message,
+            (await Assert.ThrowsAsync<MirrorException>(() => reader.ReadAsync(false, TestContext.Current.CancellationToken))).Message
+        );
+    }
+
+    private static RegistryRecord Record(string key, string value) => new(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value));
+
+    private static RegistryReader Reader(MemoryRegistry source, string subjects = "*") =>
+        new(source, MirrorDefinition.SelectingSubjects([subjects]), new StoppedClock());
+
+    private static ImportStep Import(SchemaRegistry source, MemoryRegistry here, ImportScope? scope = null)
+    {
+        for (int steps = 0; ; steps++)
+        {
+            ImportStep step = SchemaImport.Plan(source, here.Registry, scope ?? All);
+            if (step.Records.Count == 0)
+                return step;
+            Assert.InRange(steps, 0, 3);
+            here.Replay(step.Records);
+        }
+    }
+
+    private sealed class StoppedClock : TimeProvider
+    {
+        public override long GetTimestamp() => 1;
+    }
+
+    private sealed class Denying(RegistryPermission? denied) : IRegistryAccess
+    {
+        public bool Allows(RegistryPermission permission) => permission != denied;
+
+        public string Explain(RegistryPermission missing) => "denied";
+    }
+}

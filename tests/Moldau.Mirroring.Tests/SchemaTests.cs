@@ -1,0 +1,89 @@
+using Moldau.Client.Admin;
+using Moldau.Client.Consuming;
+using Moldau.Client.Producing;
+using Moldau.Protocol;
+using Moldau.Registry;
+
+namespace Moldau.Mirroring.Tests;
+
+public sealed class SchemaTests
+{
+    [Fact]
+    public void Schemas_follow_from_the_topic_through_a_restart_of_the_source_and_a_promotion_waits_for_them() =>
+        TwoSites.Run(static async sites =>
+        {
+            var source = new MemoryRegistry();
+            await sites.Source.CreateAsync("t");
+            await sites.CreateAsync(sites.Definition with { Schemas = new SchemaSource(null) });
+            await sites.CopiedAsync("t");
+            Assert.Contains("the source has no topic _schemas", Assert.Single(await WaitsAsync(sites)));
+            source.Register("t-value", "t");
+            await WriteAsync(sites.Source, source);
+            await sites.UntilAsync(static status => status.Followers.Any(static each => each is { Kind: CopiedKind.Schema, Count: 1 }));
+            sites.Source.Hosts[0].Kill();
+            await sites.UntilAsync(static status => status.Problem is not null);
+            await sites.Source.StartAsync();
+
+            source.Register("t-value", "t", 1);
+            await using var producer = new Producer(sites.Source.Client, new ProducerOptions { TransactionalId = "x" });
+            Transaction open = await producer.BeginTransactionAsync();
+            await open.ProduceAsync(new ProducerRecord(ServiceTopics.Schemas, source.Records[^1].Key, source.Records[^1].Value));
+            Assert.Contains(await WaitsAsync(sites), static each => each.Contains("has an open transaction in it"));
+            await open.CommitAsync();
+
+            Assert.True((await sites.OrderAsync(MirrorAction.Promote)).IsComplete);
+            Assert.Equal(source.Dump(), (await ReadAsync(sites.Here)).Dump());
+        });
+
+    [Fact]
+    public void A_promotion_waits_while_an_id_means_another_schema_here() =>
+        TwoSites.Run(static async sites =>
+        {
+            MemoryRegistry source = new(),
+                here = new();
+            source.Register("t-value", "t");
+            here.Register("local", "local");
+            await WriteAsync(sites.Source, source);
+            await WriteAsync(sites.Here, here);
+            await sites.Source.CreateAsync("t");
+            await sites.CreateAsync(sites.Definition with { Schemas = new SchemaSource(null) });
+            await sites.CopiedAsync("t");
+
+            Assert.Equal(
+                ["the subject 't-value' is not copied: the id 1 of version 1 belongs to another schema here"],
+                await WaitsAsync(sites)
+            );
+            await sites.UntilAsync(static status => status.NotCopied.Any(static each => each is { Name: "t-value", IsProblem: true }));
+            Assert.Equal(here.Dump(), (await ReadAsync(sites.Here)).Dump());
+        });
+
+    private static async Task<IReadOnlyList<string>> WaitsAsync(TwoSites sites) =>
+        (await sites.OrderAsync(new MirrorOrder(MirrorAction.Promote, []), seconds: 6)).Waits;
+
+    private static async Task WriteAsync(Site site, MemoryRegistry registry)
+    {
+        await ServiceTopics.CreateAsync(site.Admin, [ServiceTopics.Schemas]);
+        await using var producer = new Producer(site.Client);
+        foreach (RegistryRecord record in registry.Records)
+            await producer.ProduceAsync(new ProducerRecord(ServiceTopics.Schemas, record.Key, record.Value));
+    }
+
+    private static async Task<MemoryRegistry> ReadAsync(Site site)
+    {
+        var name = new TopicPartition(ServiceTopics.Schemas, 0);
+        long end = await site.OffsetAsync(name.Topic, 0, OffsetSpec.Latest);
+        await using var consumer = new Consumer(
+            site.Client,
+            new ConsumerOptions { OffsetReset = OffsetReset.Earliest, IsolationLevel = IsolationLevel.ReadCommitted }
+        );
+        consumer.Assign([name]);
+        var registry = new MemoryRegistry();
+        while (!(consumer.Position(name) >= end))
+        {
+            IReadOnlyList<ConsumedRecord> records = await consumer.PollAsync(TimeSpan.FromMilliseconds(100));
+            registry.Replay(records.Select(static each => new RegistryRecord(each.Key.ToArray()!, each.Value.ToArray())));
+        }
+
+        return registry;
+    }
+}
