@@ -18,6 +18,9 @@ public static class TopicNames
     /// <summary>The topic of the segments in tiered storage. As in Kafka it is not internal, because brokers write it as clients.</summary>
     public const string RemoteLogMetadata = "__remote_log_metadata";
 
+    /// <summary>The topic of the definitions and positions of mirrors, which only the nodes create and write.</summary>
+    public const string Mirrors = "_moldau_mirrors";
+
     /// <summary>
     /// Returns whether a topic is internal: clients may not produce to it, and consumers exclude it from pattern subscriptions.
     /// </summary>

@@ -32,7 +32,7 @@ internal static class AlterConfigsOperation
     {
         ResourceChanges[] asked = ConfigMessages.ChangesOf(request);
         ControllerResult<ApiError[]> result = Run(asked, core.Image, context.Access, ApiKey.IncrementalAlterConfigs, valid =>
-            core.AlterConfigs(valid, request.ValidateOnly)
+            core.AlterConfigs(valid, request.ValidateOnly, context.Access.IsNode)
         );
         var response = new IncrementalAlterConfigsResponse();
         for (int i = 0; i < asked.Length; i++)

@@ -41,6 +41,7 @@ internal sealed class ControllerLoop
     private readonly EventLoop loop;
     private readonly Queue<(long Offset, Action<bool> Complete)> uncommitted = new();
     private readonly Queue<LoopEvent> waitingForRoom = new();
+    private readonly WarningLimiter refusals;
     private int epoch = -1;
     private int lastLeader = -1;
 
@@ -68,6 +69,7 @@ internal sealed class ControllerLoop
         this.bootstrap = bootstrap;
         this.logger = logger;
         this.scheduler = scheduler;
+        refusals = new WarningLimiter(scheduler.Time, Limits.RepeatedWarning);
         var timers = new LoopTimers(() => HasRoom ? controller.NextDeadlineMs : long.MaxValue, Tick, logger.ControllerTaskFailed);
         loop = new EventLoop("controller", scheduler, deadlines, timers);
     }
@@ -305,6 +307,8 @@ internal sealed class ControllerLoop
                 UtcMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(),
             }
         );
+        if (result.Refusal is { } refusal && refusals.ShouldLog(out int times))
+            logger.NodeRefused(times, refusal);
         if (!Append(result.Records, result.IsAtomic, out long offset))
         {
             completion.SetResult(Failed<T>(ErrorCode.NotController));

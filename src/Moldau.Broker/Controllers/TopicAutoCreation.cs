@@ -48,7 +48,7 @@ internal sealed class TopicAutoCreation(
     /// </summary>
     public ErrorCode Begin(string topic, Access access)
     {
-        if (!options.Values.Get(TopicDefaultKeys.AutoCreateTopicsEnable))
+        if (!options.Values.Get(TopicDefaultKeys.AutoCreateTopicsEnable) || topic == TopicNames.Mirrors)
             return ErrorCode.UnknownTopicOrPartition;
         // Quietly: the controller checks and records the permission when it creates the topic. A refusal ends here, and is recorded by the
         // second check.

@@ -36,6 +36,9 @@ internal static partial class ControllerLogMessages
     )]
     public static partial void BacklogRefused(this ILogger logger, int broker);
 
+    [LoggerMessage(9540, LogLevel.Warning, "The controller refuses a registration ({Times} times since the last such line): {Reason}")]
+    public static partial void NodeRefused(this ILogger logger, int times, string reason);
+
     [LoggerMessage(9500, LogLevel.Information, "Node {NodeId} is demoted, and gives up leading the KRaft quorum in epoch {Epoch}")]
     public static partial void DemotedControllerResigns(this ILogger logger, int nodeId, int epoch);
 

@@ -17,7 +17,8 @@ public sealed class ConfigDescriber(ConfigLayers layers)
         {
             IReadOnlyList<ConfigSynonym> fallback =
                 key.BrokerKeys.Count == 0 ? [] : Synonyms(SynonymLookup.Of(key.BrokerKeys[0]), key.BrokerKeys[0]);
-            yield return Describe(key, Stored(key, own) ?? values.Text(key), WithOwn(key, own, ConfigSource.Topic, fallback), false);
+            bool isReadOnly = key == TopicKeys.WriteMode || key == TopicKeys.MirrorSource;
+            yield return Describe(key, Stored(key, own) ?? values.Text(key), WithOwn(key, own, ConfigSource.Topic, fallback), isReadOnly);
         }
 
         foreach (DescribedConfig unknown in Unknown(ConfigCatalog.Topic, own, ConfigSource.Topic))

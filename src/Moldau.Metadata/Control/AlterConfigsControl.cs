@@ -16,8 +16,11 @@ internal sealed class AlterConfigsControl(ControllerState state, ConfigControl c
     /// </remarks>
     /// <param name="resources">The changes; each resource occurs once.</param>
     /// <param name="validateOnly">Whether the changes are only checked.</param>
-    internal ControllerResult<IReadOnlyList<ApiError>> Alter(IReadOnlyList<ResourceChanges> resources, bool validateOnly) =>
-        ForEach(resources, validateOnly, (resource, records) => configs.Alter(resource.Resource, resource.Changes, false, records));
+    /// <param name="isByNode">Whether a node asks, which may change the write mode of a topic.</param>
+    internal ControllerResult<IReadOnlyList<ApiError>> Alter(IReadOnlyList<ResourceChanges> resources, bool validateOnly, bool isByNode) =>
+        ForEach(resources, validateOnly, (resource, records) =>
+            configs.Alter(resource.Resource, resource.Changes, isByNode ? ConfigOrigin.Node : ConfigOrigin.User, records)
+        );
 
     /// <summary>Handles AlterConfigs (key 33), which replaces the whole configuration of a resource.</summary>
     /// <remarks>Errors: as <see cref="Alter"/>.</remarks>

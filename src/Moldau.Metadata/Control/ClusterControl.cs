@@ -22,7 +22,7 @@ internal sealed class ClusterControl(
     /// <remarks>
     /// Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION while another incarnation sends heartbeats or may be needed to keep
     /// partitions available, BROKER_ID_NOT_REGISTERED for brokers of a migration, INVALID_REGISTRATION (KIP-858), UNSUPPORTED_VERSION for a
-    /// broker that does not support a finalized feature level.
+    /// broker that does not support a finalized feature level, or the mirror topics of which it has replicas.
     /// </remarks>
     internal ControllerResult<BrokerRegistrationResponse> Register(ControllerContext context, BrokerRegistrationRequest request)
     {
@@ -73,6 +73,8 @@ internal sealed class ClusterControl(
             InControlledShutdown = sameIncarnation && existing!.InControlledShutdown,
             Directories = state.MetadataVersion.SupportsDirectories ? [.. request.LogDirs] : [],
         };
+        if (!registration.ServesMirrors && MirrorRules.ObjectionTo(request.BrokerId, state.Image) is { } objection)
+            return Refuse(ErrorCode.UnsupportedVersion) with { Refusal = objection };
         if (!sameIncarnation)
         {
             if (isIntact)

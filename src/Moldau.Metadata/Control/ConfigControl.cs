@@ -7,6 +7,19 @@ using Moldau.Protocol.Messages;
 
 namespace Moldau.Metadata.Control;
 
+/// <summary>Specifies where a change of configs comes from.</summary>
+internal enum ConfigOrigin
+{
+    /// <summary>The request of a user.</summary>
+    User,
+
+    /// <summary>The request of a node.</summary>
+    Node,
+
+    /// <summary>The creation of the resource, which does not exist yet.</summary>
+    Creation,
+}
+
 /// <summary>Changes the dynamic configurations of topics, brokers, groups and client metrics subscriptions.</summary>
 internal sealed class ConfigControl(ControllerOptions options, ControllerState state, MetadataQuorum quorum)
 {
@@ -18,9 +31,14 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
     /// <summary>Validates the changes of a resource and appends their records.</summary>
     /// <param name="resource">The resource.</param>
     /// <param name="changes">The changes. If a key occurs several times, the last change counts.</param>
-    /// <param name="isNew">Whether the resource is being created and does not exist yet.</param>
+    /// <param name="origin">Who asks, and whether the resource exists.</param>
     /// <param name="records">The list to which the records are appended.</param>
-    internal ApiError Alter(ConfigResource resource, ImmutableArray<ConfigChange> changes, bool isNew, List<MetadataRecord> records)
+    internal ApiError Alter(
+        ConfigResource resource,
+        ImmutableArray<ConfigChange> changes,
+        ConfigOrigin origin,
+        List<MetadataRecord> records
+    )
     {
         ImmutableSortedDictionary<string, string> current = state.Image.Configs.Of(resource);
         var values = new SortedDictionary<string, string?>(StringComparer.Ordinal);
@@ -55,7 +73,7 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
             };
         }
 
-        return Apply(resource, current, values, isNew, records);
+        return Apply(resource, current, values, origin, records);
     }
 
     /// <summary>
@@ -129,12 +147,14 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
         return string.Join(',', parts);
     }
 
-    /// <summary>Validates a new configuration that replaces the whole one of a resource, and appends its records.</summary>
+    /// <summary>
+    /// Validates a new configuration that replaces the whole one of a resource, and appends its records. A mirror topic stays one.
+    /// </summary>
     internal ApiError Replace(ConfigResource resource, ImmutableArray<ConfigChange> changes, List<MetadataRecord> records)
     {
         ImmutableSortedDictionary<string, string> current = state.Image.Configs.Of(resource);
         var values = new SortedDictionary<string, string?>(StringComparer.Ordinal);
-        foreach (string name in current.Keys)
+        foreach (string name in current.Keys.Where(name => resource.Type != ConfigResourceType.Topic || !MirrorRules.IsKey(name)))
             values[name] = null;
         foreach (ConfigChange change in changes)
         {
@@ -143,14 +163,14 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
             values[change.Name] = change.Value;
         }
 
-        return Apply(resource, current, values, false, records);
+        return Apply(resource, current, values, ConfigOrigin.User, records);
     }
 
     private ApiError Apply(
         ConfigResource resource,
         ImmutableSortedDictionary<string, string> current,
         SortedDictionary<string, string?> values,
-        bool isNew,
+        ConfigOrigin origin,
         List<MetadataRecord> records
     )
     {
@@ -158,7 +178,7 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
         var changed = new List<MetadataRecord>();
         foreach ((string name, string? given) in values)
         {
-            string? value = given is null ? null : ReadableByKafka(resource.Type, name, given);
+            string? value = given is null || MirrorRules.IsDefault(name, given) ? null : ReadableByKafka(resource.Type, name, given);
             if (CheckValue(resource, name, value, current) is { IsFailure: true } error)
                 return error;
             proposed = value is null ? proposed.Remove(name) : proposed.SetItem(name, value);
@@ -172,8 +192,10 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
         ApiError invalid = options.ConfigRules.Validate(resource, proposed, current);
         if (!invalid.IsFailure && resource.Type == ConfigResourceType.Topic)
             invalid = CheckTiering(resource.Name, proposed, current);
-        if (!invalid.IsFailure && !isNew)
+        if (!invalid.IsFailure && origin != ConfigOrigin.Creation)
             invalid = CheckExists(resource);
+        if (!invalid.IsFailure && origin != ConfigOrigin.Creation && resource.Type == ConfigResourceType.Topic)
+            invalid = MirrorRules.CheckChange(current, proposed, origin == ConfigOrigin.Node);
         if (!invalid.IsFailure)
             records.AddRange(changed);
         return invalid;

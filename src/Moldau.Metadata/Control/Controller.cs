@@ -287,8 +287,11 @@ public sealed class Controller
         Handle(() => directories.Assign(request));
 
     /// <inheritdoc cref="AlterConfigsControl.Alter"/>
-    public ControllerResult<IReadOnlyList<ApiError>> AlterConfigs(IReadOnlyList<ResourceChanges> asked, bool validateOnly) =>
-        Handle(() => alterConfigs.Alter(asked, validateOnly));
+    public ControllerResult<IReadOnlyList<ApiError>> AlterConfigs(
+        IReadOnlyList<ResourceChanges> asked,
+        bool validateOnly,
+        bool isByNode = false
+    ) => Handle(() => alterConfigs.Alter(asked, validateOnly, isByNode));
 
     /// <inheritdoc cref="AlterConfigsControl.Replace"/>
     public ControllerResult<IReadOnlyList<ApiError>> ReplaceConfigs(IReadOnlyList<ResourceChanges> asked, bool validateOnly) =>

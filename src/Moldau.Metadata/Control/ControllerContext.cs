@@ -38,6 +38,9 @@ public sealed record ControllerResult<T>(IReadOnlyList<MetadataRecord> Records, 
     /// <summary>Gets the demotion that the records begin or end; null if there is none.</summary>
     public DemotionChange? Demotion { get; init; }
 
+    /// <summary>Gets why a node was refused, where the response has no room for that. The shell logs it.</summary>
+    public string? Refusal { get; init; }
+
     /// <summary>Returns a result without records.</summary>
     public static ControllerResult<T> Of(T response) => new([], response, false);
 }

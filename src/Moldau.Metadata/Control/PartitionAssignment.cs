@@ -13,11 +13,18 @@ internal sealed class PartitionAssignment(ControllerState state, PartitionContro
     /// <param name="replicas">The brokers. The first active one becomes the leader.</param>
     /// <param name="replicationFactor">The replication factor of the partitions before; null for the first.</param>
     /// <param name="number">The number of the partition, for the message.</param>
+    /// <param name="isMirrored">Whether the topic has a write mode, which all its brokers must know.</param>
     /// <param name="partition">The partition.</param>
-    internal ApiError Manual(ImmutableArray<int> replicas, int? replicationFactor, int number, out PartitionRegistration? partition)
+    internal ApiError Manual(
+        ImmutableArray<int> replicas,
+        int? replicationFactor,
+        int number,
+        bool isMirrored,
+        out PartitionRegistration? partition
+    )
     {
         partition = null;
-        ApiError error = Check(replicas, replicationFactor);
+        ApiError error = Check(replicas, replicationFactor, isMirrored);
         if (error.IsFailure)
             return error;
         partition = New(replicas);
@@ -31,12 +38,19 @@ internal sealed class PartitionAssignment(ControllerState state, PartitionContro
     /// <summary>
     /// Creates partitions with replicas that the controller chooses. Returns INVALID_REPLICATION_FACTOR if that is not possible.
     /// </summary>
-    internal ApiError Automatic(int count, short replicationFactor, out ImmutableArray<PartitionRegistration> created)
+    internal ApiError Automatic(int count, short replicationFactor, bool isMirrored, out ImmutableArray<PartitionRegistration> created)
     {
         created = [];
-        ApiError error = placer.Place(count, replicationFactor, out ImmutableArray<ImmutableArray<int>> placed);
+        ApiError error = placer.Place(count, replicationFactor, isMirrored, out ImmutableArray<ImmutableArray<int>> placed);
         if (error.IsFailure)
-            return error with { Message = $"Unable to replicate the partition {replicationFactor} time(s): {error.Message}" };
+        {
+            string older =
+                isMirrored && state.Cluster.Brokers.Values.Any(static each => !each.ServesMirrors)
+                    ? " Brokers that run Apache Kafka or a release without mirrors do not count."
+                    : "";
+            return error with { Message = $"Unable to replicate the partition {replicationFactor} time(s): {error.Message}{older}" };
+        }
+
         var result = ImmutableArray.CreateBuilder<PartitionRegistration>(count);
         foreach (ImmutableArray<int> replicas in placed)
         {
@@ -56,7 +70,7 @@ internal sealed class PartitionAssignment(ControllerState state, PartitionContro
     }
 
     /// <summary>Checks that the replicas that a client has chosen are different registered brokers.</summary>
-    internal ApiError Check(ImmutableArray<int> replicas, int? replicationFactor)
+    internal ApiError Check(ImmutableArray<int> replicas, int? replicationFactor, bool isMirrored)
     {
         if (replicas.IsEmpty)
             return Invalid("The manual partition assignment includes an empty replica list.");
@@ -67,6 +81,8 @@ internal sealed class PartitionAssignment(ControllerState state, PartitionContro
                 return Invalid($"The manual partition assignment includes broker {id}, but no such broker is registered.");
             if (!broker.HasUncordonedDirectories)
                 return Invalid($"The manual partition assignment includes broker {id}, but all its log directories are cordoned.");
+            if (isMirrored && !broker.ServesMirrors)
+                return Invalid($"Broker {id} runs Apache Kafka or a release without mirrors, and cannot have a replica of a mirror topic.");
             if (id == previous)
                 return Invalid($"The manual partition assignment includes the broker {id} more than once.");
             previous = id;

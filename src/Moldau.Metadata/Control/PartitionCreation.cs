@@ -12,8 +12,8 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
     /// <summary>Handles CreatePartitions (key 37), which adds partitions to topics. Each topic succeeds or fails on its own.</summary>
     /// <remarks>
     /// Errors by topic: UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS (no increase, or __remote_log_metadata), INVALID_REPLICA_ASSIGNMENT,
-    /// INVALID_REPLICATION_FACTOR, INVALID_REQUEST (duplicate topic), POLICY_VIOLATION (too many partitions in one request),
-    /// THROTTLING_QUOTA_EXCEEDED, TOPIC_AUTHORIZATION_FAILED.
+    /// INVALID_REPLICATION_FACTOR, INVALID_REQUEST (duplicate topic), POLICY_VIOLATION (too many partitions in one request, or a
+    /// mirror topic), THROTTLING_QUOTA_EXCEEDED, TOPIC_AUTHORIZATION_FAILED.
     /// </remarks>
     internal ControllerResult<CreatePartitionsResponse> Create(ControllerContext context, CreatePartitionsRequest request)
     {
@@ -70,14 +70,17 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
                 ErrorCode.InvalidPartitions,
                 $"With more partitions of {topic.Name}, tiered segments would no longer be found."
             );
+        bool isMirrored = MirrorRules.IsReadOnly(state.Image, topic.Name);
+        if (isMirrored && !context.Access.IsNode)
+            return new ApiError(ErrorCode.PolicyViolation, $"No partitions can be added: {MirrorRules.Explain(state.Image, topic.Name)}.");
         int additional = request.Count - current;
         PartitionRegistration first = topic.Partitions.Values.First();
 
         // While a partition is reassigned it also has the replicas that leave.
         short replicationFactor = (short)(first.Replicas.Length - first.RemovingReplicas.Length);
         ApiError error = request.Assignments is null
-            ? assignment.Automatic(additional, replicationFactor, out ImmutableArray<PartitionRegistration> created)
-            : Manual(request.Assignments, additional, current, replicationFactor, out created);
+            ? assignment.Automatic(additional, replicationFactor, isMirrored, out ImmutableArray<PartitionRegistration> created)
+            : Manual(request.Assignments, additional, current, replicationFactor, isMirrored, out created);
         if (!error.IsFailure)
             error = context.TakeQuota(additional);
         if (error.IsFailure)
@@ -92,6 +95,7 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
         int additional,
         int current,
         short replicationFactor,
+        bool isMirrored,
         out ImmutableArray<PartitionRegistration> created
     )
     {
@@ -111,6 +115,7 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
                 [.. given.BrokerIds],
                 replicationFactor,
                 current + result.Count,
+                isMirrored,
                 out PartitionRegistration? partition
             );
             if (error.IsFailure)

@@ -90,16 +90,22 @@ internal sealed class ReassignmentControl(
             replicas is null ? partitions.ElectionFor(name) : Election.Online
         );
         ApiError error = replicas is { } wanted
-            ? Begin(change, partition, wanted, mayChangeFactor)
+            ? Begin(change, partition, wanted, mayChangeFactor, MirrorRules.IsReadOnly(state.Image, name))
             : Cancel(change, partition, topic, number);
         if (!error.IsFailure && change.Build() is { } record)
             records.Add(record);
         return error;
     }
 
-    private ApiError Begin(PartitionChangeBuilder change, PartitionRegistration partition, ImmutableArray<int> wanted, bool mayChangeFactor)
+    private ApiError Begin(
+        PartitionChangeBuilder change,
+        PartitionRegistration partition,
+        ImmutableArray<int> wanted,
+        bool mayChangeFactor,
+        bool isMirrored
+    )
     {
-        ApiError error = assignment.Check(wanted, null);
+        ApiError error = assignment.Check(wanted, null, isMirrored);
         if (error.IsFailure)
             return error;
         int factor = partition.Replicas.Length - partition.RemovingReplicas.Length;

@@ -12,8 +12,8 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
     /// <summary>Handles CreateTopics (key 19). Each topic succeeds or fails on its own.</summary>
     /// <remarks>
     /// Errors by topic: TOPIC_ALREADY_EXISTS, INVALID_TOPIC_EXCEPTION, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR,
-    /// INVALID_REPLICA_ASSIGNMENT, INVALID_CONFIG, INVALID_REQUEST, POLICY_VIOLATION (too many partitions in one request),
-    /// THROTTLING_QUOTA_EXCEEDED, TOPIC_AUTHORIZATION_FAILED.
+    /// INVALID_REPLICA_ASSIGNMENT, INVALID_CONFIG, INVALID_REQUEST, POLICY_VIOLATION (too many partitions in one request, or
+    /// the topic of the mirrors), THROTTLING_QUOTA_EXCEEDED, TOPIC_AUTHORIZATION_FAILED.
     /// </remarks>
     /// <param name="context">The context. Without access to a topic's configuration, the response does not contain it.</param>
     /// <param name="request">The request.</param>
@@ -122,24 +122,21 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
         error = CheckRestore(context, topic, records.Count == 0, out RestoredTopicId? restored);
         if (error.IsFailure)
             return error;
+        SortedDictionary<string, string> own = OwnConfigs(topic);
         var configRecords = new List<MetadataRecord>();
-        if (topic.Configs.Count > 0)
+        error = MirrorRules.CheckCreation(topic.Name, own, context.Access.IsNode, restored is not null);
+        if (!error.IsFailure && topic.Configs.Count > 0)
         {
-            error = configs.Alter(
-                ConfigResource.Topic(topic.Name),
-                [
-                    .. topic
-                        .Configs.Where(c => c.Name != RestoredTopicId.Key)
-                        .Select(c => new ConfigChange(c.Name, ConfigOperation.Set, c.Value)),
-                ],
-                true,
-                configRecords
-            );
-            if (error.IsFailure)
-                return error;
+            ImmutableArray<ConfigChange> changes =
+            [
+                .. own.Select(static each => new ConfigChange(each.Key, ConfigOperation.Set, each.Value)),
+            ];
+            error = configs.Alter(ConfigResource.Topic(topic.Name), changes, ConfigOrigin.Creation, configRecords);
         }
 
-        error = Assign(topic, out ImmutableArray<PartitionRegistration> partitions);
+        if (error.IsFailure)
+            return error;
+        error = Assign(topic, MirrorRules.HasMode(own), out ImmutableArray<PartitionRegistration> partitions);
         if (!error.IsFailure)
             error = context.TakeQuota(partitions.Length);
         if (error.IsFailure)
@@ -147,12 +144,25 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
 
         Uuid id = restored?.TopicId ?? options.Random.NewId();
         created.Add(topic.Name);
-        Describe(topic, describe, id, partitions, result);
+        Describe(own, describe, id, partitions, result);
         records.Add(new MetadataRecord(new TopicRecord { Name = topic.Name, TopicId = id }, 0));
         records.AddRange(configRecords);
         for (int number = 0; number < partitions.Length; number++)
             records.Add(AsRestored(partitions[number], restored).ToRecord(id, number, state.MetadataVersion));
         return ApiError.None;
+    }
+
+    // If a key occurs several times, the last value counts.
+    private static SortedDictionary<string, string> OwnConfigs(CreateTopicsRequest.CreatableTopic topic)
+    {
+        var own = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (CreateTopicsRequest.CreatableTopicConfig config in topic.Configs)
+        {
+            if (config.Name != RestoredTopicId.Key && !MirrorRules.IsDefault(config.Name, config.Value))
+                own[config.Name] = config.Value!;
+        }
+
+        return own;
     }
 
     private ApiError CheckRestore(
@@ -216,11 +226,11 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
             : new ApiError(ErrorCode.InvalidTopicException, $"Topic '{name}' collides with existing topic: {colliding}");
     }
 
-    private ApiError Assign(CreateTopicsRequest.CreatableTopic topic, out ImmutableArray<PartitionRegistration> partitions)
+    private ApiError Assign(CreateTopicsRequest.CreatableTopic topic, bool isMirrored, out ImmutableArray<PartitionRegistration> partitions)
     {
         partitions = [];
         if (topic.Assignments.Count > 0)
-            return AssignManually(topic, out partitions);
+            return AssignManually(topic, isMirrored, out partitions);
         if (topic.ReplicationFactor is < -1 or 0)
         {
             return new ApiError(
@@ -235,11 +245,16 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
         return assignment.Automatic(
             count,
             topic.ReplicationFactor == -1 ? options.DefaultReplicationFactor : topic.ReplicationFactor,
+            isMirrored,
             out partitions
         );
     }
 
-    private ApiError AssignManually(CreateTopicsRequest.CreatableTopic topic, out ImmutableArray<PartitionRegistration> partitions)
+    private ApiError AssignManually(
+        CreateTopicsRequest.CreatableTopic topic,
+        bool isMirrored,
+        out ImmutableArray<PartitionRegistration> partitions
+    )
     {
         partitions = [];
         if (topic.ReplicationFactor != -1)
@@ -271,6 +286,7 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
                 [.. given.BrokerIds],
                 replicationFactor,
                 given.PartitionIndex,
+                isMirrored,
                 out PartitionRegistration? partition
             );
             if (error.IsFailure)
@@ -289,7 +305,7 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
     }
 
     private void Describe(
-        CreateTopicsRequest.CreatableTopic topic,
+        SortedDictionary<string, string> own,
         bool describe,
         Uuid id,
         ImmutableArray<PartitionRegistration> partitions,
@@ -306,9 +322,6 @@ internal sealed class TopicCreation(ControllerOptions options, ControllerState s
 
         result.NumPartitions = partitions.Length;
         result.ReplicationFactor = (short)partitions[0].Replicas.Length;
-        var own = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (CreateTopicsRequest.CreatableTopicConfig config in topic.Configs.Where(static each => each.Name != RestoredTopicId.Key))
-            own[config.Name] = config.Value!;
         ConfigurationsImage image = state.Image.Configs;
         IReadOnlyList<EffectiveConfig> effective = options.ConfigRules.EffectiveTopicConfigs(
             own,

@@ -70,6 +70,9 @@ public sealed record BrokerRegistration
     /// <summary>Gets whether the broker is a Moldau node, and not one of Apache Kafka.</summary>
     public bool IsMoldau => SupportedFeatures.ContainsKey(FeatureCatalog.MoldauVersion);
 
+    /// <summary>Gets whether the broker knows the write mode of topics, so that it may have replicas of mirror topics.</summary>
+    public bool ServesMirrors => SupportedFeatures.GetValueOrDefault(FeatureCatalog.MoldauVersion).Max >= FeatureCatalog.MoldauWithMirrors;
+
     /// <summary>
     /// Returns whether a replica in a directory can be served. A replica that is not assigned to a directory yet can be; one in a lost
     /// directory cannot.

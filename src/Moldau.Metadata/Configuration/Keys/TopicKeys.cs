@@ -122,7 +122,8 @@ public static class TopicKeys
         "moldau.write.mode",
         "clients",
         ConfigRule.OneOf("clients", "mirror", "sealed"),
-        Topic("Who writes to the topic. Only the nodes change it, for `moldau mirror`.").Internal()
+        Topic("Who writes to the topic: `mirror` until a promotion or failover, and `sealed` during it. Only the nodes change it.")
+            .Internal()
     );
 
     public static readonly ConfigKey<string?> MirrorSource = Section.String(
