@@ -33,6 +33,7 @@ internal sealed class NodeCoordinators
         TransactionChannels channels,
         TopicAutoCreation topics,
         BrokerChannel shareCoordinators,
+        LeadershipCheck leadership,
         IScheduler scheduler,
         Purgatory purgatory,
         NodeLogger logger,
@@ -54,7 +55,7 @@ internal sealed class NodeCoordinators
         Groups = new GroupCoordinator(groups, scheduler, purgatory, logger, ShareStates, events);
         var finder = new PartitionFinder(partitions, metadata, options.NodeId);
         ShareOffsets = new ShareOffsetEditor(Groups, ShareStates, finder, scheduler);
-        Markers = new MarkerWriter(finder, Groups, purgatory, scheduler, requestTimeout);
+        Markers = new MarkerWriter(finder, Groups, leadership, purgatory, scheduler, requestTimeout);
         Transactions = new TransactionCoordinator(
             transactions,
             producerIds,

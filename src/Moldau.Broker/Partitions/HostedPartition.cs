@@ -90,7 +90,8 @@ internal sealed class HostedPartition : IPartition
     /// <summary>Gets or sets the offset from which this run knows the records of such a log to be kept elsewhere.</summary>
     public long KeptFrom { get; set; } = long.MaxValue;
 
-    public IWritePolicy? WritePolicy { get; init; }
+    /// <summary>Gets whether only the schema registry may produce.</summary>
+    public bool IsOfRegistry { get; init; }
 
     public LogConfig Config => Log.Config;
 
@@ -301,6 +302,13 @@ internal sealed class HostedPartition : IPartition
             return state.HasEnoughInSync(minInSyncReplicas);
     }
 
+    // A broker that may have been replaced may also have missed a promotion. Its append sends the producer to the leader.
+    public ErrorCode CheckProducer(string? transactionalId, ReadOnlySpan<byte> batch) =>
+        Config.WriteMode == WriteMode.Mirror && leadingEpoch >= 0 && Standing != Standing.Doubtful ? ErrorCode.PolicyViolation
+        : IsOfRegistry && !(transactionalId == RegistryTopic.TransactionalId && UnvalidatedBatch.IsTransactional(batch))
+            ? ErrorCode.InvalidRecord
+        : ErrorCode.None;
+
     /// <summary>
     /// Appends a batch of a client as the leader. Returns <see cref="ErrorCode.NotLeaderOrFollower"/> if this node is not the leader. The
     /// log then notifies <see cref="LogEvents"/>, which calls <see cref="Appended"/>, and <see cref="Flushed"/> after the flush; these
@@ -345,7 +353,10 @@ internal sealed class HostedPartition : IPartition
         if (epoch < 0 || Volatile.Read(ref leadingEpoch) != epoch)
             return Refusal(ErrorCode.NotLeaderOrFollower);
         AppendResult result = Log.AppendCopied(records, epoch, mode);
-        Traffic.Appended(records.Length, result);
+        long count = 0;
+        for (var walk = new RecordBatchEnumerator(records.Span); walk.MoveNext(); )
+            count += walk.Current.Count ?? 0;
+        Traffic.Appended(records.Length, result, count);
         return result;
     }
 
@@ -381,8 +392,8 @@ internal sealed class HostedPartition : IPartition
     {
         if (CheckLeader(-1) is not ErrorCode.None and var error)
             return error;
-        if (Config is { Compact: true, Delete: false })
-            return ErrorCode.PolicyViolation;
+        if (Config is { Compact: true, Delete: false } or { WriteMode: not WriteMode.Clients })
+            return Config.WriteMode == WriteMode.Sealed ? ErrorCode.NotLeaderOrFollower : ErrorCode.PolicyViolation;
         if (before == SpecialOffsets.Latest)
             before = HighWatermark;
         return before < 0 ? ErrorCode.OffsetOutOfRange : Log.DeleteRecords((Offset)before);

@@ -60,8 +60,8 @@ internal interface IPartition
 
     // Appending
 
-    /// <summary>Gets the rule for who may produce; null if all producers may.</summary>
-    IWritePolicy? WritePolicy { get; }
+    /// <summary>Returns POLICY_VIOLATION if a mirror writes the partition, and INVALID_RECORD if only the registry may.</summary>
+    ErrorCode CheckProducer(string? transactionalId, ReadOnlySpan<byte> batch);
 
     /// <summary>Gets whether the next append waits for the disk, as the first one to a log does.</summary>
     bool IsAppendSlow { get; }
@@ -164,7 +164,7 @@ internal interface IPartition
 
     /// <summary>
     /// Advances the log start offset to <paramref name="before"/>, which may be at most the high watermark; -1 stands for it. The new
-    /// offset is durable after <see cref="PersistLogStart"/>.
+    /// offset is durable after <see cref="PersistLogStart"/>. Refused as a batch is, unless clients write the partition.
     /// </summary>
     ErrorCode DeleteRecords(long before);
 

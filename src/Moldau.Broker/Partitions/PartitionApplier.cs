@@ -286,7 +286,7 @@ internal sealed class PartitionApplier(
         return new HostedPartition(name, change.TopicId, log, new BrokerId(options.NodeId), countsFlushedOnly, replication)
         {
             MinInSyncReplicas = minInSync,
-            WritePolicy = RegistryTopic.WritePolicyOf(name.Topic, options.Values),
+            IsOfRegistry = RegistryTopic.IsGuarded(name.Topic, options.Values),
             // Also if an earlier attempt or run has created the log, and the controller does not know yet.
             IsReplacement = log.LogEndOffset == Offset.Zero && opener.IsDirectoryGone(change.After!),
             ReturnMark = store.Returned.Find(change.TopicId, change.Partition),

@@ -67,14 +67,14 @@ internal sealed class PartitionTraffic
     /// <summary>
     /// Counts a batch that was sent to the leader. As in Kafka, a refused batch is a failure only if the client could not expect the error.
     /// </summary>
-    public void Appended(int bytes, in AppendResult result)
+    public void Appended(int bytes, in AppendResult result, long? records = null)
     {
         Add(TrafficKind.ProduceRequests, 1);
         if (result.Error == ErrorCode.None)
         {
             if (result.IsDuplicate)
                 return;
-            Add(TrafficKind.MessagesIn, result.LastOffset - result.BaseOffset + 1);
+            Add(TrafficKind.MessagesIn, records ?? result.LastOffset - result.BaseOffset + 1);
             Add(TrafficKind.BytesIn, bytes);
         }
         else if (result.Error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge)

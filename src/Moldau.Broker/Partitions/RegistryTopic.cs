@@ -15,15 +15,7 @@ internal static class RegistryTopic
     public const string Refusal =
         $"only Moldau's schema registry writes to '{Name}' on this node, because a second writer could give one id to two schemas. Change schemas through the registry. To write with another registry or a mirror, start the brokers without moldau.registry.listener (--registry)";
 
-    private static readonly OnlyRegistry Policy = new();
-
-    /// <summary>Returns who may write to a topic on a node; null if every producer may.</summary>
-    public static IWritePolicy? WritePolicyOf(string topic, ConfigValues values) =>
-        topic == Name && values.Get(MoldauKeys.RegistryListener) is { Length: > 0 } ? Policy : null;
-
-    private sealed class OnlyRegistry : IWritePolicy
-    {
-        public string? Objection(string? transactionalId, ReadOnlySpan<byte> batch) =>
-            transactionalId == TransactionalId && UnvalidatedBatch.IsTransactional(batch) ? null : Refusal;
-    }
+    /// <summary>Returns whether only the registry may write to a topic on a node.</summary>
+    public static bool IsGuarded(string topic, ConfigValues values) =>
+        topic == Name && values.Get(MoldauKeys.RegistryListener) is { Length: > 0 };
 }

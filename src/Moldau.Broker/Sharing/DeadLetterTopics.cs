@@ -3,6 +3,7 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Control;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -33,6 +34,8 @@ internal sealed class DeadLetterTopics(DynamicConfig config, MetadataCache metad
             return node.Get(ShareGroupKeys.ErrorsDeadletterqueueAutoCreateTopicsEnable)
                 ? null
                 : $"topic {topic} does not exist, and {ShareGroupKeys.ErrorsDeadletterqueueAutoCreateTopicsEnable.Name} is false";
+        if (MirrorRules.IsReadOnly(image, topic))
+            return MirrorRules.Explain(image, topic);
         return
             image.Configs.Of(ConfigResource.Topic(topic)).TryGetValue(Enable.Name, out string? text)
             && Enable.Takes(text)

@@ -42,10 +42,11 @@ internal sealed class FetchedBatches
                 break;
             // In the old formats a batch has the offset of its last record only.
             long first = header.IsLegacy ? Math.Min(from, header.LastOffset) : header.BaseOffset;
+            // An empty batch can span 2^31 offsets, which a member would have to acknowledge one by one.
             bool? isPassed =
-                header.IsControl || aborted is null || !header.IsTransactional
-                    ? header.IsControl
-                    : aborted.Contains(header.ProducerId, first);
+                header.IsControl || header.Count == 0 ? true
+                : aborted is null || !header.IsTransactional ? false
+                : aborted.Contains(header.ProducerId, first);
             if (isPassed is null)
                 return null;
             var batch = new LogBatch(first, header.LastOffset, !isPassed.Value);

@@ -39,15 +39,15 @@ internal static class LeaderAppend
                 return AppendResult.Fail(ErrorCode.NotLeaderOrFollower, "the log is closed", start);
             if (context.LeaderEpoch < log.Fence)
                 return AppendResult.Fail(ErrorCode.NotLeaderOrFollower, $"leader epoch {log.Fence} has begun", start);
-            if (log.Config.WriteMode != WriteMode.Clients)
-                return AppendResult.Fail(ErrorCode.PolicyViolation, "only its mirror writes to this log", start);
+            var header = new RecordBatchHeader(batch.Bytes.Span);
+            if (log.Config.WriteMode is not WriteMode.Clients and var mode)
+                return RefuseFor(mode, log, header, start);
             if (batch.Bytes.Length > log.Config.SegmentBytes)
                 return AppendResult.Fail(
                     ErrorCode.RecordListTooLarge,
                     $"a batch of {batch.Bytes.Length} bytes does not fit in a segment of {log.Config.SegmentBytes}",
                     start
                 );
-            var header = new RecordBatchHeader(batch.Bytes.Span);
             if (header.HasProducerId)
             {
                 SequenceVerdict verdict = SequenceCheck.Check(log.Producers, header, marker, context);
@@ -76,6 +76,15 @@ internal static class LeaderAppend
 
             return Write(log, batch, context, marker, out rolled);
         }
+    }
+
+    // The producer repeats the batch until a sealed log is open. Those behind it must not overtake it then.
+    private static AppendResult RefuseFor(WriteMode mode, LogState log, in RecordBatchHeader batch, Offset start)
+    {
+        if (mode == WriteMode.Mirror)
+            return AppendResult.Fail(ErrorCode.PolicyViolation, "only its mirror writes to this log", start);
+        log.Directory.NewProducers.Admit(log.Partition, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, isPossible: false);
+        return AppendResult.Fail(ErrorCode.NotLeaderOrFollower, "the mirror topic is being made writable", start);
     }
 
     // Coordinators are never refused: their batches belong to transactions that have begun.

@@ -22,7 +22,7 @@ internal sealed class NewProducers(StateAccount account, TimeProvider time)
     private readonly Dictionary<(TopicPartition, ProducerId, short), (int Sequence, long At)> refused = [];
 
     /// <summary>Returns whether the batch of an unknown producer may be appended.</summary>
-    public bool Admit(TopicPartition partition, ProducerId producer, short epoch, int sequence)
+    public bool Admit(TopicPartition partition, ProducerId producer, short epoch, int sequence, bool isPossible = true)
     {
         var key = (partition, producer, epoch);
         lock (gate)
@@ -34,7 +34,7 @@ internal sealed class NewProducers(StateAccount account, TimeProvider time)
             )
                 return false;
             refused.Remove(key);
-            if (account.AdmitsMore())
+            if (isPossible && account.AdmitsMore())
                 return true;
             if (refused.Count == RefusalsMax)
                 refused.Clear();

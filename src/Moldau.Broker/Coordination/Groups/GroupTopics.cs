@@ -1,7 +1,9 @@
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Security;
+using Moldau.Storage;
 
 namespace Moldau.Broker.Coordination.Groups;
 
@@ -23,6 +25,9 @@ internal sealed class GroupTopics(MetadataCache metadata)
             topic = null;
         return refusal == ErrorCode.None && topic is null ? ErrorCode.UnknownTopicOrPartition : refusal;
     }
+
+    /// <summary>Returns whether a mirror still copies a topic.</summary>
+    public bool IsCopied(TopicImage topic) => TopicSettings.ModeOf(metadata.Image, topic.Name) == WriteMode.Mirror;
 
     /// <summary>Returns the id of a topic, or zero if there is no such topic.</summary>
     public Uuid IdOf(string name) => metadata.Image.Topics.Find(name)?.Id ?? Uuid.Zero;

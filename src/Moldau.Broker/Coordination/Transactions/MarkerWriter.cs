@@ -1,3 +1,4 @@
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Scheduling;
@@ -14,6 +15,7 @@ namespace Moldau.Broker.Coordination.Transactions;
 internal sealed class MarkerWriter(
     PartitionFinder partitions,
     GroupCoordinator groups,
+    LeadershipCheck leadership,
     Purgatory purgatory,
     IScheduler scheduler,
     TimeSpan timeout
@@ -31,7 +33,9 @@ internal sealed class MarkerWriter(
         ErrorCode error = partitions.Find(partition.Topic, partition.Partition, out IPartition? hosted);
         if (error != ErrorCode.None)
             return error;
-        if (!hosted!.HasEnoughInSync(hosted.MinInSyncReplicas))
+        if (hosted!.Config.WriteMode != WriteMode.Clients)
+            return await SkipAsync(hosted, end.Producer);
+        if (!hosted.HasEnoughInSync(hosted.MinInSyncReplicas))
             return ErrorCode.NotEnoughReplicas;
         AppendResult appended = await hosted.AppendAsync(MarkerOf(end), AppendOrigin.Coordinator, ProduceVersion, end.Version, threads);
         if (appended.Error != ErrorCode.None)
@@ -45,6 +49,12 @@ internal sealed class MarkerWriter(
             needsReplicas: true
         );
     }
+
+    // No client has written to a mirror topic, so its transaction needs no marker. But a later leader may have been promoted.
+    private async Task<ErrorCode> SkipAsync(IPartition hosted, ProducerId producer) =>
+        !await leadership.LeadsAsync(hosted.Name, hosted.Leadership, CancellationToken.None) ? ErrorCode.NotLeaderOrFollower
+        : hosted.ActiveProducers().Any(copied => copied.ProducerId == producer) ? ErrorCode.PolicyViolation
+        : ErrorCode.None;
 
     private byte[] MarkerOf(in TransactionEnd end) =>
         ControlBatch.EndTxnMarker(

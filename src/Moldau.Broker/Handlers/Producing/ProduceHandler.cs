@@ -6,6 +6,7 @@ using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;
 using Moldau.Metadata;
+using Moldau.Metadata.Control;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
@@ -23,7 +24,7 @@ namespace Moldau.Broker.Handlers;
 /// v0 is advertised although v0-2 are not supported, because librdkafka 2.0 would stop compressing. v8 has record errors (KIP-467), v10 the
 /// current leader (KIP-951), v13 topic ids (KIP-516).
 /// Errors: those of an append to an <see cref="IPartition"/>, INVALID_REQUIRED_ACKS, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID,
-/// INVALID_TOPIC_EXCEPTION, INVALID_RECORD (also from an <see cref="IWritePolicy"/>), NOT_LEADER_OR_FOLLOWER,
+/// INVALID_TOPIC_EXCEPTION, INVALID_RECORD, POLICY_VIOLATION (a mirror topic), NOT_LEADER_OR_FOLLOWER,
 /// NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, REQUEST_TIMED_OUT, TOPIC_AUTHORIZATION_FAILED, and for transactions those of
 /// <see cref="ProduceVerification"/>.
 /// </remarks>
@@ -231,7 +232,8 @@ internal sealed class ProduceHandler(
         answer.ErrorMessage = error switch
         {
             ErrorCode.InvalidRecord when data.Records.IsNull => "the request has no records for this partition",
-            ErrorCode.InvalidRecord => hosted?.WritePolicy?.Objection(context.Request.TransactionalId, data.Records.Memory.Span),
+            ErrorCode.InvalidRecord => RegistryTopic.Refusal,
+            ErrorCode.PolicyViolation => MirrorRules.Explain(metadata.Image, hosted!.Name.Topic),
             ErrorCode.InvalidTxnState => "the partition was not added to the transaction",
             _ when isUnconfirmed => "the transaction coordinator did not confirm that the partition is part of the transaction",
             _ => null,
@@ -286,8 +288,8 @@ internal sealed class ProduceHandler(
             return error;
         if (data.Records.IsNull)
             return ErrorCode.InvalidRecord;
-        if (hosted!.WritePolicy?.Objection(context.Request.TransactionalId, data.Records.Memory.Span) is not null)
-            return ErrorCode.InvalidRecord;
+        if (hosted!.CheckProducer(context.Request.TransactionalId, data.Records.Memory.Span) is not ErrorCode.None and var objection)
+            return objection;
         if (UnvalidatedBatch.IsTransactional(data.Records.Memory.Span))
         {
             if (context.Request.TransactionalId is not { } transactionalId)

@@ -7,6 +7,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
+using Moldau.Storage;
 
 namespace Moldau.Broker.Handlers;
 
@@ -71,9 +72,11 @@ internal sealed class ProduceVerification(PartitionFinder partitions, Transactio
                     topic.TopicId == Uuid.Zero
                         ? partitions.Find(topic.Name, data.Index, out IPartition? hosted)
                         : partitions.Find(topic.TopicId, data.Index, out hosted);
+                // A partition that writes no markers gives out no guard, which only a marker would revoke.
                 bool isAccepted =
                     error == ErrorCode.None
                     && hosted!.CheckLeader(LeaderEpoch.None) == ErrorCode.None
+                    && hosted.Config.WriteMode == WriteMode.Clients
                     && !TopicNames.IsInternal(hosted.Name.Topic)
                     && context.Check(ResourceType.Topic, hosted.Name.Topic) == ErrorCode.None;
                 if (isAccepted)

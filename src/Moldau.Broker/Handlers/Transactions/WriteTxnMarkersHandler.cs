@@ -13,7 +13,7 @@ namespace Moldau.Broker.Handlers;
 /// <remarks>
 /// v2 the version of the transaction, by which late markers are recognised (KIP-1228). Errors by partition: UNKNOWN_TOPIC_OR_PARTITION,
 /// NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, REQUEST_TIMED_OUT, KAFKA_STORAGE_ERROR,
-/// INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED.
+/// INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED, POLICY_VIOLATION (a transaction that a mirror has copied).
 /// </remarks>
 internal sealed class WriteTxnMarkersHandler(MarkerWriter markers)
     : ApiHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(ApiKey.WriteTxnMarkers, 1, 2)

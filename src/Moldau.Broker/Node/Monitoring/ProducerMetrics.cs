@@ -1,6 +1,7 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Partitions;
 using Moldau.Metadata.Configuration;
+using Moldau.Storage;
 using static Moldau.Broker.Metrics.MetricFamily;
 
 namespace Moldau.Broker.Node.Monitoring;
@@ -32,6 +33,7 @@ internal sealed class ProducerMetrics(PartitionTable partitions, NodeOptions opt
         long lateMs = time.GetUtcNow().ToUnixTimeMilliseconds() - options.Values.Get(TransactionKeys.TransactionMaxTimeoutMs) - GraceMs;
         return partitions.All.Count(partition =>
             partition.Leadership.Leader == options.NodeId
+            && partition.Config.WriteMode == WriteMode.Clients
             && partition.Log.OldestTransactionTimestampMs() is > 0 and long lastMs
             && lastMs < lateMs
         );

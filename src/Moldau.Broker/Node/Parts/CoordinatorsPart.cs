@@ -116,6 +116,7 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             channels,
             topics.AutoCreation,
             shareCoordinators,
+            node.Leadership,
             node.Scheduler,
             node.Purgatory,
             node.Logger,
