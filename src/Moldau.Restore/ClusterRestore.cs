@@ -8,6 +8,7 @@ using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Control;
 using Moldau.Metadata.Image;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
@@ -369,8 +370,9 @@ internal sealed class ClusterRestore
             from log in restored.Logs
             let replicas = filled[log.Log.Partition].Replicas
             select NewMetadataLog.Partition([.. replicas.Select(node => (node, directories.IdOf(node)))], [.. replicas], log.LeaderEpoch);
-        IEnumerable<KeyValuePair<string, string>> configs =
-            restored.IsTiered == restored.WasTiered ? topic.Configs : topic.Configs.Add(new(TopicKeys.RemoteStorageEnable.Name, "true"));
+        IEnumerable<KeyValuePair<string, string>> configs = MirrorRules.AsRestored(topic.Configs, topic.Name, topic.Name);
+        if (restored.IsTiered != restored.WasTiered)
+            configs = configs.Append(new(TopicKeys.RemoteStorageEnable.Name, "true"));
         long? oldestMs = restored.Logs.Min(log => filled[log.Log.Partition].OldestMs);
         if (!options.KeepsRetention && RetentionGrace.Raise(restored.RetentionMs, oldestMs, NowMs) is { } retention)
             configs = configs.Where(config => config.Key != retention.Key).Append(raised[topic.Name] = retention);

@@ -2,6 +2,7 @@ using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Configuration;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Control;
 using Moldau.Metadata.Image;
 using Moldau.Tiering.Backups;
 
@@ -88,6 +89,9 @@ internal static class RestoreWarnings
         if (List(topics.Where(static topic => topic.IsTiered && !topic.WasTiered).Select(static topic => topic.Topic.Name)) is { } tiered)
             yield return "These topics are tiered now, because their old records stay in the object store; "
                 + $"'--download all' avoids that: {tiered}.";
+        IEnumerable<string> mirrored = from each in topics where MirrorRules.IsCopy(each.Topic.Configs) select each.Topic.Name;
+        foreach (string note in MirrorRules.RestoreNote(List(mirrored)))
+            yield return note;
         IEnumerable<string> defaults = image
             .Configs.Of(ConfigResource.ClusterDefault)
             .Where(static config => DeletionKeys.Contains(config.Key))

@@ -25,7 +25,7 @@ public sealed class AdminClient
         ScramUsers = new ScramAdmin(cluster, requests);
         AccessIds = new AccessIds(requests);
         DelegationTokens = new TokenAdmin(requests);
-        Transactions = new TransactionAdmin(cluster, requests, Partitions);
+        Transactions = new TransactionAdmin(cluster, requests, Partitions, Configs);
     }
 
     /// <summary>Gets the calls for topics: create, delete, describe, add partitions.</summary>

@@ -59,16 +59,24 @@ public sealed class TransactionAdmin
     private const short FirstListByAge = 1,
         FirstListByPattern = 2;
 
+    /// <summary>The lowest producer id of the transactions that a mirror has copied (docs/adr/0054).</summary>
+    internal const long FirstCopiedProducerId = 1L << 56;
+
+    /// <summary>Ends a sentence about such a transaction.</summary>
+    internal const string CopiedAdvice = "is a copy in a mirror topic. End it at the source, or abort it with 'moldau mirror failover'";
+
     private readonly Cluster cluster;
     private readonly AdminRequests requests;
     private readonly PartitionAdmin partitions;
+    private readonly ConfigAdmin configs;
     private readonly LeaderRequests leaders;
 
-    internal TransactionAdmin(Cluster cluster, AdminRequests requests, PartitionAdmin partitions)
+    internal TransactionAdmin(Cluster cluster, AdminRequests requests, PartitionAdmin partitions, ConfigAdmin configs)
     {
         this.cluster = cluster;
         this.requests = requests;
         this.partitions = partitions;
+        this.configs = configs;
         leaders = new LeaderRequests(cluster);
     }
 
@@ -164,6 +172,7 @@ public sealed class TransactionAdmin
             where producer.TransactionStart >= 0 && producer.LastTimestampMs < before
             select new OpenTransaction(partition.Key, producer),
         ];
+        candidates = await WithoutCopiedAsync(candidates, cancellation);
         if (candidates.Count == 0)
             return [];
         Dictionary<long, IReadOnlyList<TopicPartition>> known = await KnownPartitionsAsync(
@@ -184,7 +193,7 @@ public sealed class TransactionAdmin
     /// coordinator knows: the other partitions of the transaction could still be committed.
     /// </summary>
     /// <exception cref="KafkaException">INVALID_PRODUCER_EPOCH: the producer has written with a later epoch. TRANSACTION_COORDINATOR_FENCED:
-    /// a coordinator with a later epoch has written a marker.</exception>
+    /// a coordinator with a later epoch has written a marker. POLICY_VIOLATION: a mirror has copied the transaction.</exception>
     public async Task AbortAsync(OpenTransaction transaction, CancellationToken cancellation = default)
     {
         (TopicPartition partition, ActiveProducer producer) = transaction;
@@ -209,8 +218,24 @@ public sealed class TransactionAdmin
             },
             cancellation
         );
+        if (errors[partition] == ErrorCode.PolicyViolation)
+            throw new KafkaException(ErrorCode.PolicyViolation, $"the transaction in {partition} {CopiedAdvice}");
         if (errors[partition] != ErrorCode.None)
             throw KafkaException.Of(errors[partition], $"{partition}", ApiKey.WriteTxnMarkers);
+    }
+
+    /// <summary>
+    /// Returns the transactions without those that a mirror will end, whose coordinators are at its source. A copied one counts only if its
+    /// topic is known to have lost the write mode.
+    /// </summary>
+    internal async Task<List<OpenTransaction>> WithoutCopiedAsync(IReadOnlyList<OpenTransaction> open, CancellationToken cancellation)
+    {
+        static bool IsCopied(OpenTransaction each) => each.Producer.ProducerId >= FirstCopiedProducerId;
+        string[] topics = [.. open.Where(IsCopied).Select(static each => each.Partition.Topic).Distinct()];
+        if (topics.Length == 0)
+            return [.. open];
+        var modes = await configs.DescribeKeysAsync(topics, ["moldau.write.mode"], cancellation);
+        return [.. open.Where(each => !IsCopied(each) || modes.GetValueOrDefault(each.Partition.Topic) is [])];
     }
 
     /// <summary>Returns the transactional ids that one broker coordinates (ListTransactions).</summary>

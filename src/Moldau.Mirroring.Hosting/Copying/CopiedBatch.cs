@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage;
+using TransactionAdmin = Moldau.Client.Admin.TransactionAdmin;
 
 namespace Moldau.Mirroring.Hosting.Copying;
 
@@ -9,7 +10,7 @@ namespace Moldau.Mirroring.Hosting.Copying;
 internal static class CopiedBatch
 {
     /// <summary>What is added to the producer ids of copied transactions. No cluster issues an id as large.</summary>
-    public const long ProducerIdShift = 1L << 56;
+    public const long ProducerIdShift = TransactionAdmin.FirstCopiedProducerId;
 
     /// <summary>Returns the producer id of a copied transaction. The largest ids, which cannot be shifted, are far from ours already.</summary>
     public static long ToLocal(long sourceId) => sourceId > long.MaxValue - ProducerIdShift ? sourceId : sourceId + ProducerIdShift;

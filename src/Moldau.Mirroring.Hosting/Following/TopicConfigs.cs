@@ -1,6 +1,7 @@
 using Moldau.Client.Admin;
 using Moldau.Metadata.Configuration;
 using ConfigSource = Moldau.Client.Admin.ConfigSource;
+using MirrorRules = Moldau.Metadata.Control.MirrorRules;
 
 namespace Moldau.Mirroring.Hosting.Following;
 
@@ -58,7 +59,7 @@ internal static class TopicConfigs
         foreach ((string key, string? value, ConfigSource origin, _, _, _, _) in source)
         {
             bool isNeeded = origin == ConfigSource.DynamicTopic || Array.Exists(Always, each => each.Key == key);
-            if (!isNeeded || value is null || key == TimestampDifference || overrides.ContainsKey(key) || IsMirrorKey(key))
+            if (!isNeeded || value is null || key == TimestampDifference || overrides.ContainsKey(key) || MirrorRules.IsKey(key))
                 continue;
             string? reason =
                 IsLocal(key) ? "it belongs to the cluster"
@@ -88,7 +89,4 @@ internal static class TopicConfigs
                 .Keys.Where(key => !IsLocal(key) && !wanted.ContainsKey(key))
                 .Select(static key => new Client.Admin.ConfigChange(key, Client.Admin.ConfigOperation.Delete, null)),
         ];
-
-    /// <summary>Returns whether a key is one of those that make a topic a mirror topic.</summary>
-    public static bool IsMirrorKey(string key) => key == TopicKeys.WriteMode.Name || key == TopicKeys.MirrorSource.Name;
 }

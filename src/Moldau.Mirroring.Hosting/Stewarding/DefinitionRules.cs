@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Moldau.Client;
 using Moldau.Metadata.Configuration;
-using Moldau.Mirroring.Hosting.Following;
+using Moldau.Metadata.Control;
 
 namespace Moldau.Mirroring.Hosting.Stewarding;
 
@@ -54,7 +54,7 @@ internal static class DefinitionRules
     }
 
     private static string? ObjectionTo(string key, string value) =>
-        TopicConfigs.IsMirrorKey(key) ? $"{key} is set by the mirror itself"
+        MirrorRules.IsKey(key) ? $"{key} is set by the mirror itself"
         : ConfigCatalog.Topic.TryGet(key, out ConfigKey? known) ? (known.Objection(value) is { } reason ? $"{key}={value}: {reason}" : null)
         : $"topics have no config {key}{(ConfigCatalog.Topic.Nearest(key) is { } meant ? $"; did you mean {meant}?" : "")}";
 }

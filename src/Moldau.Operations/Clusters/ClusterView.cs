@@ -90,7 +90,13 @@ internal sealed record ClusterView(
     public bool IsDemoted(int broker) => Delays.GetValueOrDefault(broker)?.Any(static each => each.IsDemoted) == true;
 
     /// <summary>Returns whether plans give a broker nothing, because it is demoted or lacks a feature of the cluster.</summary>
-    public bool Avoids(int broker) => IsDemoted(broker) || Differences.Any(each => each.Broker == broker && each.IsProblem);
+    public bool Avoids(int broker) =>
+        IsDemoted(broker)
+        || Differences.Any(each => each.Broker == broker && each.IsProblem)
+        || (
+            Reports.GetValueOrDefault(broker) is not { ServesMirrors: true }
+            && Topics.Any(static each => each.Name == ServiceTopics.Mirrors)
+        );
 
     /// <summary>Returns the size of all replicas in log directories.</summary>
     public static long BytesIn(IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> directories) =>

@@ -52,6 +52,7 @@ public sealed class ResourceFileTests
     [InlineData("cluster: {log.retention.ms: 1}", 1, "the id of a cluster")]
     [InlineData("quotas:\n- {user: ~, client-id: a, producer_byte_rate: 1}", 2, "'user' has no value")]
     [InlineData("configs:\n  cluster: {log.retension.ms: -1}", 2, "did you mean 'log.retention.ms'?")]
+    [InlineData("topics:\n  a:\n    configs: {moldau.write.mode: mirror}", 3, "set by the cluster")]
     [InlineData("configs:\n  cluster: {moldau.demoted: '3:14::0'}", 2, "set by the cluster")]
     [InlineData("topics:\n  a: {}\n\0\0\0", 3, "zero byte")]
     [InlineData("roles:\n  a: *all", 2, "no anchor")]

@@ -32,6 +32,7 @@ internal sealed class PartitionSurvey(NodeContext node, PartitionTable hosted)
             HiddenTopics = hidden.Length,
             UnhealthyHiddenTopics = hidden.Count(IsUnhealthy),
             Balances = node.DynamicConfig.Current.Values.Get(MoldauKeys.AutoBalanceEnable),
+            ServesMirrors = true,
             Needed =
             [
                 .. from need in Needs(image)

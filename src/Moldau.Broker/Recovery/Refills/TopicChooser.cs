@@ -4,6 +4,7 @@ using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Backups.Verifying;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata;
+using Moldau.Metadata.Control;
 using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -178,6 +179,8 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
         string fewer =
             $"The topic had the replication factor {source.Replicas}, and gets {replicas}: the cluster has no more brokers for it.";
         int[] down = [.. brokers.Where(static each => !each.IsActive).Select(static each => each.Id)];
+        string delayed = $"Replicas on brokers that are down ({string.Join(", ", down)}) are filled when those return.";
+        string[] notes = [.. plan.Notes, .. MirrorRules.RestoreNote(MirrorRules.IsCopy(source.Configs) ? name : null)];
         plan = plan with
         {
             TopicId = source.Id,
@@ -186,10 +189,7 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
                 + (choice.IsCopy ? ", a new id and no retention" : ""),
             Shortfalls =
                 replicas < source.Replicas ? [.. plan.Shortfalls, new(ShortfallKind.Replicas, source.Name, fewer)] : plan.Shortfalls,
-            Notes =
-                down.Length > 0 && replicas > 1
-                    ? [.. plan.Notes, $"Replicas on brokers that are down ({string.Join(", ", down)}) are filled when those return."]
-                    : plan.Notes,
+            Notes = down.Length > 0 && replicas > 1 ? [.. notes, delayed] : notes,
         };
         return (choice with { Plan = plan, Replicas = (short)replicas }, ApiError.None);
     }

@@ -144,6 +144,9 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
     private async Task<IReadOnlySet<ProducerId>?> FindOwedAsync(Refill refill, SavedLogWriter filler, CancellationToken cancellation)
     {
         ProducerInfo[] open = filler.Saved.Partition == refill.Name ? await filler.OpenProducersAsync() : [];
+        // The markers of copied transactions come from the source, at offsets that an abort would take.
+        if (refill.Log.Config.WriteMode != WriteMode.Clients)
+            return open.Select(static each => each.ProducerId).ToHashSet();
         for (; open.Length > 0; await services.Scheduler.Delay(CoordinatorRetry, cancellation))
         {
             if (!refill.IsWanted())

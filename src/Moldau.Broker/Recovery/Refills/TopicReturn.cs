@@ -2,6 +2,7 @@ using Moldau.Broker.Backups;
 using Moldau.Broker.Controllers;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Control;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Tiering.Backups;
@@ -47,7 +48,7 @@ internal sealed class TopicReturn(BackupServices services, TopicChooser chooser)
         topic.Configs =
         [
             .. (choice.IsCopy ? NoRetention : [])
-                .UnionBy(source.Configs, static config => config.Key)
+                .UnionBy(MirrorRules.AsRestored(source.Configs, source.Name, topic.Name), static config => config.Key)
                 .Append(new(RestoredTopicId.Key, new RestoredTopicId(id, epoch).ToString()))
                 .Select(static config => new CreateTopicsRequest.CreatableTopicConfig { Name = config.Key, Value = config.Value }),
         ];

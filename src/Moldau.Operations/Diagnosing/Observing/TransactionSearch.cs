@@ -62,13 +62,14 @@ internal static class TransactionSearch
     {
         try
         {
-            return
+            OpenTransaction[] open =
             [
                 .. from partition in await probe.Cluster.Admin.Partitions.DescribeProducersAsync(held, probe.Cluster.Cancellation)
                 from producer in partition.Value
                 where producer.TransactionStart >= 0 && producer.TransactionStart <= partitions[partition.Key].HeldAt
                 select new OpenTransaction(partition.Key, producer),
             ];
+            return [.. await probe.Cluster.Admin.Transactions.WithoutCopiedAsync(open, probe.Cluster.Cancellation)];
         }
         catch (KafkaException e)
         {

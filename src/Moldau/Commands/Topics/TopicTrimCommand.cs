@@ -128,7 +128,8 @@ internal static class TopicTrimCommand
     private static string Explain(ErrorCode error) =>
         error switch
         {
-            ErrorCode.PolicyViolation => "records cannot be deleted from a compacted topic unless its cleanup.policy includes 'delete'",
+            ErrorCode.PolicyViolation => "records cannot be deleted from a compacted topic unless its cleanup.policy includes 'delete', "
+                + "nor from a mirror topic",
             ErrorCode.OffsetOutOfRange => "the offset is beyond the high watermark",
             _ => AccessErrors.Explain(error, ApiKey.DeleteRecords),
         };

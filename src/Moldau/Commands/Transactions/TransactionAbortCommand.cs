@@ -70,6 +70,11 @@ internal static class TransactionAbortCommand
         IReadOnlyList<ActiveProducer> producers = await session.Admin.Partitions.DescribeProducersAsync(partition, session.Cancellation);
         if (producers.FirstOrDefault(each => each.TransactionStart == start) is not { } found)
             throw new Client.KafkaException(ErrorCode.InvalidTxnState, $"no open transaction starts at offset {start} of {partition}");
+        if (await session.Admin.Transactions.WithoutCopiedAsync([new(partition, found)], session.Cancellation) is [])
+            throw new Client.KafkaException(
+                ErrorCode.PolicyViolation,
+                $"the transaction at offset {start} of {partition} {TransactionAdmin.CopiedAdvice}"
+            );
         // The coordinator could still commit the transaction in other partitions.
         IReadOnlyList<OpenTransaction> hanging = await session.Admin.Transactions.FindHangingAsync(
             [partition],
