@@ -177,6 +177,27 @@ groups:
         annotations:
           summary: "Table {{ $labels.table }} is paused, because its owner may not read its topic"
 
+      - alert: MoldauMirrorStopped
+        expr: sum by (job, mirror) (moldau_mirror_stopped_partitions) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} has stopped {{ $value }} partitions, and waits for consent"
+
+      - alert: MoldauMirrorFailing
+        expr: sum by (job, mirror) (moldau_mirror_failing_partitions) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} cannot copy {{ $value }} partitions"
+
+      - alert: MoldauMirrorBehind
+        expr: max by (job, mirror) (moldau_mirror_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} behind"
+
       - alert: MoldauSlowProduce
         expr: kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"} > 1000
         for: 10m

@@ -68,6 +68,9 @@ internal sealed record TopicStatus(string Name, string Id, TopicState State, IRe
 {
     /// <summary>Gets when it was promoted or failed over; null before.</summary>
     public DateTimeOffset? EndedAt { get; init; }
+
+    /// <summary>Gets how long the source keeps records and tombstones; null if for ever, or if that is unknown or hidden.</summary>
+    public long? SourceKeepsMs { get; init; }
 }
 
 /// <summary>Describes a partition of a mirror's topic. Offsets are -1 while they are unknown.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
 
 namespace Moldau.Broker.Metrics;
@@ -9,7 +10,7 @@ namespace Moldau.Broker.Metrics;
 internal sealed class NodeMetrics : IDisposable
 {
     private readonly Meter meter = new(RequestMetrics.MeterName);
-    private volatile MetricFamily[] families = [];
+    private MetricFamily[] families = [];
 
     public IReadOnlyList<MetricFamily> Families => Clients is { } clients ? [.. families, .. ClientFamilies.Of(clients)] : families;
 
@@ -27,7 +28,7 @@ internal sealed class NodeMetrics : IDisposable
     }
 
     /// <summary>Adds metrics that other instruments measure for collectors, which would get them twice.</summary>
-    public void AddForScrapes(IEnumerable<MetricFamily> added) => families = [.. families, .. added];
+    public void AddForScrapes(IEnumerable<MetricFamily> added) => ImmutableInterlocked.Update(ref families, all => [.. all, .. added]);
 
     public void Dispose() => meter.Dispose();
 

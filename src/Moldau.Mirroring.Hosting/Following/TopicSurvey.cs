@@ -1,3 +1,4 @@
+using System.Globalization;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
@@ -15,8 +16,19 @@ namespace Moldau.Mirroring.Hosting.Following;
 internal sealed record SurveyedTopic(TopicMetadata Source, IReadOnlyList<ConfigEntry> Configs, MirrorTopic? Here)
 {
     /// <summary>Gets the clusters from which the source copies the topic.</summary>
-    public IReadOnlyList<string> Upstream =>
-        MirrorSource.Parse(Configs.FirstOrDefault(static each => each.Name == TopicKeys.MirrorSource.Name)?.Value)?.Clusters ?? [];
+    public IReadOnlyList<string> Upstream => MirrorSource.Parse(ValueOf(TopicKeys.MirrorSource.Name))?.Clusters ?? [];
+
+    /// <summary>Gets how long the source keeps records and tombstones; null if for ever.</summary>
+    public long? KeepsMs => ((long?[])[LimitOf("delete", "retention.ms"), LimitOf("compact", "delete.retention.ms")]).Min();
+
+    private long? LimitOf(string policy, string key) =>
+        ValueOf("cleanup.policy")?.Contains(policy, StringComparison.Ordinal) == true
+        && long.TryParse(ValueOf(key), CultureInfo.InvariantCulture, out long ms)
+        && ms >= 0
+            ? ms
+            : null;
+
+    private string? ValueOf(string key) => Configs.FirstOrDefault(each => each.Name == key)?.Value;
 }
 
 /// <summary>Compares the topics of a source with those here. It changes nothing.</summary>

@@ -19,6 +19,9 @@ internal sealed record SourceView
 
     public IReadOnlyDictionary<Uuid, CopyStop> Recreated { get; init; } = new Dictionary<Uuid, CopyStop>();
 
+    /// <summary>Gets the <see cref="SurveyedTopic.KeepsMs"/> of the copied topics.</summary>
+    public IReadOnlyDictionary<string, long?> KeepsMs { get; init; } = new Dictionary<string, long?>();
+
     /// <summary>Gets the last pass of each follower.</summary>
     public IReadOnlyList<(FollowerStatus Status, IReadOnlyList<NotCopied> NotCopied)> Followers { get; init; } = [];
 
@@ -92,7 +95,13 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
     {
         TopicSurvey survey = await TopicSurvey.TakeAsync(host, Current, ledger.State, client, cancellation);
         HashSet<string> changed = Current.IsPaused ? [] : await TopicFollower.PassAsync(host, Current, survey, cancellation);
-        view = view with { Problem = null, NotCopied = survey.NotCopied, Recreated = survey.Recreated };
+        view = view with
+        {
+            Problem = null,
+            NotCopied = survey.NotCopied,
+            Recreated = survey.Recreated,
+            KeepsMs = survey.Copied.ToDictionary(static each => each.Source.Name, static each => each.KeepsMs),
+        };
         return (survey, changed);
     }
 

@@ -59,7 +59,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
         Access quiet = caller with { IsQuiet = true };
         if ((order.Consent is null ? quiet : caller).Allows(operation, ResourceType.Topic, topic))
             return;
-        string which = quiet.Allows(AclOperation.Describe, ResourceType.Topic, topic) ? $"the topic {topic}" : "each topic of the order";
+        string which = quiet.Allows(AclOperation.Describe, ResourceType.Topic, topic) ? $"the topic {topic}" : "each of its topics";
         throw new MirrorException(ErrorCode.TopicAuthorizationFailed, $"{caller.Principal} needs '{name}' on {which}");
     }
 

@@ -40,7 +40,11 @@ internal sealed class StatusView(MirrorHost host, Steward steward)
                     : WithLate(status, topic, state, ending, view),
             ];
             topics.Add(
-                new TopicStatus(topic, here.Id.ToString(), StateOf(mirror, copy, ending, partitions), partitions) { EndedAt = ending?.At }
+                new TopicStatus(topic, here.Id.ToString(), StateOf(mirror, copy, ending, partitions), partitions)
+                {
+                    EndedAt = ending?.At,
+                    SourceKeepsMs = view.KeepsMs.GetValueOrDefault(topic),
+                }
             );
         }
 
@@ -60,7 +64,12 @@ internal sealed class StatusView(MirrorHost host, Steward steward)
     public static MirrorStatus ShownTo(Access reader, MirrorStatus status)
     {
         reader = reader with { IsQuiet = true };
-        TopicStatus[] topics = [.. status.Topics.Where(each => reader.Allows(AclOperation.Describe, ResourceType.Topic, each.Name))];
+        TopicStatus[] topics =
+        [
+            .. from each in status.Topics
+            where reader.Allows(AclOperation.Describe, ResourceType.Topic, each.Name)
+            select reader.Allows(AclOperation.DescribeConfigs, ResourceType.Topic, each.Name) ? each : each with { SourceKeepsMs = null },
+        ];
         bool isConfigHidden = !reader.AllowsOnCluster(AclOperation.DescribeConfigs);
         return status with
         {

@@ -46,6 +46,15 @@ internal static class SharedAlerts
             "Table {{ $labels.table }} is {{ $value | humanizeDuration }} behind"
         );
 
+    public static AlertRule MirrorBehind { get; } =
+        new(
+            "MoldauMirrorBehind",
+            "max by (job, mirror) (moldau_mirror_lag_seconds)",
+            '>',
+            300,
+            "Mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} behind"
+        );
+
     public static AlertRule CertificateExpires { get; } =
         new(
             "MoldauCertificateExpires",

@@ -34,6 +34,7 @@ internal static class Doctor
         IdleSettingRules.Apply,
         GivenSettingRules.Apply,
         CreationRules.Apply,
+        MirrorRules.Apply,
         SubscriptionRules.Apply,
         DuplicateConsumerRules.Apply,
         OffsetRules.Apply,
@@ -79,11 +80,14 @@ internal static class Doctor
     }
 
     /// <summary>Applies the rules. Pure: the same evidence gives the same diagnosis.</summary>
-    public static Diagnosis Diagnose(Evidence evidence) =>
+    public static Diagnosis Diagnose(Evidence evidence) => Apply(MirrorTopicRules.WithoutCopiedGroups(evidence));
+
+    private static Diagnosis Apply(Evidence evidence) =>
         new(
             [
                 .. Rules
                     .SelectMany(rules => rules(evidence))
+                    .Where(finding => !MirrorTopicRules.IsOfSource(evidence, finding))
                     .OrderByDescending(static finding => finding.Severity)
                     .ThenBy(static finding => finding.Subject.Kind == SubjectKind.Topic && TopicOrder.IsInternal(finding.Subject.Name)),
             ],

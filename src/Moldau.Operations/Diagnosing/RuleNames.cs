@@ -58,6 +58,13 @@ internal static class RuleNames
     public const string TransactionOpen = "transaction-open";
     public const string TransactionFailing = "transaction-failing";
     public const string SchemaIdShared = "schema-id-shared";
+    public const string MirrorStopped = "mirror-stopped";
+    public const string MirrorFailing = "mirror-failing";
+    public const string MirrorBehind = "mirror-behind";
+    public const string MirrorPaused = "mirror-paused";
+    public const string MirrorLateWrites = "mirror-late-writes";
+    public const string MirrorSchemas = "mirror-schemas";
+    public const string MirrorLost = "mirror-lost";
     public const string TableFailing = "table-failing";
     public const string TableUnattended = "table-unattended";
     public const string TableBehind = "table-behind";

@@ -158,6 +158,13 @@ internal static class MirrorFacts
         where late > 0
         select $"{topic.Name}: the source has {Numbers.Of(late, "further record")}, which this cluster lacks";
 
+    /// <summary>Returns what a mirror lacks by design, or with the operator's consent.</summary>
+    public static IEnumerable<(string Title, string Text)> Omissions(MirrorStatus mirror) =>
+        [
+            .. Losses(mirror.Topics),
+            .. LeftOut(mirror.NotCopied.Where(static each => !each.IsProblem)).Select(static each => ("Not copied", each)),
+        ];
+
     /// <summary>Returns what the copies lack, with the operator's consent.</summary>
     public static IEnumerable<(string Title, string Text)> Losses(IEnumerable<TopicStatus> topics)
     {

@@ -33,6 +33,7 @@ internal static class TopicPage
         string encoding = EncodingOf(await Html.OrNullAsync(schemas));
         PageFrame.Begin(html, $"Topic {topic.Name}", "topics", RefreshSeconds, bar => WriteActions(html, bar, topic, settings, encoding));
         WriteLinks(html, topic, await tables);
+        WriteMirror(html, settings);
         WriteFigures(html, topic, health.CellOf(topic), partitions.Records, await sizes, policy);
         if ((await sizes).Count == 0)
             ShownSizes.WriteWhyUnknown(html, silent);
@@ -57,6 +58,13 @@ internal static class TopicPage
         foreach (string table in tables)
             html.Write($"<a href=\"table?name={Uri.EscapeDataString(table)}\">Its table {table}</a>");
         html.Write($"</p>");
+    }
+
+    private static void WriteMirror(Html html, IReadOnlyList<ConfigEntry> settings)
+    {
+        string? source = settings.FirstOrDefault(static each => each.Name == Metadata.Configuration.TopicKeys.MirrorSource.Name)?.Value;
+        if (Metadata.Configuration.MirrorSource.Parse(source) is { Mirror: var name })
+            html.Write($"<p class=\"warning\">Read-only: the mirror <a href=\"{MirrorsPage.AddressOf(name)}\">{name}</a> copies it.</p>");
     }
 
     private static void WriteFigures(

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Moldau.Broker.Node.Parts;
 using Moldau.Client.Admin;
 using Moldau.Client.Waiting;
 using Moldau.Hosting.Services;
@@ -15,7 +16,8 @@ internal sealed class NodeMirrors(ServiceContext context) : ServiceLoop("mirrors
 {
     private readonly Lock gate = new();
     private IAsyncDisposable? started;
-    private bool isRunning;
+    private bool isRunning,
+        hasMetrics;
 
     /// <inheritdoc/>
     public Task<byte[]> AnswerAsync(string endpoint, Access caller, byte[] request) =>
@@ -73,7 +75,13 @@ internal sealed class NodeMirrors(ServiceContext context) : ServiceLoop("mirrors
                 throw MirrorException.Invalid(missing.Message);
             }
 
-            return (MirrorService)(started ??= new MirrorService(Context.Node, Context.AsNode("mirrors"), Context.Memory));
+            started ??= new MirrorService(Context.Node, Context.AsNode("mirrors"), Context.Memory);
+            if (!hasMetrics)
+                Context
+                    .Node.Part<MonitoringPart>()
+                    .Metrics.Add(new MirrorMetrics(() => (started as MirrorService)?.Report() ?? []).Create());
+            hasMetrics = true;
+            return (MirrorService)started;
         }
     }
 }

@@ -42,6 +42,10 @@ public sealed partial class ClusterMetricsTests
                     "moldau_table_lag_seconds",
                     "moldau_table_failing",
                     "moldau_table_access_lost",
+                    "moldau_mirror_lag_seconds",
+                    "moldau_mirror_lag_records",
+                    "moldau_mirror_stopped_partitions",
+                    "moldau_mirror_failing_partitions",
                 ];
                 string folder = Path.Combine(RepositoryFolder.Root, "deploy", "monitoring");
                 HashSet<string> named =

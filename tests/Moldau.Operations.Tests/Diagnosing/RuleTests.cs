@@ -484,7 +484,7 @@ public sealed class RuleTests
     private static string[] Texts(Evidence evidence) => [.. Doctor.Diagnose(evidence).Findings.Select(static each => each.Text)];
 
     // Two brokers, of which the first has the directories.
-    private static Evidence Of(PartitionMetadata[] partitions, params LogDirDescription[] directories)
+    internal static Evidence Of(PartitionMetadata[] partitions, params LogDirDescription[] directories)
     {
         var view = new ClusterView(
             new ClusterDescription("id", 1, [new(1, "host1", 9092), new(2, "host2", 9092)]),

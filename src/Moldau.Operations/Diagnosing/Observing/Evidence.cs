@@ -71,6 +71,9 @@ internal sealed record Evidence(ClusterStatus Status, DoctorOptions Options)
     /// <summary>Gets the topics that are written as tables; null if there are none.</summary>
     public WatchedTables? Tables { get; init; }
 
+    /// <summary>Gets the mirrors; null if there are none.</summary>
+    public WatchedMirrors? Mirrors { get; init; }
+
     /// <summary>Gets the versions of schemas that have the id of another one.</summary>
     public IReadOnlyList<IdConflict> SchemaConflicts { get; init; } = [];
 
@@ -120,6 +123,10 @@ internal sealed record Evidence(ClusterStatus Status, DoctorOptions Options)
             .OfType<WatchedPartition>();
 
     public bool IsChosen(string topic, string key) => Chosen.Contains((topic, key));
+
+    /// <summary>Returns the mirror that is known to keep a topic read-only; null if there is none.</summary>
+    public string? MirrorOf(string topic) =>
+        Metadata.Configuration.MirrorSource.Parse(Settings.GetValueOrDefault((topic, TopicKeys.MirrorSource)))?.Mirror;
 
     /// <summary>Returns whether a topic is known to be compacted.</summary>
     public bool IsCompacted(string topic) => HasPolicy(topic, "compact");
@@ -182,6 +189,7 @@ internal static class TopicKeys
         MinCompactionLagMs = "min.compaction.lag.ms",
         MaxCompactionLagMs = "max.compaction.lag.ms",
         FileDeleteDelayMs = "file.delete.delay.ms",
+        MirrorSource = "moldau.mirror.source",
         LocalRetentionMs = "local.retention.ms",
         LocalRetentionBytes = "local.retention.bytes";
 
@@ -209,6 +217,7 @@ internal static class TopicKeys
         FileDeleteDelayMs,
         LocalRetentionMs,
         LocalRetentionBytes,
+        MirrorSource,
         TopicTier.Key,
         .. Defaults.Keys,
     ];

@@ -35,7 +35,11 @@ internal static class Examination
             Tables = await WatchedTables.FindAsync(probe),
             Plan = await PlanAsync(probe),
         };
-        evidence = evidence with { Tokens = await TokensAsync(probe, evidence.BrokerConfigs) };
+        evidence = evidence with
+        {
+            Tokens = await TokensAsync(probe, evidence.BrokerConfigs),
+            Mirrors = await WatchedMirrors.FindAsync(probe, evidence),
+        };
         long askedMs = probe.NowMs;
         return evidence with { Insight = await InsightAsync(probe), InsightMs = probe.NowMs - askedMs, NowMs = probe.NowMs };
     }

@@ -35,6 +35,7 @@ internal static partial class CleanupRules
             "__share_group_state" => ("the state of share groups", "delete"),
             ServiceTopics.Schemas => ("the schemas of the registry", "compact"),
             ServiceTopics.TableDefinitions or ServiceTopics.TableStatus => ("the state of tables", "compact"),
+            ServiceTopics.Mirrors => ("the state of mirrors", "compact"),
             _ when ConnectTopic().IsMatch(topic) => ("the state of Kafka Connect", "compact"),
             _ when KsqlTopic().IsMatch(topic) => ("the statements of ksqlDB", "delete"),
             _ => null,

@@ -137,6 +137,10 @@ internal static class RefusalRules
                 "Bring back the brokers and disks of the topic. Producers try again by themselves.",
                 ShellCommand.Of("cluster status")
             ),
+            _ when evidence.MirrorOf(refusal.Topic) is { } mirror => new(
+                "Let the producer write to the source of the mirror, until the topic is promoted.",
+                ShellCommand.Of("mirror status", mirror)
+            ),
             (_, "cleanup.policy") => new("Give each record a key: the topic is compacted."),
             ("INVALID_TIMESTAMP", _) => new(
                 "Correct the clock or the timestamps of the producer, or the limits of the topic.",

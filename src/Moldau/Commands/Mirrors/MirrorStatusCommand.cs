@@ -105,12 +105,7 @@ internal static class MirrorStatusCommand
             }
         }
 
-        (string, string)[] findings =
-        [
-            .. MirrorFacts.LeftOut(mirror.NotCopied.Where(static each => !each.IsProblem)).Select(static each => ("Not copied", each)),
-            .. MirrorFacts.Losses(mirror.Topics),
-            .. problems,
-        ];
+        (string, string)[] findings = [.. MirrorFacts.Omissions(mirror), .. problems];
         if (findings.Length > 0)
             Console.Out.WriteLine();
         MirrorOutput.Write(findings, shown);
