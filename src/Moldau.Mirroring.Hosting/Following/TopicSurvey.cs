@@ -111,7 +111,7 @@ internal sealed class TopicSurvey
         )
         {
             MirrorTopic? here = copies.GetValueOrDefault(topic);
-            if (state.Endings.GetValueOrDefault(topic)?.Mirror == name)
+            if (state.Endings.GetValueOrDefault(topic) is { } ending && ending.Mirror == name)
             {
                 if (!mirror.IsEnded && image.Topics.Find(topic) is null)
                     NotCopied.Add(
@@ -121,6 +121,8 @@ internal sealed class TopicSurvey
                             $"it has ended and was deleted here; 'moldau mirror continue {name} --topics {topic}' copies it again"
                         )
                     );
+                else if (here is null && AtSource.TryGetValue(topic, out TopicMetadata? later) && Outgrown(ending, later, state) is { } reason)
+                    Refuse(topic, reason);
                 continue;
             }
 
@@ -151,6 +153,16 @@ internal sealed class TopicSurvey
             Refuse(topic, conflict);
         return [.. candidates, .. conflicts.Keys.Where(AtSource.ContainsKey).Select(topic => (AtSource[topic], (MirrorTopic?)null))];
     }
+
+    // Late writes are counted for the partitions of the copy. These are the other places that the source's clients can write to.
+    private static string? Outgrown(Ending ending, TopicMetadata there, LedgerState state) =>
+        there.Error != ErrorCode.None ? null
+        : there.Id.ToString() != ending.SourceId && ending.SourceId != Uuid.Zero.ToString()
+            ? "its copy has ended, and the source has another topic with this name"
+        : there.Partitions.Where(each => !state.Positions.ContainsKey(new PartitionKey(ending.TopicId, each.Number))).ToArray()
+            is { Length: > 0 } added
+            ? $"its copy has ended without the partitions from {added.Min(static each => each.Number)}, which the source has added"
+        : null;
 
     private static string? Conflict(Mirror mirror, string topic, MirrorTopic? here, MetadataImage image) =>
         here is not null

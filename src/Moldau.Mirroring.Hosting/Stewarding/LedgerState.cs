@@ -11,7 +11,11 @@ namespace Moldau.Mirroring.Hosting.Stewarding;
 /// <param name="SourceId">Its id at the source.</param>
 /// <param name="At">When it was decided.</param>
 /// <param name="SourceEnds">The ends of the source's partitions at a promotion; null for a failover.</param>
-internal sealed record Ending(string Mirror, string TopicId, string SourceId, DateTimeOffset At, IReadOnlyList<long>? SourceEnds);
+internal sealed record Ending(string Mirror, string TopicId, string SourceId, DateTimeOffset At, IReadOnlyList<long>? SourceEnds)
+{
+    public static Ending Of(MirrorTopic topic, DateTimeOffset at, IReadOnlyList<long>? sourceEnds) =>
+        new(topic.Source.Mirror, topic.Id.ToString(), topic.Source.TopicId.ToString(), at, sourceEnds);
+}
 
 /// <summary>Represents a record of the steward's topic. The key is <c>KIND/NAME</c>, and the value JSON or a tombstone.</summary>
 internal readonly record struct LedgerRecord(string Key, byte[]? Value)

@@ -169,12 +169,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
                 [
                     .. topics
                         .Where(each => state.EndingOf(each.Topic) is null)
-                        .Select(each =>
-                            LedgerRecord.Of(
-                                each.Topic.Name,
-                                new Ending(Name, each.Topic.Id.ToString(), each.Topic.Source.TopicId.ToString(), now, each.Ends)
-                            )
-                        ),
+                        .Select(each => LedgerRecord.Of(each.Topic.Name, Ending.Of(each.Topic, now, each.Ends))),
                     .. order.Topics.Count == 0 && state.Mirrors.TryGetValue(Name, out Mirror? known)
                         ? [LedgerRecord.Of(known with { IsEnded = true })]
                         : Array.Empty<LedgerRecord>(),

@@ -98,7 +98,7 @@ internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror,
         {
             if (copied.Contains(name))
                 yield return $"{name}: {reason}";
-            else if (survey.AtSource.ContainsKey(name) && !mirror.IsEnded)
+            else if (survey.AtSource.ContainsKey(name) && !mirror.IsEnded && !steward.Ledger.State.Endings.ContainsKey(name))
                 yield return $"{name} is not copied: {reason}. To go on without it, add '!{name}' to the mirror's topics";
         }
 

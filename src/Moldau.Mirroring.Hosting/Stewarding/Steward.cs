@@ -133,6 +133,13 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
         ];
         foreach (PartitionKey key in state.Positions.Keys.Where(key => !needed.Contains(key.TopicId)))
             yield return LedgerRecord.Of(key, null);
+        // A failover does not wait for the pass in progress, which may still create a topic.
+        foreach (MirrorTopic late in topics.Where(each => state.EndingOf(each) is null))
+        {
+            if (state.Mirrors.GetValueOrDefault(late.Source.Mirror) is { IsEnded: true, Revision: > 0 })
+                yield return LedgerRecord.Of(late.Name, Ending.Of(late, host.Time.GetUtcNow(), sourceEnds: null));
+        }
+
         // Topics outlive a deleted ledger. With this entry they are shown, and can be failed over.
         foreach (MirrorSource orphan in topics.Select(static each => each.Source).DistinctBy(static each => each.Mirror))
         {

@@ -1,0 +1,45 @@
+namespace Moldau.Mirroring.Tests;
+
+/// <summary>Tests topics and partitions that the source gets around an ending.</summary>
+public sealed class LaterTopicTests
+{
+    [Fact]
+    public void Partitions_that_the_source_adds_or_recreates_after_a_promotion_are_listed() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("grown");
+            await sites.Source.CreateAsync("recreated");
+            await sites.Source.CreateAsync("same");
+            await sites.CreateAsync();
+            Assert.True((await sites.OrderAsync(MirrorAction.Promote)).IsComplete);
+
+            await sites.Source.Admin.Topics.AddPartitionsAsync("grown", 2);
+            await sites.Source.Admin.Topics.DeleteAsync(["recreated"]);
+            await sites.Source.CreateAsync("recreated");
+
+            MirrorStatus status = await sites.UntilAsync(static each => each.NotCopied.Count(static left => left.IsProblem) >= 2);
+            Assert.Equal(
+                ["grown", "recreated"],
+                status.NotCopied.Where(static each => each.IsProblem).Select(static each => each.Name).Order()
+            );
+        });
+
+    [Fact]
+    public void A_topic_that_is_created_during_a_failover_does_not_stay_read_only() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("first");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("first");
+            await sites.Source.CreateAsync("second");
+            // The next pass begins, and waits for the names of the topics.
+            sites.World.Network.Block(sites.Source.Hosts[0], sites.Here.Hosts[0]);
+            await sites.WaitAsync(3);
+            Assert.Single((await sites.OrderAsync(MirrorAction.FailOver)).Topics);
+            sites.World.Network.Heal();
+
+            await sites.UntilAsync(static each => each.Topics is [_, { State: TopicState.FailedOver }]);
+            await sites.Here.WriteAsync("second", 0, "a");
+            Assert.Equal(["0:a"], await sites.Here.ReadAsync("second"));
+        });
+}
