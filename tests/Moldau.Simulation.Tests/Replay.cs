@@ -135,6 +135,7 @@ internal static class Replay
             ["groups"] = GroupsScenario.Play,
             ["memory"] = static (seed, lines) => Memory.MemoryScenarios.Play(seed, lines).Hash,
             ["memory-unguarded"] = Memory.MemoryScenarios.PlayUnguarded,
+            ["mirror"] = static (seed, lines) => Mirrors.MirrorScenario.Play(seed, Lie.None, lines).Hash,
             ["node"] = NodeScenario.Play,
             ["plans"] = Backups.PlanScenario.Play,
             ["outage"] = static (seed, lines) => Outages.OutageScenario.Play(seed, lines).Hash,
@@ -164,6 +165,8 @@ internal static class Replay
             Add("corruption", lie, (seed, lines) => CorruptionScenario.Play(seed, lie, lines).Hash);
         foreach (Lie lie in RewindLies.All)
             Add("rewind", lie, (seed, lines) => Rewinds.RewindScenario.Play(seed, lie, lines).Hash);
+        foreach (Lie lie in MirrorLies.All)
+            Add("mirror", lie, (seed, lines) => Mirrors.MirrorScenario.Play(seed, lie, lines).Hash);
         return all;
 
         void Add(string scenario, Lie lie, Func<ulong, Action<string>?, ulong> play)

@@ -18,23 +18,27 @@ internal sealed class SimulatedCluster
     /// <param name="properties">What all have in common.</param>
     /// <param name="hasChangingVoters">Whether the voters are in the metadata log instead of the properties: see
     /// <see cref="ChangingVoters"/>.</param>
+    /// <param name="prefix">The beginning of the names of the machines, where a world has several clusters.</param>
     public SimulatedCluster(
         SimulatedWorld world,
         IReadOnlyList<string> roles,
         SortedDictionary<string, string> properties,
-        bool hasChangingVoters = false
+        bool hasChangingVoters = false,
+        string prefix = SimulatedNode.Name
     )
     {
         ControllerIds = [.. Enumerable.Range(1, roles.Count).Where(id => roles[id - 1].Contains(Controller, StringComparison.Ordinal))];
         string voters = string.Join(
             ',',
-            ControllerIds.Select(id => hasChangingVoters ? $"{NameOf(id)}:{ControllerPort}" : $"{id}@{NameOf(id)}:{ControllerPort}")
+            ControllerIds.Select(id =>
+                hasChangingVoters ? $"{NameOf(id, prefix)}:{ControllerPort}" : $"{id}@{NameOf(id, prefix)}:{ControllerPort}"
+            )
         );
         Nodes =
         [
             .. roles.Select(
                 (each, index) =>
-                    new SimulatedNode(world, NameOf(index + 1)) { NeedsOthers = true, Properties = PropertiesOf(index + 1, each) }
+                    new SimulatedNode(world, NameOf(index + 1, prefix)) { NeedsOthers = true, Properties = PropertiesOf(index + 1, each) }
             ),
         ];
         BrokerIds = [.. Enumerable.Range(1, roles.Count).Where(id => roles[id - 1].Contains(Broker, StringComparison.Ordinal))];
@@ -51,8 +55,8 @@ internal sealed class SimulatedCluster
                     role.Split(',')
                         .Select(part =>
                             part == Broker
-                                ? $"PLAINTEXT://{NameOf(id)}:{SimulatedNode.Port}"
-                                : $"CONTROLLER://{NameOf(id)}:{ControllerPort}"
+                                ? $"PLAINTEXT://{NameOf(id, prefix)}:{SimulatedNode.Port}"
+                                : $"CONTROLLER://{NameOf(id, prefix)}:{ControllerPort}"
                         )
                 ),
                 ["controller.listener.names"] = "CONTROLLER",
@@ -133,7 +137,7 @@ internal sealed class SimulatedCluster
     private static string List(IReadOnlyList<int> replicas) => replicas.Count == 0 ? "none" : string.Join(',', replicas);
 
     /// <summary>Returns the name of a node's machine.</summary>
-    public static string NameOf(int id) => string.Create(CultureInfo.InvariantCulture, $"node{id}");
+    public static string NameOf(int id, string prefix = SimulatedNode.Name) => string.Create(CultureInfo.InvariantCulture, $"{prefix}{id}");
 
     /// <summary>Lets a usual message fit into a packet in most worlds. What nodes do with parts of messages is seen by all scenarios.</summary>
     public static void PreferWholeMessages(SimulatedWorld world)

@@ -3,6 +3,7 @@ using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
 
@@ -23,6 +24,7 @@ internal sealed class SimulatedNode
     private readonly SimulatedWorld world;
     private readonly SeededRandom random;
     private BrokerNode? node;
+    private IAsyncDisposable? service;
     private string? failedDirectory; // the last one that the node has reported
 
     public SimulatedNode(SimulatedWorld world, string name = Name, bool isWindows = false)
@@ -44,6 +46,12 @@ internal sealed class SimulatedNode
 
     /// <summary>Gets or sets what adds records to refilled partitions from the next start on.</summary>
     public Func<string, ILogSupplement?>? SupplementOf { get; set; }
+
+    /// <summary>Gets or sets what starts a built-in service on each started node. The service stops before the node does.</summary>
+    public Func<BrokerNode, IAsyncDisposable>? Service { get; set; }
+
+    /// <summary>Gets or sets what stands between this node and the network from the next start on.</summary>
+    public Func<ITransport, ITransport> Seam { get; set; } = static transport => transport;
 
     /// <summary>The node in the running process, from the beginning of its start; null: no process runs.</summary>
     public BrokerNode? Running => Host.Process is null ? null : node;
@@ -127,7 +135,14 @@ internal sealed class SimulatedNode
         if (Host.Process is not { } process || node is not { } running || !IsServing)
             return;
         IsStopping = true;
-        _ = process.Scheduler.Start("stop", running.StopAsync);
+        IAsyncDisposable? first = service;
+        _ = process.Scheduler.Start("stop", first is null ? running.StopAsync : StopBothAsync);
+
+        async Task StopBothAsync()
+        {
+            await first.DisposeAsync();
+            await running.StopAsync();
+        }
     }
 
     /// <summary>Stops the node in order, for good, and completes when it has ended.</summary>
@@ -166,7 +181,7 @@ internal sealed class SimulatedNode
         Inspecting?.Invoke();
         BrokerNode starting = node = new BrokerNode(
             NodeOptions.Parse(Properties),
-            process.Transport,
+            Seam(process.Transport),
             process.Files,
             process.Scheduler,
             Reports
@@ -201,6 +216,7 @@ internal sealed class SimulatedNode
         }
 
         IsServing = true;
+        service = Service?.Invoke(starting);
         NodeExit exit = await starting.Completion;
         bool mayEnd = DiskMayFail || starting.Failure is OutOfMemoryException;
         if (exit == NodeExit.Failed && !mayEnd && MayRefuse?.Invoke(starting.Failure!) != true)

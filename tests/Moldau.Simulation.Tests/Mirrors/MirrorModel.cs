@@ -1,0 +1,338 @@
+using Moldau.Broker.Partitions;
+using Moldau.Mirroring;
+using Moldau.Protocol;
+using Moldau.Simulation.Tests.Clients;
+using Moldau.Storage;
+
+namespace Moldau.Simulation.Tests.Mirrors;
+
+/// <summary>Represents a record that the destination has acknowledged to one of its own clients.</summary>
+internal sealed record AcknowledgedRecord(Partition Partition, long Offset, string Key, bool IsTransactional)
+{
+    /// <summary>Gets or sets whether its transaction was committed; null while that is unknown.</summary>
+    public bool? IsCommitted { get; set; }
+}
+
+/// <summary>Knows all that the source has ever had, and holds the logs of the destination and the status of the mirror against it.</summary>
+internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site source, Site destination)
+{
+    private readonly Dictionary<Partition, List<SourcePartition>> sources = [];
+    private readonly Dictionary<Partition, (long Start, long End)> furthest = [];
+    private readonly Dictionary<(string TopicId, int Partition), Audit> audits = [];
+    private readonly Dictionary<(string TopicId, int Partition), long> promised = [];
+
+    /// <summary>Gets what has occurred in this seed.</summary>
+    public SortedSet<string> Seen { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Gets the topics for which the operator has sent a promotion or failover.</summary>
+    public HashSet<string> Ordered { get; } = [];
+
+    /// <summary>Gets a number for each topic that rises before and after the source deletes it.</summary>
+    public Dictionary<string, int> Deletions { get; } = [];
+
+    /// <summary>Gets the producer ids of the destination's transactional clients.</summary>
+    public HashSet<long> OwnProducers { get; } = [];
+
+    public List<AcknowledgedRecord> Acknowledged { get; } = [];
+
+    /// <summary>Gets or sets the time from which the mirror copies.</summary>
+    public long SinceMs { get; set; }
+
+    /// <summary>Gets or sets whether the destination may have lost records of its own, by an unclean election.</summary>
+    public bool MayHaveLost { get; set; }
+
+    private long NowMs => world.Driver.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Returns the partitions that the source has had under a name.</summary>
+    public List<SourcePartition> SourcesOf(Partition partition) => sources.GetValueOrDefault(partition) ?? (sources[partition] = []);
+
+    /// <summary>Returns the highest log end that the destination has had under a name.</summary>
+    public long FurthestOf(Partition partition) => furthest.GetValueOrDefault(partition).End;
+
+    /// <summary>Returns the highest offset at which a copy has begun, or may be about to.</summary>
+    public long LatestStartOf(Partition partition) =>
+        SourcesOf(partition)
+            .SelectMany(each =>
+                each.Histories.Select(history =>
+                    Math.Max(each.Start, history.FindLastIndex(record => record.Content.TimestampMs < SinceMs) + 1)
+                )
+            )
+            .Append(furthest.GetValueOrDefault(partition).Start)
+            .Max();
+
+    /// <summary>Returns whether the source has had only one partition of a name, and neither side has lost records of it.</summary>
+    public bool IsIntact(Partition partition) =>
+        !MayHaveLost && !Deletions.ContainsKey(partition.Topic) && (!setup.IsSourceUnclean || SourcesOf(partition) is [{ LostFrom: null }]);
+
+    public void LookAtSource(HostedPartition leader)
+    {
+        List<SourcePartition> all = SourcesOf(NameOf(leader));
+        if (all.Find(each => each.TopicId == leader.TopicId) is not { } known)
+            all.Add(known = new SourcePartition(leader.TopicId));
+        known.Look(leader);
+    }
+
+    public void LookAtDestination(HostedPartition leader)
+    {
+        (long start, long end) = furthest.GetValueOrDefault(NameOf(leader));
+        furthest[NameOf(leader)] = (Math.Max(start, leader.LogStartOffset), Math.Max(end, leader.LogEndOffset));
+    }
+
+    /// <summary>Notes what the source had committed before a topic's promotion was decided.</summary>
+    public void Promise(TopicStatus topic, Dictionary<Partition, long> ends)
+    {
+        foreach ((Partition partition, long end) in ends.Where(each => each.Key.Topic == topic.Name))
+            promised[(topic.Id, partition.Index)] = end;
+    }
+
+    /// <summary>Reads the copies that have changed. A difference that a report could explain waits for <see cref="Check"/>.</summary>
+    public void AuditCopies()
+    {
+        foreach (HostedPartition leader in source.Nodes.SelectMany(Site.LedBy))
+            LookAtSource(leader);
+        foreach (Partition partition in destination.Partitions)
+        {
+            if (destination.Log(partition) is not { } log)
+                continue;
+            (string, int) key = (log.TopicId.ToString(), partition.Index);
+            object state = (
+                log.Leadership,
+                log.LogStartOffset,
+                log.LastStableOffset,
+                log.HighWatermark,
+                log.SizeInBytes,
+                log.Config.WriteMode,
+                SourcesOf(partition).Sum(static each => each.Histories.Count)
+            );
+            if (
+                state.Equals(audits.GetValueOrDefault(key)?.State)
+                || LoggedRecord.Read(log, log.LogStartOffset, log.HighWatermark, AbortedLookup.All) is not { } records
+            )
+                continue;
+            CopiedLog copy = CheckOwnRecords(partition, log, records);
+            List<(List<LoggedRecord> History, List<Discrepancy> Found)> results =
+            [
+                .. from each in SourcesOf(partition)
+                from history in each.Histories
+                select (history, new CopyAudit(setup, copy, each, history, NowMs).Run()),
+            ];
+            audits[key] = new Audit(state, log.Leadership.Leader.Value, results);
+            Require(partition, results.Select(static each => each.Found), static each => each.IsReported is not null);
+        }
+    }
+
+    /// <summary>Checks a status that was asked for after the last <see cref="AuditCopies"/>.</summary>
+    public void Check(MirrorStatus status)
+    {
+        foreach (HostedPartition leader in source.Nodes.SelectMany(Site.LedBy))
+            LookAtSource(leader);
+        foreach (
+            (TopicStatus topic, PartitionStatus each) in status.Topics.SelectMany(static topic =>
+                topic.Partitions.Select(each => (topic, each))
+            )
+        )
+        {
+            var partition = new Partition(topic.Name, each.Partition);
+            CheckReports(partition, each);
+            bool isEnded = topic.State is TopicState.Promoted or TopicState.FailedOver;
+            if (isEnded)
+                Seen.Add($"{topic.State}");
+            // A partition with a problem may be described by an older position.
+            if (
+                audits.GetValueOrDefault((topic.Id, each.Partition)) is { } audit
+                && (isEnded || (each.Problem is null && each.Stop?.Kind != StopKind.Recreated && each.Leader == audit.Leader))
+            )
+                Require(partition, audit.Results.Select(static result => result.Found), found => found.IsReported?.Invoke(each) == true);
+            if (
+                topic.State == TopicState.Promoted
+                && IsIntact(partition)
+                && each.CopiedEnd < promised.GetValueOrDefault((topic.Id, each.Partition))
+            )
+                throw new BrokenPromiseException($"{partition} was promoted at offset {each.CopiedEnd}, when the source had more");
+        }
+    }
+
+    /// <summary>Returns what is neither copied nor reported, when the source's clients and the faults have stopped; null if nothing is.</summary>
+    public string? FindTrouble(MirrorStatus status)
+    {
+        if (status.Problem is not null)
+            return $"the mirror has a problem: {status.Problem}";
+        foreach (Partition partition in source.Partitions)
+        {
+            TopicStatus? topic = status.Topics.FirstOrDefault(each => each.Name == partition.Topic);
+            bool isEnded = topic?.State is TopicState.Promoted or TopicState.FailedOver;
+            bool isListed = status.NotCopied.Any(each => each.Kind == CopiedKind.Topic && each.Name == partition.Topic);
+            // The source may get topics and partitions after the ending.
+            if (isListed && (topic is null ? status.IsEnded : isEnded && partition.Index >= topic.Partitions.Count))
+                continue;
+            string? trouble =
+                topic?.Partitions.ElementAtOrDefault(partition.Index) is not { } reported ? "is neither copied nor listed as not copied"
+                : source.Log(partition) is not { } original || destination.Log(partition) is not { } copy ? "has no leader"
+                : isEnded && !isListed && IsOfAnotherTopic(topic, partition, original)
+                    ? "is of another topic at the source, which is not listed"
+                : isEnded ? FindAfterEnding(partition, topic.State, reported, original, copy)
+                : status.IsEnded ? $"is {topic.State}, although the whole mirror has ended"
+                : FindBehind(partition, topic, reported, original, copy);
+            if (trouble is not null)
+                return $"{partition} {trouble}";
+        }
+
+        return null;
+    }
+
+    private static Partition NameOf(HostedPartition log) => new(log.Name.Topic, log.Name.Partition);
+
+    // The copy has to agree with one history. The message is about the latest of those that have its records, if there is one.
+    private static void Require(Partition partition, IEnumerable<List<Discrepancy>> byHistory, Func<Discrepancy, bool> isExcused)
+    {
+        Discrepancy?[] left = [.. byHistory.Select(found => found.Find(each => !isExcused(each))).Reverse()];
+        if (left.Length > 0 && !left.Contains(null))
+            throw new BrokenPromiseException($"the copy of {partition} {left.MinBy(static each => each!.IsMismatch)!.Text}");
+    }
+
+    private bool IsOfAnotherTopic(TopicStatus topic, Partition partition, HostedPartition original) =>
+        audits.GetValueOrDefault((topic.Id, partition.Index)) is { } audit
+        && audit
+            .Results.Where(result =>
+                SourcesOf(partition).Exists(each => each.TopicId == original.TopicId && each.Histories.Contains(result.History))
+            )
+            .All(static result => result.Found.Exists(static each => each.IsMismatch));
+
+    private string? FindBehind(
+        Partition partition,
+        TopicStatus topic,
+        PartitionStatus reported,
+        HostedPartition original,
+        HostedPartition copy
+    )
+    {
+        if (topic.State != TopicState.Copying || reported.Problem is not null)
+            return $"is {topic.State}: {reported.Stop?.Reason ?? reported.Problem}";
+        if (
+            copy.HighWatermark != original.LogEndOffset
+            || reported.CopiedEnd != copy.HighWatermark
+            || reported.LagRecords != 0
+            || !(reported.LagMs < 5000)
+        )
+            return $"is copied to offset {copy.HighWatermark} of {original.LogEndOffset}, and says {reported}";
+        if (!setup.KeepsMore && copy.LogStartOffset < original.LogStartOffset)
+            return $"begins at offset {copy.LogStartOffset}, and the source at {original.LogStartOffset}";
+        if (original.LastStableOffset == original.LogEndOffset && copy.LastStableOffset < copy.HighWatermark)
+            return $"has an open transaction from offset {copy.LastStableOffset}, and the source has none";
+        List<LoggedRecord> current = SourcesOf(partition).Find(each => each.TopicId == original.TopicId)!.Histories[^1];
+        List<Discrepancy>? found = audits
+            .GetValueOrDefault((topic.Id, partition.Index))
+            ?.Results.Find(each => each.History == current)
+            .Found;
+        return found is null ? "has not been read" : found.Find(each => each.IsReported?.Invoke(reported) != true)?.Text;
+    }
+
+    private string? FindAfterEnding(
+        Partition partition,
+        TopicState state,
+        PartitionStatus reported,
+        HostedPartition original,
+        HostedPartition copy
+    )
+    {
+        if (copy.LastStableOffset < copy.HighWatermark && !MayHaveLost)
+            return $"has an open transaction from offset {copy.LastStableOffset}";
+        long late = Math.Max(0, original.LogEndOffset - Math.Max(reported.Start, reported.CopiedEnd));
+        if (reported.LateRecords > 0)
+            Seen.Add("late writes");
+        // Late writes count from the promotion, although some may be copied before the seal.
+        bool isReported = state == TopicState.Promoted ? reported.LateRecords >= late : reported.LateRecords == late;
+        return IsIntact(partition) && !isReported ? $"has {late} late offsets at the source, and says {reported}" : null;
+    }
+
+    // Reports must be true.
+    private void CheckReports(Partition partition, PartitionStatus status)
+    {
+        List<SourcePartition> all = SourcesOf(partition);
+        long start = all.Select(static each => each.Start).DefaultIfEmpty().Max();
+        if (status.Start > start && !all.Exists(each => each.Histories.Any(history => IsSkipped(each, history))))
+            throw new BrokenPromiseException($"the copy of {partition} begins at offset {status.Start} without a cause");
+        if (status.Gaps.Any(gap => gap.To > start))
+            throw new BrokenPromiseException($"{partition} lists a gap, and the source has everything from offset {start}");
+        if (status.Stop is { } stop && !HasCause(partition, stop, start))
+            throw new BrokenPromiseException($"{partition} has stopped without a cause: {stop}");
+        foreach (
+            (bool isSeen, string what) in (ReadOnlySpan<(bool, string)>)
+                [
+                    (status.Start > 0, status.Start > start ? "start at a time" : "start above zero"),
+                    (status.Gaps.Count > 0, "gap"),
+                    (status.Aborts.Count > 0, "listed abort"),
+                    (status.MayHaveDeletedKeys, "kept although compacted"),
+                    (status.Stop is not null, $"stop {status.Stop?.Kind}"),
+                ]
+        )
+        {
+            if (isSeen)
+                Seen.Add(what);
+        }
+
+        bool IsSkipped(SourcePartition each, List<LoggedRecord> history) =>
+            history.Count >= status.Start
+            && history[(int)start..(int)status.Start]
+                .TrueForAll(record =>
+                    record.IsMarker
+                    || record.Content.TimestampMs < SinceMs
+                    || (partition.Topic == MirrorSetup.Table && each.MayBeCleaned(record))
+                );
+    }
+
+    private bool HasCause(Partition partition, CopyStop stop, long start)
+    {
+        List<SourcePartition> all = SourcesOf(partition);
+        bool isCompacted =
+            !setup.IsCalm
+            && partition.Topic == MirrorSetup.Table
+            && all.Exists(each => each.Histories.Any(history => history.Skip((int)stop.Offset).Any(each.MayBeCleaned)));
+        return stop.Kind switch
+        {
+            StopKind.Overtaken => start > stop.Offset,
+            StopKind.Compacted => isCompacted,
+            StopKind.Truncated => MayHaveLost
+                || (setup.IsSourceUnclean && all.Exists(each => each.LostFrom < Math.Max(start, stop.Offset))),
+            StopKind.Recreated => Deletions.ContainsKey(partition.Topic),
+            _ => start > stop.Offset || isCompacted,
+        };
+    }
+
+    // Checks what the destination's own clients have written, and returns the rest.
+    private CopiedLog CheckOwnRecords(Partition partition, HostedPartition log, List<LoggedRecord> records)
+    {
+        int copied = records.FindIndex(IsOwn) is >= 0 and var first ? first : records.Count;
+        if (copied < records.Count && (!Ordered.Contains(partition.Topic) || !records[copied..].TrueForAll(IsOwn)))
+            throw new BrokenPromiseException($"a client has written to {partition} before its ending: {records[copied]}");
+        long end = copied < records.Count ? records[copied].Offset : log.HighWatermark;
+        if (
+            log.Config.WriteMode == WriteMode.Clients
+            && !MayHaveLost
+            && log.ActiveProducers().Any(each => each.CurrentTransactionStartOffset >= 0 && !OwnProducers.Contains(each.ProducerId))
+        )
+            throw new BrokenPromiseException($"{partition} is writable, and a copied transaction is open");
+        foreach (
+            AcknowledgedRecord each in Acknowledged.Where(each =>
+                !MayHaveLost && each.Partition == partition && each.Offset >= log.LogStartOffset && each.Offset < log.HighWatermark
+            )
+        )
+        {
+            LoggedRecord? found = records.Find(record => record.Offset == each.Offset);
+            if (found is null ? each.IsCommitted == true || !each.IsTransactional : found.Content.Key != each.Key)
+                throw new BrokenPromiseException(
+                    $"a new producer is taken for a mirrored one: {each} was acknowledged, and the log has {found}"
+                );
+            if (found?.Offset < log.LastStableOffset && found.IsAborted == each.IsCommitted)
+                throw new BrokenPromiseException($"the transaction of {each} has another outcome for read_committed");
+        }
+
+        return new CopiedLog(partition.Topic, log.LogStartOffset, log.LastStableOffset, end, records[..copied]);
+
+        bool IsOwn(LoggedRecord record) =>
+            record.Content.Key?.StartsWith(MirrorSetup.DestinationPrefix, StringComparison.Ordinal)
+            ?? OwnProducers.Contains(record.Producer);
+    }
+
+    private sealed record Audit(object State, int Leader, List<(List<LoggedRecord> History, List<Discrepancy> Found)> Results);
+}
