@@ -210,7 +210,7 @@ public sealed class SchemaImport
         return null;
     }
 
-    // The global configuration follows only where it concerns no other subjects. Otherwise each subject gets what it inherits at the source.
+    // The global configuration follows only if it concerns no other subjects. Otherwise each gets what it inherits at the source.
     private void CopyConfigs(List<SubjectName> subjects)
     {
         SubjectName top = SubjectName.Parse("");

@@ -247,7 +247,7 @@ public sealed class OffsetTests
     public void Many_groups_and_partitions_are_promoted_within_seconds_of_simulated_time() =>
         TwoSites.Run(static async sites =>
         {
-            int groups = Environment.GetEnvironmentVariable("MOLDAU_MINUTES") is null ? 300 : 2000;
+            (int groups, int seconds) = Environment.GetEnvironmentVariable("MOLDAU_MINUTES") is null ? (300, 5) : (2000, 15);
             await sites.Source.CreateAsync("t", 100);
             await sites.CreateAsync();
             await sites.CopiedAsync("t", 99);
@@ -255,8 +255,15 @@ public sealed class OffsetTests
             for (int group = 0; group < groups; group++)
                 await sites.Source.Admin.Groups.AlterOffsetsAsync($"g{group}", [new(new("t", group % 100), 0)]);
             await sites.PauseAsync(false);
+            var order = new MirrorOrder(MirrorAction.Promote, []);
+            order = order with { Consent = (await sites.PlanAsync(order)).Consent };
+            TimeProvider time = sites.World.Driver.Scheduler.Time;
+            long began = time.GetTimestamp();
 
-            Assert.True((await sites.OrderAsync(new MirrorOrder(MirrorAction.Promote, []), seconds: 15)).IsComplete);
+            Assert.True(
+                (await sites.Here.Mirrors.CompleteAsync(TwoSites.Name, order, TimeSpan.FromMinutes(1), static _ => { }, default)).IsComplete
+            );
+            Assert.InRange(time.GetElapsedTime(began).TotalSeconds, 0, seconds);
             Assert.Equal(groups, (await sites.Here.Admin.Groups.ListAsync()).Count);
         });
 

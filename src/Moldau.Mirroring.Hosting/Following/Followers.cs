@@ -15,7 +15,7 @@ internal static class Followers
             yield return new AclFollower(groups);
         if (definition.Schemas is { } schemas)
             yield return new SchemaFollower(schemas);
-        // Last, so that a promotion has the latest offsets. Also without groups to copy, since a promotion waits for the consumers of the source.
+        // Last, so that a promotion has the latest offsets. Also without groups to copy, since it waits for the source's consumers.
         yield return new OffsetFollower(groups);
     }
 }

@@ -109,7 +109,8 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
             );
 
         public string Explain(RegistryPermission missing) =>
-            $"the mirror's owner {owner} lacks '{AclText.Of(OperationOf(missing))}' on the {(missing.Topic is null ? "cluster" : $"topic {missing.Topic}")}";
+            $"the mirror's owner {owner} lacks '{AclText.Of(OperationOf(missing))}' on the "
+            + (missing.Topic is null ? "cluster" : $"topic {missing.Topic}");
 
         private static AclOperation OperationOf(RegistryPermission permission) =>
             permission.Operation switch
