@@ -43,7 +43,7 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
 
         Assert.Matches(@"(?s)Lag +0 records.*orders-eu\tcopying\t2\t0", await clusters.DoAsync("mirror status prod"));
         Assert.Matches(@"(?s)Equal +5 records.*no differences", await clusters.DoAsync("mirror verify prod"));
-        AssertFails(await clusters.RunAsync("produce orders-eu", "early"), 1, "POLICY_VIOLATION");
+        AssertFails(await clusters.RunAsync("produce orders-eu", "early"), 1, "read-only");
         await using (var producer = new Producer(clusters.Source, new ProducerOptions { TransactionalId = "slow" }))
         {
             await using Transaction open = await producer.BeginTransactionAsync(cancellation: Cancellation);
@@ -105,6 +105,7 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
         Finished stale = await clusters.RunAsync("mirror continue web --consent 0123456789ab");
         AssertFails(stale, 2, "not for this plan");
         Assert.Matches("Leaves out +clicks-0: from offset 2", stale.Output);
+        Assert.Matches(@"Cluster +[\w-]{22} at", stale.Output);
         string next = $"mirror continue web --consent {ConsentIn(stale.Output)}";
         await clusters.DoAsync(next);
         await clusters.UntilAsync("web", static each => each.CopiedEnd == 6);
@@ -122,7 +123,14 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
         await clusters.DoAsync("mirror alter web --throttle 1M --delete-config retention.ms");
         JsonElement altered = await clusters.JsonAsync("mirror status web");
         Assert.Equal((1 << 20, true), (altered.GetProperty("bytesPerSecond").GetInt32(), altered.GetProperty("followsTrims").GetBoolean()));
-        await clusters.DoAsync("mirror failover web --yes");
+
+        await clusters.DoAsync("mirror pause web");
+        await clusters.Source.Admin.Topics.DeleteAsync(["clicks"], Cancellation);
+        await clusters.CreateAtSourceAsync("clicks", 1);
+        await clusters.DoAsync("mirror resume web");
+        await clusters.UntilAsync("web", static each => each.Stop is not null);
+        Assert.Matches("(?s)Deletes +clicks here.*Copying again", await clusters.DoAsync("mirror continue web --yes"));
+        Assert.Matches("Failed over +1 topic", await clusters.DoAsync("mirror failover web --yes"));
     }
 
     [Fact]

@@ -7,9 +7,11 @@ namespace Moldau.Cli.Tests.Resources;
 /// <summary>Tests the JSON Schema of resource files with the examples of the manual, and with mistakes.</summary>
 public sealed class ResourceSchemaTests
 {
-    [Fact]
-    public async Task The_example_of_the_manual_is_valid() =>
-        Assert.Empty(await ResourceSchema.ProblemsAsync(Assert.Single(ExamplesOf("resources.md"))));
+    [Theory]
+    [InlineData("resources.md")]
+    [InlineData("mirroring.md")]
+    public async Task The_example_of_the_manual_is_valid(string page) =>
+        Assert.Empty(await ResourceSchema.ProblemsAsync(Assert.Single(ExamplesOf(page))));
 
     [Fact]
     public async Task The_example_for_the_Helm_chart_is_valid()

@@ -1,5 +1,8 @@
 using System.CommandLine;
 using Moldau.Mirroring;
+using Moldau.Operations;
+using Moldau.Operations.Diagnosing;
+using Moldau.Output;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Mirrors;
@@ -44,7 +47,7 @@ internal static class MirrorCommand
             );
 
     /// <summary>Returns the patterns of topics that an option has. A topic has no comma in its name, so a value may be a list.</summary>
-    /// <exception cref="Operations.UsageException">A pattern is invalid.</exception>
+    /// <exception cref="UsageException">A pattern is invalid.</exception>
     public static string[] PatternsOf(Session session, Option<string[]> option)
     {
         string[] patterns =
@@ -58,7 +61,7 @@ internal static class MirrorCommand
         }
         catch (MirrorException invalid)
         {
-            throw new Operations.UsageException($"{option.Name} {invalid.Message}");
+            throw new UsageException($"{option.Name} {invalid.Message}");
         }
     }
 
@@ -85,6 +88,41 @@ internal static class MirrorCommand
             : throw MirrorException.Invalid(
                 $"no topic of the mirror '{mirror.Definition.Name}' matches {string.Join(", ", patterns)}{hint}"
             );
+    }
+
+    /// <summary>
+    /// Waits until a mirror has created topics, and returns why it refuses some. A client that is started next could otherwise create them
+    /// as ordinary ones.
+    /// </summary>
+    /// <param name="session">The session.</param>
+    /// <param name="admin">Its admin.</param>
+    /// <param name="name">The mirror.</param>
+    /// <param name="topics">The names of the topics.</param>
+    /// <param name="replaced">The ids of deleted copies, which the status may still have.</param>
+    public static async Task<NotCopied[]> AwaitTopicsAsync(
+        Session session,
+        MirrorAdmin admin,
+        string name,
+        IReadOnlyList<string> topics,
+        HashSet<string> replaced
+    )
+    {
+        long began = session.Time.GetTimestamp();
+        while (true)
+        {
+            MirrorStatus status = await admin.DescribeAsync(name, session.Cancellation);
+            HashSet<string> missing = [.. topics.Except(from each in status.Topics where !replaced.Contains(each.Id) select each.Name)];
+            NotCopied[] refused = [.. status.NotCopied.Where(each => each.Kind == CopiedKind.Topic && missing.Remove(each.Name))];
+            if (missing.Count == 0)
+                return refused;
+            if (status.IsPaused || session.Time.GetElapsedTime(began) >= session.Timeout)
+            {
+                Terminal.Warning($"not created yet: {Phrases.List(missing)}. See 'moldau mirror status {name}'");
+                return refused;
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(100), session.Time, session.Cancellation);
+        }
     }
 
     private static Command Pausing(string verb, string description, bool isPaused) =>

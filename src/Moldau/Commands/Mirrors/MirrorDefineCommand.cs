@@ -88,9 +88,11 @@ internal static class MirrorDefineCommand
     )
     {
         MirrorPreview preview = MirrorFacts.Permitted(await define(mirror, true, session.Cancellation));
-        return DryRun.IsRequested(session)
-            ? preview
-            : await AwaitTopicsAsync(session, admin, mirror.Name, await define(mirror, false, session.Cancellation));
+        if (DryRun.IsRequested(session))
+            return preview;
+        preview = await define(mirror, false, session.Cancellation);
+        NotCopied[] refused = await MirrorCommand.AwaitTopicsAsync(session, admin, mirror.Name, preview.Topics, replaced: []);
+        return preview with { NotCopied = [.. preview.NotCopied.Union(refused)] };
     }
 
     private static int Report(Session session, MirrorDefinition mirror, MirrorPreview preview, string verb)
@@ -119,26 +121,5 @@ internal static class MirrorDefineCommand
         if (preview.Topics.Count + preview.NotCopied.Count == 0)
             Terminal.Warning("no topic of the source matches so far, or the source hides them from the user of the mirror");
         return ExitCode.Success;
-    }
-
-    // A client that is started next could create a topic that is not there yet, as an ordinary one.
-    private static async Task<MirrorPreview> AwaitTopicsAsync(Session session, MirrorAdmin admin, string name, MirrorPreview preview)
-    {
-        long began = session.Time.GetTimestamp();
-        while (true)
-        {
-            MirrorStatus status = await admin.DescribeAsync(name, session.Cancellation);
-            NotCopied[] refused = [.. status.NotCopied.Where(static each => each is { Kind: CopiedKind.Topic, IsProblem: true })];
-            string[] missing = [.. preview.Topics.Except(status.Topics.Select(static each => each.Name))];
-            bool isSettled = !missing.Except(refused.Select(static each => each.Name)).Any();
-            if (isSettled || status.IsPaused || session.Time.GetElapsedTime(began) >= session.Timeout)
-            {
-                if (!isSettled)
-                    Terminal.Warning($"{Numbers.Of(missing.Length, "topic")} not created yet: see 'moldau mirror status {name}'");
-                return preview with { NotCopied = [.. preview.NotCopied.Union(refused.Where(each => missing.Contains(each.Name)))] };
-            }
-
-            await Task.Delay(TimeSpan.FromMilliseconds(100), session.Time, session.Cancellation);
-        }
     }
 }

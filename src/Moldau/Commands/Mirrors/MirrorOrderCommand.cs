@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Mirroring;
 using Moldau.Operations;
+using Moldau.Operations.Mirrors;
 using Moldau.Output;
 
 namespace Moldau.Commands.Mirrors;
@@ -64,9 +65,7 @@ internal static class MirrorOrderCommand
         if (action == MirrorAction.Continue && plan.Topics.Count == 0)
             return Finish(session, plan, [("Result", "nothing is stopped")], isDone: true);
         if (!session.Json && !plan.IsDecided)
-            MirrorOutput.Write(
-                text.Before(plan, $"{session.Client.Snapshot.ClusterId} at {string.Join(',', session.Options.BootstrapServers)}")
-            );
+            MirrorOutput.Write(text.Before(plan, await ClusterOfAsync(session)));
         if (DryRun.IsRequested(session))
             return Finish(session, plan, plan.IsComplete ? text.After(plan) : [], plan.IsComplete);
         if (!plan.IsDecided && PlanText.Obstacle(text.Mirror, plan) is { } obstacle)
@@ -74,9 +73,27 @@ internal static class MirrorOrderCommand
         if (!plan.IsDecided && !await HasConsentAsync(session, plan, text.Question(plan)))
             return Finish(session, plan, [], isDone: false, "nothing was changed");
         order = order with { Consent = plan.Consent };
-        if (action != MirrorAction.Continue)
-            return await EndAsync(session, admin, text, order, plan);
-        plan = await admin.OrderAsync(text.Mirror, order, session.Cancellation);
+        return await (
+            action == MirrorAction.Continue ? ContinueAsync(session, admin, text, order) : EndAsync(session, admin, text, order, plan)
+        );
+    }
+
+    private static async Task<string> ClusterOfAsync(Session session) =>
+        $"{(await session.Admin.Cluster.DescribeAsync(session.Cancellation)).ClusterId} at {string.Join(',', session.Options.BootstrapServers)}";
+
+    private static async Task<int> ContinueAsync(Session session, MirrorAdmin admin, PlanText text, MirrorOrder order)
+    {
+        MirrorPlan plan = await admin.OrderAsync(text.Mirror, order, session.Cancellation);
+        TopicStatus[] deleted = PlanText.With(plan, TopicStep.CopyAgain);
+        NotCopied[] refused = await MirrorCommand.AwaitTopicsAsync(
+            session,
+            admin,
+            text.Mirror,
+            [.. deleted.Select(static each => each.Name)],
+            [.. deleted.Select(static each => each.Id)]
+        );
+        foreach (string problem in MirrorFacts.LeftOut(refused))
+            Terminal.Warning($"not copied: {problem}");
         return Finish(session, plan, text.After(plan), isDone: true);
     }
 

@@ -101,7 +101,7 @@ internal static class MirrorStatusCommand
                     .Topics(mirror.Topics.Count > shown ? MirrorFacts.Ranked(mirror.Topics).Take(shown) : mirror.Topics)
                     .WriteNames();
                 if (mirror.Topics.Count > shown)
-                    Console.Out.WriteLine($"and {Numbers.Of(mirror.Topics.Count - shown, "topic")} with no more lag; --all shows them");
+                    Console.Out.WriteLine($"and {Numbers.Of(mirror.Topics.Count - shown, "more topic")}, which --all shows");
             }
         }
 

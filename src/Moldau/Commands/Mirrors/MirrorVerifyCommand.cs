@@ -18,6 +18,9 @@ internal static class MirrorVerifyCommand
     // Two histories differ at every offset.
     private const int DifferencesMax = 100;
 
+    // A source that is gone costs each partition the time limit of a request.
+    private const int FailuresMax = 8;
+
     public static Command Create() =>
         Session
             .SetAction(
@@ -40,15 +43,23 @@ internal static class MirrorVerifyCommand
         var results = new Result[partitions.Length];
         var progress = new ProgressLine("Comparing", Terminal.IsInteractive ? Console.Error : null, session.Time);
         long total = partitions.Sum(static each => Math.Max(0, each.Status.CopiedEnd - each.Status.Start)),
-            done = 0;
+            done = 0,
+            failures = 0;
         await Parallel.ForAsync(
             0,
             partitions.Length,
             new ParallelOptions { MaxDegreeOfParallelism = PartitionsAtOnce, CancellationToken = session.Cancellation },
             async (i, cancellation) =>
-                results[i] = await CompareAsync(admin, mirror.Definition.Name, partitions[i].Id, cancellation, records =>
-                    progress.Show(Interlocked.Add(ref done, records), total, $"{Numbers.Of(done)} records")
-                )
+            {
+                results[i] =
+                    Volatile.Read(ref failures) >= FailuresMax
+                        ? new Result(partitions[i].Id, Error: $"left out after {FailuresMax} partitions that could not be compared")
+                        : await CompareAsync(admin, mirror.Definition.Name, partitions[i].Id, cancellation, records =>
+                            progress.Show(Interlocked.Add(ref done, records), total, $"{Numbers.Of(done)} records")
+                        );
+                if (results[i] is { Error: not null, Differences: [] })
+                    Interlocked.Increment(ref failures);
+            }
         );
         progress.End();
         return Report(session, mirror, results);

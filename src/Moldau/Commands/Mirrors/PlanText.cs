@@ -72,7 +72,8 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
         ];
     }
 
-    private static TopicStatus[] With(MirrorPlan plan, TopicStep step) =>
+    /// <summary>Returns the topics of a plan that have a step.</summary>
+    public static TopicStatus[] With(MirrorPlan plan, TopicStep step) =>
         [.. plan.Topics.Where(each => each.Step == step).Select(static each => each.Status)];
 
     private static IEnumerable<(string, string)> Listed(string title, TopicStatus[] topics) =>
