@@ -28,7 +28,7 @@ internal static class MirrorRules
             mirror,
             RuleNames.MirrorLost,
             Severity.Critical,
-            $"has lost its definition in {ServiceTopics.Mirrors}, and no longer copies {MirrorFacts.Size([.. MirrorFacts.Copies(mirror)])}.",
+            $"has lost its definition in {ServiceTopics.Mirrors}, and does not copy {MirrorFacts.Size([.. MirrorFacts.Copies(mirror)])}.",
             new Remedy("To copy them again, delete the topics and the mirror, and create it again.", Status(mirror)),
             new Remedy("Or make them writable as they are.", ShellCommand.Of("mirror failover", mirror.Definition.Name))
         );

@@ -79,7 +79,8 @@ internal static class MirrorOrderCommand
     }
 
     private static async Task<string> ClusterOfAsync(Session session) =>
-        $"{(await session.Admin.Cluster.DescribeAsync(session.Cancellation)).ClusterId} at {string.Join(',', session.Options.BootstrapServers)}";
+        $"{(await session.Admin.Cluster.DescribeAsync(session.Cancellation)).ClusterId} at "
+        + string.Join(',', session.Options.BootstrapServers);
 
     private static async Task<int> ContinueAsync(Session session, MirrorAdmin admin, PlanText text, MirrorOrder order)
     {

@@ -54,8 +54,12 @@ internal static class MirrorVerifyCommand
                 results[i] =
                     Volatile.Read(ref failures) >= FailuresMax
                         ? new Result(partitions[i].Id, Error: $"left out after {FailuresMax} partitions that could not be compared")
-                        : await CompareAsync(admin, mirror.Definition.Name, partitions[i].Id, cancellation, records =>
-                            progress.Show(Interlocked.Add(ref done, records), total, $"{Numbers.Of(done)} records")
+                        : await CompareAsync(
+                            admin,
+                            mirror.Definition.Name,
+                            partitions[i].Id,
+                            records => progress.Show(Interlocked.Add(ref done, records), total, $"{Numbers.Of(done)} records"),
+                            cancellation
                         );
                 if (results[i] is { Error: not null, Differences: [] })
                     Interlocked.Increment(ref failures);
@@ -69,8 +73,8 @@ internal static class MirrorVerifyCommand
         MirrorAdmin admin,
         string mirror,
         TopicPartition partition,
-        CancellationToken cancellation,
-        Action<long> compared
+        Action<long> compared,
+        CancellationToken cancellation
     )
     {
         var result = new Result(partition);
