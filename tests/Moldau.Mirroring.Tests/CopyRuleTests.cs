@@ -87,6 +87,15 @@ public sealed class CopyRuleTests
         Assert.Equal(StopKind.Undecided, CopyRules.Fetched(Begun with { SkipTo = 11 }, facts).Stop?.Kind);
     }
 
+    [Theory]
+    [InlineData(false, StopKind.Undecided)]
+    [InlineData(true, null)]
+    internal void A_kept_copy_stops_again_only_if_the_marker_of_an_open_transaction_may_be_gone(bool isRecent, StopKind? expected)
+    {
+        var facts = new CopyFacts(10, FetchedRun.Read(Batch(11), 10), 12, [default], MayHaveMissed: true) { HasRecentOpen = isRecent };
+        Assert.Equal(expected, CopyRules.Fetched(Begun with { UncheckedTo = 12 }, facts).Stop?.Kind);
+    }
+
     private static byte[] Batch(long offset, RecordBatchOptions? options = null)
     {
         using var builder = new RecordBatchBuilder((options ?? new()) with { BaseOffset = (Offset)offset, LeaderEpoch = new(1) });

@@ -12,7 +12,14 @@ namespace Moldau.Mirroring.Hosting.Copying;
 /// <param name="SourceEnd">The high watermark of the source.</param>
 /// <param name="Open">The producers with an open transaction here. Needed only where offsets are missing.</param>
 /// <param name="MayHaveMissed">Whether the copy has been incomplete for as long as the source keeps tombstones and markers.</param>
-internal sealed record CopyFacts(long LogEnd, FetchedRun Run, long SourceEnd, IReadOnlyList<ProducerInfo> Open, bool MayHaveMissed);
+internal sealed record CopyFacts(long LogEnd, FetchedRun Run, long SourceEnd, IReadOnlyList<ProducerInfo> Open, bool MayHaveMissed)
+{
+    /// <summary>
+    /// Gets whether the open transactions were fetched within that time. The source still has their markers then, since it keeps a marker
+    /// that long after the records are gone.
+    /// </summary>
+    public bool HasRecentOpen { get; init; }
+}
 
 /// <summary>Decides what follows from the answers of the source. Pure.</summary>
 internal static class CopyRules
@@ -45,7 +52,7 @@ internal static class CopyRules
                     logEnd,
                     "the source has compacted records that waited longer than its delete.retention.ms"
                 );
-            if (facts.Open.Count > 0 && !abortsOpen)
+            if (facts.Open.Count > 0 && !abortsOpen && !facts.HasRecentOpen)
                 return Stop(
                     position,
                     StopKind.Undecided,

@@ -64,8 +64,12 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
 
     // The high watermark of the source at a time, which the copy has not reached yet.
     private (long End, long AtMs)? goal;
+
+    // The records from this offset on were fetched after this time. It becomes openSinceMs when no earlier transaction is open.
+    private (long Offset, long AtMs)? recent;
     private (string Reason, long SinceMs)? problem;
-    private long sourceStart,
+    private long openSinceMs,
+        sourceStart,
         idleUntilMs,
         savedAtMs;
     private int validatedIn = NotValidated,
@@ -224,6 +228,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         {
             FetchedRun run = FetchedRun.Read(fetched.Records, fetched.FetchOffset);
             long logEnd = partition.LogEndOffset,
+                stable = partition.LastStableOffset,
                 nowMs = host.NowMs;
             List<ProducerInfo> open = run.HasHoles || logEnd < fetched.FetchOffset ? OpenTransactions() : [];
             CopyFacts facts;
@@ -240,7 +245,12 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
                 // What is copied first cannot have missed a tombstone.
                 if (logEnd <= position.Start)
                     (progress, goal) = (new CopyProgress(fetched.End, 0, fetched.SentMs), null);
-                facts = new CopyFacts(logEnd, run, fetched.End, open, MayHaveMissed: nowMs - progress.CompleteAtMs >= tombstoneMs);
+                if (recent is null || recent.Value.Offset <= stable)
+                    (openSinceMs, recent) = (recent?.AtMs ?? 0, (logEnd, fetched.SentMs));
+                facts = new CopyFacts(logEnd, run, fetched.End, open, MayHaveMissed: nowMs - progress.CompleteAtMs >= tombstoneMs)
+                {
+                    HasRecentOpen = nowMs - openSinceMs < tombstoneMs,
+                };
                 progress = progress with { SourceEnd = fetched.End };
                 if (Change(CopyRules.Fetched(known = position, facts)))
                     return true;
