@@ -53,8 +53,8 @@ internal sealed class MirrorFaults(
     private Task NextAsync() =>
         random.Below(20) switch
         {
-            < 5 when setup.IsSourceUnclean && random.Chance(700) => ElectUncleanlyAsync(source),
-            < 10 when setup.IsDestinationUnclean && random.Chance(500) => ElectUncleanlyAsync(destination),
+            _ when setup.IsSourceUnclean && random.Chance(300) => ElectUncleanlyAsync(source),
+            _ when setup.IsDestinationUnclean && random.Chance(350) => ElectUncleanlyAsync(destination),
             < 3 => HitAsync(random.Pick(source.Nodes)),
             < 6 => HitAsync(random.Pick(destination.Nodes)),
             < 8 => HitAsync(destination.LeaderOf(new Partition(ServiceTopics.Mirrors, 0)) ?? destination.Nodes[0]),

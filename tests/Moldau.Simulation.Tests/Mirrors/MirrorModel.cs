@@ -285,8 +285,7 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
     {
         List<SourcePartition> all = SourcesOf(partition);
         bool isCompacted =
-            !setup.IsCalm
-            && partition.Topic == MirrorSetup.Table
+            (setup.MayMissTombstones || MayHaveLost) && partition.Topic == MirrorSetup.Table
             && all.Exists(each => each.Histories.Any(history => history.Skip((int)stop.Offset).Any(each.MayBeCleaned)));
         return stop.Kind switch
         {
@@ -303,7 +302,7 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
     private CopiedLog CheckOwnRecords(Partition partition, HostedPartition log, List<LoggedRecord> records)
     {
         int copied = records.FindIndex(IsOwn) is >= 0 and var first ? first : records.Count;
-        if (copied < records.Count && (!Ordered.Contains(partition.Topic) || !records[copied..].TrueForAll(IsOwn)))
+        if (copied < records.Count && (log.Config.WriteMode != WriteMode.Clients || !Ordered.Contains(partition.Topic) || !records[copied..].TrueForAll(IsOwn)))
             throw new BrokenPromiseException($"a client has written to {partition} before its ending: {records[copied]}");
         long end = copied < records.Count ? records[copied].Offset : log.HighWatermark;
         if (

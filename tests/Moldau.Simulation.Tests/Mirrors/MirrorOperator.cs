@@ -27,6 +27,12 @@ internal sealed class MirrorOperator(
             await PauseAsync(1000);
     }
 
+    public async Task AlterAsync(MirrorDefinition definition)
+    {
+        if (await TryAsync(() => admin.AlterAsync(definition, isDryRun: false, CancellationToken.None)) is not null)
+            model.Seen.Add("definition changed");
+    }
+
     /// <summary>Pauses, continues, promotes and fails over for as long as a condition holds.</summary>
     public async Task RunAsync(Func<bool> goesOn, bool pauses, bool ends)
     {
@@ -81,6 +87,7 @@ internal sealed class MirrorOperator(
     {
         foreach (
             Partition partition in from topic in status.Topics
+            where topic.State == TopicState.Copying
             from each in topic.Partitions
             where each is { Gaps: [], Aborts: [], MayHaveDeletedKeys: false }
             select new Partition(topic.Name, each.Partition)

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Moldau.Broker.Partitions;
 using Moldau.Client;
 using Moldau.Mirroring;
 using Moldau.Protocol;
@@ -28,6 +30,9 @@ internal sealed class MirrorScenario
     private readonly SourceClients clients;
     private readonly MirrorAdmin watcher;
 
+    // Runs the scenario with all its clients, and never fails.
+    private readonly SimulatedProcess process;
+
     private MirrorScenario(SimulatedWorld world, Lie lie)
     {
         this.world = world;
@@ -41,7 +46,7 @@ internal sealed class MirrorScenario
             SimulatedMirrors.AddTo(node, setup.IsSourceOld, messages);
         if (messages?.Key == ApiKey.InitProducerId)
             world.Network.Seam = network => new LyingTransport(network, messages);
-        SimulatedProcess process = world.AddHost("clients").Start();
+        process = world.AddHost("clients").Start();
         world.Network.Seam = static network => network;
         offsets = new OffsetModel(process, model, source, destination);
         WriterKind[] kinds =
@@ -74,11 +79,11 @@ internal sealed class MirrorScenario
                 ),
         ];
         clients = new SourceClients(process, writers, offsets);
-        Process = process;
+        
         watcher = Admin();
     }
 
-    private SimulatedProcess Process { get; }
+    
 
     /// <summary>Plays a seed. Returns the trace hash, and what has occurred.</summary>
     public static (ulong Hash, IReadOnlyCollection<string> Seen) Play(ulong seed, Lie lie, Action<string>? lines = null)
@@ -86,11 +91,8 @@ internal sealed class MirrorScenario
         using SimulatedWorld world = new(seed);
         world.Trace.Lines = lines;
         var scenario = new MirrorScenario(world, lie);
-        Task done = scenario.Process.Scheduler.Run(scenario.RunAsync);
-        (Action<Broker.Partitions.HostedPartition> there, Action<Broker.Partitions.HostedPartition> here) = (
-            scenario.model.LookAtSource,
-            scenario.model.LookAtDestination
-        );
+        Task done = scenario.process.Scheduler.Run(scenario.RunAsync);
+        Action<HostedPartition> there = scenario.model.LookAtSource, here = scenario.model.LookAtDestination;
         world.RunUntil(
             () =>
             {
@@ -108,8 +110,8 @@ internal sealed class MirrorScenario
         new(
             new KafkaClient(
                 new ClientOptions { BootstrapServers = destination.Cluster.Servers, OperationTimeout = TimeSpan.FromSeconds(15) },
-                Process.Transport,
-                Process.Scheduler
+                process.Transport,
+                process.Scheduler
             )
         );
 
@@ -118,19 +120,19 @@ internal sealed class MirrorScenario
         world.Driver.Note($"SETUP {setup}");
         foreach (Site site in (Site[])[source, destination])
             _ = world.Driver.Scheduler.Start("supervise", () => site.RunAsync(world.Driver));
-        await using KafkaClient client = ManagedClient.On(Process, source.Cluster.Servers);
+        await using KafkaClient client = ManagedClient.On(process, source.Cluster.Servers);
         var faults = new MirrorFaults(world, setup, model, source, destination, client);
         var human = new MirrorOperator(world, model, source, Admin(), clients, offsets);
         MirrorDefinition definition = await PrepareAsync(client, faults);
-        Task failing = Process.Scheduler.Start("faults", faults.RunAsync);
+        Task failing = process.Scheduler.Start("faults", faults.RunAsync);
         await human.CreateAsync(definition);
         List<Task> others =
         [
-            .. newWriters.Select(writer => Process.Scheduler.Start("write", () => writer.RunAsync(() => !failing.IsCompleted, 2500))),
+            .. newWriters.Select(writer => process.Scheduler.Start("write", () => writer.RunAsync(() => !failing.IsCompleted, 2500))),
         ];
-        _ = Process.Scheduler.Start("offsets", offsets.WatchAsync);
+        _ = process.Scheduler.Start("offsets", offsets.WatchAsync);
         others.Add(
-            Process.Scheduler.Start("operate", () => human.RunAsync(() => !failing.IsCompleted, pauses: !setup.IsCalm, setup.EndsEarly))
+            process.Scheduler.Start("operate", () => human.RunAsync(() => !failing.IsCompleted, pauses: !setup.IsCalm, setup.EndsEarly))
         );
         long endTicks = long.MaxValue;
         while (!others.TrueForAll(static each => each.IsCompleted))
@@ -141,6 +143,9 @@ internal sealed class MirrorScenario
         }
 
         await clients.StopAsync();
+        // A throttled copy of a compacted topic may take longer than the source keeps markers, however often it is begun.
+        if (definition.BytesPerSecond is not null)
+            await human.AlterAsync(definition with { BytesPerSecond = null });
         await SettleAsync(human);
         if (await ObserveAsync() is { } settled)
             await human.VerifyAsync(settled);
@@ -154,7 +159,7 @@ internal sealed class MirrorScenario
     {
         await WithinAsync(() => Task.FromResult(source.Cluster.FindTrouble() ?? destination.Cluster.FindTrouble()));
         foreach (string topic in setup.Topics)
-            await TopicKeeper.CreateAsync(Process, client, setup.Topic(topic, 1 + world.Random.Below(2)));
+            await TopicKeeper.CreateAsync(process, client, setup.Topic(topic, 1 + world.Random.Below(2)));
         foreach (SiteWriter writer in writers.Concat(newWriters))
             await writer.InitAsync();
         if (newWriters.Exists(here => here.Id >= 0 && writers.Exists(there => there.Id == here.Id)))
@@ -166,7 +171,7 @@ internal sealed class MirrorScenario
         clients.Start();
         clients.Add(offsets.StayAsync);
         await PauseAsync(2500);
-        DateTimeOffset? since = setup.HasSince ? Process.Scheduler.Time.GetUtcNow() : null;
+        DateTimeOffset? since = setup.HasSince ? process.Scheduler.Time.GetUtcNow() : null;
         model.SinceMs = since?.ToUnixTimeMilliseconds() ?? 0;
         await PauseAsync(1500);
         if (world.Random.Chance(400))
@@ -177,13 +182,13 @@ internal sealed class MirrorScenario
     // Returns the status; null if the steward does not answer.
     private async Task<MirrorStatus?> ObserveAsync()
     {
-        await Process.Scheduler.Delay(StatusInterval);
+        await process.Scheduler.Delay(StatusInterval);
         model.AuditCopies();
         try
         {
             MirrorStatus status = await watcher.DescribeAsync(MirrorSetup.Mirror, CancellationToken.None);
             world.Trace.Lines?.Invoke(
-                $"STATUS {System.Text.Json.JsonSerializer.Serialize(status.Topics)} {status.Problem} {string.Join("; ", status.NotCopied)} {string.Join("; ", status.Followers)}"
+                $"STATUS {JsonSerializer.Serialize(status.Topics)} {status.Problem} {string.Join("; ", status.NotCopied)} {string.Join("; ", status.Followers)}"
             );
             model.Check(status);
             return status;
@@ -204,7 +209,7 @@ internal sealed class MirrorScenario
             return source.Cluster.FindTrouble() ?? destination.Cluster.FindTrouble() ?? model.FindTrouble(status);
         });
 
-    // A promotion has to succeed, unless an unclean election has left a transaction of the source without its marker.
+    // A promotion has to succeed, unless the source has lost the marker of a transaction, or the records that a group has read.
     private async Task EndAsync(MirrorOperator human)
     {
         bool failsOver = world.Random.Chance(200);
@@ -219,7 +224,7 @@ internal sealed class MirrorScenario
         {
             bool hangs =
                 world.NowTicks - beganTicks > TimeSpan.FromSeconds(10).Ticks
-                && source.Partitions.Exists(each => source.Log(each) is { } log && log.LastStableOffset < log.HighWatermark);
+                && (offsets.MayBeBeyondSource || source.Partitions.Exists(each => source.Log(each) is { } log && log.LastStableOffset < log.HighWatermark));
             var order = new MirrorOrder(failsOver || hangs ? MirrorAction.FailOver : MirrorAction.Promote, []);
             return await human.EndAsync(order, isPlanned: !failsOver) ? null : $"{order.Action} does not end: {human.LastRefusal}";
         });
@@ -263,9 +268,9 @@ internal sealed class MirrorScenario
         {
             if (world.NowTicks > end)
                 throw new BrokenPromiseException($"{HealingTime.TotalMinutes} minutes after the last fault, {trouble}");
-            await Process.Scheduler.Delay(TimeSpan.FromMilliseconds(200));
+            await process.Scheduler.Delay(TimeSpan.FromMilliseconds(200));
         }
     }
 
-    private Task PauseAsync(int mostMs) => Process.Scheduler.Delay(TimeSpan.FromMilliseconds(world.Random.Between(0, mostMs)));
+    private Task PauseAsync(int mostMs) => process.Scheduler.Delay(TimeSpan.FromMilliseconds(world.Random.Between(0, mostMs)));
 }

@@ -20,7 +20,8 @@ internal sealed class MirrorSetup
         Fresh = "fresh";
 
     private const string Unclean = "unclean.leader.election.enable";
-    private const int WindowMs = 4000;
+    private const int WindowMs = 4000,
+        DayMs = 86_400_000;
 
     private readonly int deleteRetentionMs;
     private readonly string timestampType,
@@ -29,9 +30,9 @@ internal sealed class MirrorSetup
 
     public MirrorSetup(SeededRandom random)
     {
-        (SourceNodes, DestinationNodes) = (random.Pick([1, 1, 2, 2, 3]), random.Pick([1, 1, 2, 3]));
+        (SourceNodes, DestinationNodes) = (random.Pick([1, 2, 2, 2, 3]), random.Pick([1, 1, 2, 3, 3]));
         IsSourceUnclean = SourceNodes > 1 && random.Chance(600);
-        IsDestinationUnclean = DestinationNodes > 1 && random.Chance(300);
+        IsDestinationUnclean = DestinationNodes > 2 && random.Chance(500);
         IsSourceOld = random.Chance(250);
         KeepsMore = random.Chance(250);
         HasSince = random.Chance(200);
@@ -45,7 +46,7 @@ internal sealed class MirrorSetup
             [Events, Window],
             [Events, Table, Window],
         ]);
-        deleteRetentionMs = random.Pick([1000, 3000, 3000, 86_400_000]);
+        deleteRetentionMs = random.Pick([2000, 2000, 5000, DayMs]);
         timestampType = random.Pick(["CreateTime", "CreateTime", "LogAppendTime"]);
         tablePolicy = random.Pick(["compact", "compact", "compact,delete"]);
         bytesPerSecond = random.Chance(100) ? 2048 : null;
@@ -77,6 +78,9 @@ internal sealed class MirrorSetup
 
     /// <summary>Gets whether nothing holds the mirror up.</summary>
     public bool IsCalm => Faults == 0 && bytesPerSecond is null;
+
+    /// <summary>Gets whether the mirror can lag for as long as the source keeps tombstones.</summary>
+    public bool MayMissTombstones => !IsCalm && deleteRetentionMs < DayMs;
 
     /// <summary>Gets the topics that exist before the mirror.</summary>
     public IReadOnlyList<string> Topics { get; }
@@ -132,7 +136,12 @@ internal sealed class MirrorSetup
                 "0.01",
                 $"{deleteRetentionMs}"
             );
-        return new NewTopic(name, partitions, (short)Math.Min(2, SourceNodes)) { Configs = configs };
+        // Only a leader that is not the sole controller can be replaced.
+        return new NewTopic(name, partitions, (short)Math.Min(2, SourceNodes))
+        {
+            Configs = configs,
+            Assignment = SourceNodes == 2 && IsSourceUnclean ? [.. Enumerable.Repeat<IReadOnlyList<int>>([2, 1], partitions)] : null,
+        };
     }
 
     public MirrorDefinition Definition(Site source, DateTimeOffset? since)

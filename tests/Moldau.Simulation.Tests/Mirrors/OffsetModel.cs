@@ -16,6 +16,9 @@ internal sealed class OffsetModel(SimulatedProcess process, MirrorModel model, S
     private readonly Dictionary<(string Group, Partition Partition), long> highest = [];
     private readonly SiteMember busy = new(new SiteClient(process, destination), Busy);
 
+    /// <summary>Gets whether a group may have an offset beyond the end of the source, which has lost records since.</summary>
+    public bool MayBeBeyondSource => highest.Any(each => each.Value > source.Log(each.Key.Partition)?.LogEndOffset);
+
     /// <summary>Returns an offset to commit: mostly the end, and sometimes an earlier one.</summary>
     public long Next(string group, Partition partition)
     {

@@ -67,12 +67,7 @@ internal sealed class SiteWriter(SiteClient client, MirrorModel model, string na
     {
         while (goesOn())
         {
-            if (
-                client.Site.Partitions.FindAll(each =>
-                    kind != WriterKind.Transactional || client.Site.Log(each)?.Config.WriteMode == Storage.WriteMode.Clients
-                ) is
-                { Count: > 0 } all
-            )
+            if (client.Site.Partitions is { Count: > 0 } all)
                 await WriteAsync([.. Enumerable.Range(0, 1 + Random.Below(3)).Select(_ => Random.Pick(all))]);
             await client.PauseAsync(longestPauseMs);
         }
