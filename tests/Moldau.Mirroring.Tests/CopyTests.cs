@@ -138,6 +138,19 @@ public sealed class CopyTests
         });
 
     [Fact]
+    public void A_paused_mirror_does_not_keep_the_last_problem_of_a_partition() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("t");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("t");
+            sites.World.Network.Reject(sites.Here.Hosts[0], sites.Source.Hosts[0]);
+            await sites.UntilAsync("t", 0, static each => each.Problem is not null);
+            await sites.PauseAsync();
+            Assert.Null((await sites.UntilAsync("t", 0, static _ => true)).Problem);
+        });
+
+    [Fact]
     public void A_circle_a_mirror_of_itself_and_another_source_are_refused() =>
         TwoSites.Run(static async sites =>
         {

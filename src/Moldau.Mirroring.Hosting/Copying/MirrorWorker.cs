@@ -138,6 +138,8 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
             await link.StopAsync();
         }
 
+        foreach (PartitionCopy copy in mirrors.Where(static each => each.IsPaused).SelectMany(each => copied[each.Definition.Name]))
+            copy.Paused();
         foreach (Mirror mirror in running)
         {
             string name = mirror.Definition.Name;

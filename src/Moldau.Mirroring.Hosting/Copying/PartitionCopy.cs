@@ -207,6 +207,13 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         }
     }
 
+    /// <summary>Forgets the last problem, since nothing is tried while the mirror is paused.</summary>
+    public void Paused()
+    {
+        lock (gate)
+            problem = null;
+    }
+
     /// <summary>Notes that a response has nothing new for the partition.</summary>
     public void Unchanged(long sentMs)
     {
