@@ -121,7 +121,11 @@ internal sealed class TopicSurvey
                             $"it has ended and was deleted here; 'moldau mirror continue {name} --topics {topic}' copies it again"
                         )
                     );
-                else if (here is null && AtSource.TryGetValue(topic, out TopicMetadata? later) && Outgrown(ending, later, state) is { } reason)
+                else if (
+                    here is null
+                    && AtSource.TryGetValue(topic, out TopicMetadata? later)
+                    && Outgrown(ending, later, state) is { } reason
+                )
                     Refuse(topic, reason);
                 continue;
             }

@@ -13,7 +13,7 @@ internal sealed record AcknowledgedRecord(Partition Partition, long Offset, stri
     public bool? IsCommitted { get; set; }
 }
 
-/// <summary>Knows all that the source has ever had, and holds the logs of the destination and the status of the mirror against it.</summary>
+/// <summary>Holds the logs of the destination and the status of the mirror against all that the source has ever had.</summary>
 internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site source, Site destination)
 {
     private readonly Dictionary<Partition, List<SourcePartition>> sources = [];
@@ -152,7 +152,7 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
         }
     }
 
-    /// <summary>Returns what is neither copied nor reported, when the source's clients and the faults have stopped; null if nothing is.</summary>
+    /// <summary>Returns what is neither copied nor reported after the last fault and write; null if nothing is.</summary>
     public string? FindTrouble(MirrorStatus status)
     {
         if (status.Problem is not null)
@@ -285,7 +285,8 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
     {
         List<SourcePartition> all = SourcesOf(partition);
         bool isCompacted =
-            (setup.MayMissTombstones || MayHaveLost) && partition.Topic == MirrorSetup.Table
+            (setup.MayMissTombstones || MayHaveLost)
+            && partition.Topic == MirrorSetup.Table
             && all.Exists(each => each.Histories.Any(history => history.Skip((int)stop.Offset).Any(each.MayBeCleaned)));
         return stop.Kind switch
         {
@@ -302,7 +303,10 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
     private CopiedLog CheckOwnRecords(Partition partition, HostedPartition log, List<LoggedRecord> records)
     {
         int copied = records.FindIndex(IsOwn) is >= 0 and var first ? first : records.Count;
-        if (copied < records.Count && (log.Config.WriteMode != WriteMode.Clients || !Ordered.Contains(partition.Topic) || !records[copied..].TrueForAll(IsOwn)))
+        if (
+            copied < records.Count
+            && (log.Config.WriteMode != WriteMode.Clients || !Ordered.Contains(partition.Topic) || !records[copied..].TrueForAll(IsOwn))
+        )
             throw new BrokenPromiseException($"a client has written to {partition} before its ending: {records[copied]}");
         long end = copied < records.Count ? records[copied].Offset : log.HighWatermark;
         if (

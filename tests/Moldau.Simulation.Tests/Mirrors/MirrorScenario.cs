@@ -79,11 +79,9 @@ internal sealed class MirrorScenario
                 ),
         ];
         clients = new SourceClients(process, writers, offsets);
-        
+
         watcher = Admin();
     }
-
-    
 
     /// <summary>Plays a seed. Returns the trace hash, and what has occurred.</summary>
     public static (ulong Hash, IReadOnlyCollection<string> Seen) Play(ulong seed, Lie lie, Action<string>? lines = null)
@@ -92,7 +90,8 @@ internal sealed class MirrorScenario
         world.Trace.Lines = lines;
         var scenario = new MirrorScenario(world, lie);
         Task done = scenario.process.Scheduler.Run(scenario.RunAsync);
-        Action<HostedPartition> there = scenario.model.LookAtSource, here = scenario.model.LookAtDestination;
+        Action<HostedPartition> there = scenario.model.LookAtSource,
+            here = scenario.model.LookAtDestination;
         world.RunUntil(
             () =>
             {
@@ -188,7 +187,8 @@ internal sealed class MirrorScenario
         {
             MirrorStatus status = await watcher.DescribeAsync(MirrorSetup.Mirror, CancellationToken.None);
             world.Trace.Lines?.Invoke(
-                $"STATUS {JsonSerializer.Serialize(status.Topics)} {status.Problem} {string.Join("; ", status.NotCopied)} {string.Join("; ", status.Followers)}"
+                $"STATUS {JsonSerializer.Serialize(status.Topics)} {status.Problem} "
+                    + $"{string.Join("; ", status.NotCopied)} {string.Join("; ", status.Followers)}"
             );
             model.Check(status);
             return status;
@@ -224,7 +224,10 @@ internal sealed class MirrorScenario
         {
             bool hangs =
                 world.NowTicks - beganTicks > TimeSpan.FromSeconds(10).Ticks
-                && (offsets.MayBeBeyondSource || source.Partitions.Exists(each => source.Log(each) is { } log && log.LastStableOffset < log.HighWatermark));
+                && (
+                    offsets.MayBeBeyondSource
+                    || source.Partitions.Exists(each => source.Log(each) is { } log && log.LastStableOffset < log.HighWatermark)
+                );
             var order = new MirrorOrder(failsOver || hangs ? MirrorAction.FailOver : MirrorAction.Promote, []);
             return await human.EndAsync(order, isPlanned: !failsOver) ? null : $"{order.Action} does not end: {human.LastRefusal}";
         });

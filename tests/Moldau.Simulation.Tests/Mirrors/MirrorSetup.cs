@@ -13,7 +13,7 @@ internal sealed class MirrorSetup
         SourcePrefix = "old",
         DestinationPrefix = "new";
 
-    /// <summary>The topics: one that keeps everything, a compacted one, one with a short retention, and one that is created later.</summary>
+    /// <summary>The topics: an ordinary one, a compacted one, one with a short retention, and one that is created later.</summary>
     public const string Events = "events",
         Table = "table",
         Window = "window",
@@ -161,7 +161,7 @@ internal sealed class MirrorSetup
     }
 
     public override string ToString() =>
-        $"{SourceNodes} nodes (unclean {IsSourceUnclean}, old {IsSourceOld}) to {DestinationNodes} (unclean {IsDestinationUnclean}), {Faults} faults, "
-        + $"{string.Join(',', Topics)}, {tablePolicy} with tombstones for {deleteRetentionMs} ms, keeps more {KeepsMore}, since {HasSince}, "
-        + $"throttle {bytesPerSecond}";
+        $"{SourceNodes} nodes (unclean {IsSourceUnclean}, old {IsSourceOld}) to {DestinationNodes} (unclean {IsDestinationUnclean}), "
+        + $"{Faults} faults, {string.Join(',', Topics)}, {tablePolicy} with tombstones for {deleteRetentionMs} ms, "
+        + $"keeps more {KeepsMore}, since {HasSince}, throttle {bytesPerSecond}";
 }

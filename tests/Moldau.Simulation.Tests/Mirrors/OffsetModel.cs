@@ -6,7 +6,7 @@ namespace Moldau.Simulation.Tests.Mirrors;
 /// <summary>Commits offsets at the source, and checks those that appear at the destination.</summary>
 internal sealed class OffsetModel(SimulatedProcess process, MirrorModel model, Site source, Site destination)
 {
-    /// <summary>The groups: one with a member at the source, one that commits in transactions, and one with a member at the destination.</summary>
+    /// <summary>The groups: one with a member at the source, one of transactions, and one with a member at the destination.</summary>
     public const string Readers = "readers",
         Jobs = "jobs",
         Busy = "busy";
@@ -84,7 +84,8 @@ internal sealed class OffsetModel(SimulatedProcess process, MirrorModel model, S
                 long committed = highest.GetValueOrDefault((group, partition), -1);
                 if (offset > model.FurthestOf(partition) || committed < 0 || offset > Math.Max(committed, model.LatestStartOf(partition)))
                     throw new BrokenPromiseException(
-                        $"{group} has the offset {offset} for {partition}: it has committed {committed} at most, and the copy ends at {model.FurthestOf(partition)}"
+                        $"{group} has the offset {offset} for {partition}: it has committed {committed} at most, "
+                            + $"and the copy ends at {model.FurthestOf(partition)}"
                     );
             }
 

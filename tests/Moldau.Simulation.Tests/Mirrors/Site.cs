@@ -77,7 +77,7 @@ internal sealed class Site(SimulatedCluster cluster)
             );
     }
 
-    /// <summary>Shows the leaders on each node that has used its disk since the last call. After each step, that misses no append.</summary>
+    /// <summary>Shows the leaders whose node has used its disk since the last call. Called after each step, it misses no append.</summary>
     public void ShowChanged(Action<HostedPartition> look)
     {
         for (int i = 0; i < operations.Length; i++)

@@ -16,8 +16,8 @@ internal enum WriterKind
 }
 
 /// <summary>
-/// Produces to either cluster: with all codecs, headers and tombstones, and with transactions of both protocols that span partitions, commit
-/// offsets, are aborted or are left open. Its sequences begin at 0, so producers of the two clusters share ids and sequences.
+/// Produces to either cluster: with all codecs, headers and tombstones, and with transactions of both protocols that span partitions,
+/// commit offsets, are aborted or are left open. Its sequences begin at 0, so producers of the two clusters share ids and sequences.
 /// </summary>
 internal sealed class SiteWriter(SiteClient client, MirrorModel model, string name, WriterKind kind)
 {
