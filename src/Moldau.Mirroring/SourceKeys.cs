@@ -12,6 +12,15 @@ internal static class SourceKeys
         RegistryLogin = "basic.auth.user.info",
         RegistryPrefix = "schema.registry.";
 
+    private static readonly string[] Connecting =
+    [
+        "client.id",
+        "connections.max.idle.ms",
+        "socket.connection.setup.timeout.ms",
+        "request.timeout.ms",
+        "default.api.timeout.ms",
+    ];
+
     /// <summary>Returns whether the value of a property or an option is a secret, and so has to be a reference.</summary>
     public static bool IsSecret(string name) =>
         name is "password" or "clientSecret" or "bearer.auth.token" or RegistryLogin
@@ -33,9 +42,9 @@ internal static class SourceKeys
             return hasRegistry ? CheckRegistry(key, value) : "the mirror copies no schemas from a registry's URL";
         if (!StartsWith(key, "security.", "ssl.", "sasl."))
         {
-            return key is "client.id" or "connections.max.idle.ms" ? null
+            return Connecting.Contains(key) ? null
                 : key == "bootstrap.servers" ? "the mirror's definition names the source"
-                : "a mirror uses only client.id, connections.max.idle.ms, and the properties for TLS and SASL";
+                : "a mirror uses only client.id, the timeouts of connections and requests, and the properties for TLS and SASL";
         }
 
         if (StartsWith(key, "ssl.") && !security.UsesTls)

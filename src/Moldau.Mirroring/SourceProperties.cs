@@ -218,7 +218,9 @@ internal static partial class SourceProperties
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The path is one of the nodes, which report if they cannot read it either.
+            // An absolute path may be one of the nodes, which report if they cannot read it either.
+            if (!Path.IsPathRooted(path))
+                throw MirrorException.Invalid($"{store}location: {e.Message}");
         }
         catch (TlsStoreException e)
         {

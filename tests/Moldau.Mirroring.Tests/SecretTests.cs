@@ -84,6 +84,33 @@ public sealed class SecretTests : IDisposable
     }
 
     [Fact]
+    public void A_mirror_logs_in_with_a_secret_of_the_node_and_its_status_has_only_the_reference() =>
+        TwoSites.Run(
+            async sites =>
+            {
+                await sites.Source.CreateAsync("t");
+                await sites.Source.WriteAsync("t", 0, "a");
+                MirrorDefinition Using(string file) =>
+                    sites.Definition with
+                    {
+                        From = "old1:9094",
+                        SourceConfig = SourcePropertyTests.Parse(Plain + $"m required username=u password=\"${{file:{At(file)}}}\";"),
+                    };
+                MirrorException forbidden = await Assert.ThrowsAsync<MirrorException>(() =>
+                    sites.CreateAsync(Using("allowed-not/password"))
+                );
+                Assert.Contains("moldau.mirror.secrets does not allow", forbidden.Message, StringComparison.Ordinal);
+                await Assert.ThrowsAsync<MirrorException>(() => sites.CreateAsync(Using("allowed/password")));
+                await sites.CreateAsync(Using("allowed/all.properties:password"));
+                await sites.CopiedAsync("t");
+                MirrorStatus status = await sites.UntilAsync(static _ => true);
+                Assert.Equal(Using("allowed/all.properties:password").SourceConfig, status.Definition.SourceConfig);
+            },
+            here: [(AllowedSecrets.Key, At("allowed"))],
+            atSource: Listener("PLAIN", "plain.PlainLoginModule required user_u=hunter2;")
+        );
+
+    [Fact]
     public void A_mirror_logs_in_with_a_token_and_the_extensions_of_its_login_module() =>
         TwoSites.Run(
             static async sites =>

@@ -65,6 +65,7 @@ public sealed class SourcePropertyTests
 
     [Theory]
     [InlineData(Login + "ssl.endpoint.identification.algorithm=|client.id=mirror|basic.auth.user.info=u:${file:/secrets/all:registry}")]
+    [InlineData("request.timeout.ms=60000|default.api.timeout.ms=60000|socket.connection.setup.timeout.ms=30000")]
     [InlineData(Scram + "sasl.jaas.config=${file:/secrets/sasl.jaas.config}")]
     [InlineData("security.protocol=SSL|ssl.keystore.location=/secrets/k.jks|ssl.keystore.password=${env:K}|ssl.keystore.type=JKS")]
     [InlineData("security.protocol=SSL|ssl.keystore.key=${file:/secrets/tls.key}|ssl.keystore.certificate.chain=${file:/secrets/tls.crt}")]
@@ -129,6 +130,7 @@ public sealed class SourcePropertyTests
             SourceProperties.Prepare(Parse(text), _ => file).Properties
         );
         Assert.Throws<MirrorException>(() => SourceProperties.Prepare(Parse(text), static _ => [1, 2, 3]));
+        Assert.Contains("ssl.truststore.location", Assert.Throws<MirrorException>(() => Prepare(text)).Message, StringComparison.Ordinal);
     }
 
     internal static Dictionary<string, string> Parse(string text) =>

@@ -144,7 +144,8 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         session.Fill(request, wanted, version >= FirstVersionByTopicId);
         var buffer = new ResponseBuffer();
         long sentMs = host.NowMs;
-        FetchResponse response = await connection.FetchAsync(request, buffer, Limits.RequestTime + wait, version).OrCancelled(stopped);
+        TimeSpan timeout = source.Cluster.Options.RequestTimeout + wait;
+        FetchResponse response = await connection.FetchAsync(request, buffer, timeout, version).OrCancelled(stopped);
         if (!session.Handle(response))
         {
             buffer.Release();

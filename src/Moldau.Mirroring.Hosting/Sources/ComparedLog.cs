@@ -91,7 +91,7 @@ internal sealed record ComparedLog(
         Dictionary<TopicPartition, ErrorCode> errors = await new LeaderRequests(client.Cluster).RunAsync(
             [Partition],
             $"records of {Partition}",
-            Limits.RequestTime,
+            client.Cluster.Options.OperationTimeout,
             async (connection, _, token) =>
             {
                 short version = connection.VersionOf(ApiKey.Fetch, LastVersionByName);

@@ -10,7 +10,7 @@ internal sealed record Explanations
     /// <summary>Gets the log start offset of the copy.</summary>
     public long CopyStart { get; init; }
 
-    /// <summary>Gets the timestamp up to which retention, or a client, may have deleted the records below <see cref="CopyStart"/>.</summary>
+    /// <summary>Gets the timestamp up to which retention, or a client, may have deleted records below <see cref="CopyStart"/>.</summary>
     public long ExpiredMs { get; init; } = long.MinValue;
 
     public bool IsSourceCompacted { get; init; }

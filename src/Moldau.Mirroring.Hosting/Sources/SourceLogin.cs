@@ -28,7 +28,11 @@ internal sealed class SourceLogin(IReadOnlyDictionary<string, string> stored, Al
     /// <inheritdoc cref="Properties"/>
     public ClientOptions ApplyTo(ClientOptions options)
     {
-        options = Named("the source's properties", () => Resolve().ApplyTo(options));
+        KafkaProperties properties = Resolve();
+        // A busy broker needs seconds for the round trips of TLS and SASL, which count as connecting.
+        if (Named("the source's properties", properties.ToSecurity).Protocol != SecurityProtocol.Plaintext)
+            options = options with { ConnectTimeout = options.ConnectTimeout * 2, OperationTimeout = options.OperationTimeout * 3 };
+        options = properties.ApplyTo(options);
         (TlsOptions tls, SaslOptions sasl) = (options.Security.Tls, options.Security.Sasl);
         JaasEntry? login = sasl.ReadLogin();
         if (PasswordOf(sasl) is not null)
