@@ -1,6 +1,7 @@
 using Moldau.Load;
 using Moldau.Load.Compare;
 using Moldau.Load.Compare.Runs;
+using Moldau.Load.Mirrors;
 using Moldau.Load.Partitions;
 using Moldau.Load.Scrub;
 using Moldau.Load.Startup;
@@ -33,6 +34,9 @@ try
             return 0;
         case ["tables", .. var rest]:
             await TablesBench.RunAsync(TablesOptions.Parse(rest));
+            return 0;
+        case ["mirror", .. var rest]:
+            await MirrorBench.RunAsync(MirrorOptions.Parse(rest));
             return 0;
         // Started by the benchmark of the tier.
         case ["read-cold", var bootstrap, var end, var seconds, var bytesPerSecond]:
