@@ -64,7 +64,7 @@ public sealed class KafkaPeer : NodeProgram
         setup.WriteProperties();
         if (IsFormatted(setup))
             return;
-        string[] format = ["storage", "format", .. setup.FormatOptions, "-t", NodeSetup.ClusterId, "-c", setup.PropertiesFile];
+        string[] format = ["storage", "format", .. setup.FormatOptions, "-t", setup.FormatId, "-c", setup.PropertiesFile];
         (await RunToolAsync(format, token: token)).Succeeded();
     }
 

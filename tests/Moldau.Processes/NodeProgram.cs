@@ -50,16 +50,7 @@ public sealed class MoldauProgram(string executable) : NodeProgram
         setup.WriteProperties();
         if (IsFormatted(setup))
             return;
-        string[] format =
-        [
-            "storage",
-            "format",
-            .. setup.FormatOptions,
-            "--cluster-id",
-            NodeSetup.ClusterId,
-            "--config",
-            setup.PropertiesFile,
-        ];
+        string[] format = ["storage", "format", .. setup.FormatOptions, "--cluster-id", setup.FormatId, "--config", setup.PropertiesFile];
         (await ChildProcess.RunAsync(Executable, format, token: token)).Succeeded();
     }
 

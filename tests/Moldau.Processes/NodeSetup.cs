@@ -32,6 +32,9 @@ public sealed record NodeSetup(string Folder, int Port)
     /// <summary>Gets the cluster id of formatted folders: 16 bytes in URL-safe Base64.</summary>
     public static string ClusterId => "bW9sZGF1LWNvbXBhdC0wMQ";
 
+    /// <summary>Gets the cluster id with which this folder is formatted. A mirror needs two clusters with different ids.</summary>
+    public string FormatId { get; init; } = ClusterId;
+
     /// <summary>Returns the nodes of a new cluster, each with a folder of its own.</summary>
     public static IReadOnlyList<NodeSetup> OfCluster(string folder, int nodes)
     {
