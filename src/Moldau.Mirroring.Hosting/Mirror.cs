@@ -27,6 +27,9 @@ internal sealed record Mirror(string Id, int Revision, MirrorDefinition Definiti
     /// <summary>Gets whether it was promoted or failed over as a whole, and so takes no new topics.</summary>
     public bool IsEnded { get; init; }
 
+    /// <summary>Returns whether an owner needs an operation on the topics.</summary>
+    public static bool NeedsOnTopics(AclOperation operation) => Array.Exists(TopicOperations, each => each.Operation == operation);
+
     /// <summary>Returns what tells why a topic may not be copied; its result is null for one that may.</summary>
     public Func<string, string?> Objections(MirrorHost host)
     {

@@ -7,6 +7,8 @@ namespace Moldau.Mirroring.Tests;
 
 public sealed class AclRuleTests
 {
+    private static readonly HashSet<string> Ended = ["ended"];
+
     [Theory]
     [InlineData("allow a Read topic:a1", "allow a Read topic:a1", "")]
     [InlineData("allow a Read topic:other", "", "")]
@@ -61,7 +63,7 @@ public sealed class AclRuleTests
             isWanted ? [entry] : [],
             isHere ? [entry] : new HashSet<AclEntry>(),
             isOwn is { } own ? [(entry, own)] : [],
-            "ended".Equals
+            Ended
         );
 
         (string Name, List<AclEntry> Entries)[] all =
@@ -74,6 +76,61 @@ public sealed class AclRuleTests
         ];
         Assert.Equal(expected, string.Join(' ', all.Where(each => each.Entries.Contains(entry)).Select(static each => each.Name)));
     }
+
+    [Theory]
+    [InlineData("allow a Write topic:ended", true)]
+    [InlineData("allow a Write topic:end*", true)]
+    [InlineData("allow a Write topic:*", true)]
+    [InlineData("allow * Read topic:ended", true)]
+    [InlineData("allow a Write topic:other*", false)]
+    [InlineData("allow b Write topic:end*", false)]
+    public void An_entry_that_a_moved_application_may_need_is_kept_with_its_note(string onTopic, bool isKept)
+    {
+        AclEntry id = Parse("allow a Write id:x")[0];
+
+        AclPlan plan = AclRules.Plan([], Parse(onTopic).Append(id).ToHashSet(), [(id, true)], Ended);
+
+        Assert.Equal((isKept, !isKept, !isKept), (plan.Kept.Contains(id), plan.Revoked.Contains(id), plan.Forgotten.Contains(id)));
+    }
+
+    [Theory]
+    [InlineData("deny * Write topic:t", "User:o", false, true)]
+    [InlineData("deny o All topic:t", "User:o", false, true)]
+    [InlineData("deny o Read group:g", "User:o", false, true)]
+    [InlineData("deny * Write topic:t", null, true, false)]
+    [InlineData("deny a Write topic:t", "User:o", true, false)]
+    [InlineData("deny * Write id:x", "User:o", true, false)]
+    [InlineData("deny a Read group:g", "User:o", true, null)]
+    public void A_denial_never_disables_the_owner_and_one_of_writes_is_listed(string entry, string? owner, bool isCopied, bool? isProblem)
+    {
+        List<AclEntry> wanted = [.. Parse(entry)];
+        var findings = new Findings(CopiedKind.Acl);
+
+        AclRules.CheckDenials(wanted, owner, [], findings);
+
+        Assert.Equal((isCopied, isProblem), (wanted.Count == 1, findings.ToResult(0).NotCopied.SingleOrDefault()?.IsProblem));
+    }
+
+    [Theory]
+    [InlineData("o", 0)]
+    [InlineData("other", 1)]
+    public void A_denial_for_a_role_of_the_owner_is_not_copied(string member, int copied)
+    {
+        List<AclEntry> wanted = [Parse("deny a Write topic:t")[0] with { Principal = "Role:r" }];
+
+        AclRules.CheckDenials(
+            wanted,
+            "User:o",
+            [new(ResourceType.User, $"User:{member}", "Role:r", AclOperation.All)],
+            new Findings(CopiedKind.Acl)
+        );
+
+        Assert.Equal(copied, wanted.Count);
+    }
+
+    [Fact]
+    public void Only_allow_entries_wait_for_an_opposite_mirror() =>
+        Assert.Equal([true, false], Parse("allow a Read group:g|deny a Read group:g").Select(AclRules.IsDelayed));
 
     /// <summary>Parses entries such as <c>allow alice Read topic:orders-*</c>, separated by bars.</summary>
     internal static AclEntry[] Parse(string text) =>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Moldau.Broker.Configuration;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Mirroring.Hosting.Stewarding;
@@ -40,12 +41,19 @@ internal sealed class AclFollower(NamePatterns groups) : IFollower
         List<string> topics = [.. copies.Where(each => state.EndingOf(each) is null).Select(static each => each.Name)];
         var findings = new Findings(Kind);
         List<AclEntry> wanted = new AclSelection(topics, groups, here, findings).Select(source);
+        bool isSuperUser = AuthorizerOptions.From(host.Node.Options.Values).SuperUsers.Contains(Principal.Parse(pass.Mirror.Owner));
+        AclRules.CheckDenials(wanted, isSuperUser ? null : pass.Mirror.Owner, here, findings);
         HashSet<string> ended = [.. state.Endings.Keys.Except(topics)];
-        AclPlan plan = AclRules.Plan(wanted, here, [.. NotesIn(state, mirror)], ended.Contains);
+        AclPlan plan = AclRules.Plan(wanted, here, [.. NotesIn(state, mirror)], ended);
+        foreach (AclEntry entry in plan.Kept)
+            findings.Skip(
+                AclText.ResourceOf(entry),
+                $"'{AclText.Of(entry)}' no longer follows, and is kept for the users of topics that have moved; delete it if none needs it"
+            );
         foreach (AclEntry entry in plan.Withheld)
             findings.Skip(AclText.ResourceOf(entry), $"'{AclText.Of(entry)}' was deleted here, and is not created again");
         missedAt = plan
-            .Created.Where(AclRules.IsShared)
+            .Created.Where(AclRules.IsDelayed)
             .ToDictionary(static each => each, each => missedAt.GetValueOrDefault(each, host.Time.GetTimestamp()));
         int early = plan.Created.RemoveAll(each =>
             pass.Final.Count == 0 && missedAt.TryGetValue(each, out long at) && host.Time.GetElapsedTime(at) < EchoTime

@@ -10,9 +10,11 @@ namespace Moldau.Mirroring.Hosting.Following.Acls;
 /// <param name="findings">Gets what is narrowed, what stays wide, and what is left out.</param>
 internal sealed class AclSelection(IReadOnlyList<string> topics, NamePatterns groups, IReadOnlySet<AclEntry> here, Findings findings)
 {
+    /// <summary>The principal that stands for all users.</summary>
+    public const string Everybody = "User:*";
+
     // Each wildcard of the source makes one entry for each topic.
     private const int EntriesMax = 100_000;
-    private const string Everybody = "User:*";
 
     private readonly List<AclEntry> wanted = [];
 
@@ -21,6 +23,9 @@ internal sealed class AclSelection(IReadOnlyList<string> topics, NamePatterns gr
     /// <summary>Returns whether an entry applies to one of some principals.</summary>
     public static bool Concerns(AclEntry entry, IReadOnlySet<string> principals) =>
         principals.Contains(entry.Principal) || principals.Contains(Everybody) || (entry.Principal == Everybody && principals.Count > 0);
+
+    /// <summary>Returns whether the name or pattern of an entry includes a resource.</summary>
+    public static bool Covers(AclEntry entry, string name) => Names.Of(entry).Contains(new Names(name, false));
 
     /// <summary>Returns the entries that this cluster should have. Called once.</summary>
     /// <exception cref="MirrorException">They are too many.</exception>
