@@ -93,7 +93,8 @@ public sealed class OffsetTests
                 MirrorPlan plan = await sites.OrderAsync(MirrorAction.Promote);
                 Assert.True(plan.IsComplete, string.Join('\n', plan.Waits));
                 Assert.Equal((9, 4), (await OffsetAsync(sites.Here, "g"), await OffsetAsync(sites.Here, "stays")));
-                Assert.Contains(plan.NotCopied, static each => each is { Kind: CopiedKind.Group, Name: "g" });
+                NotCopied ahead = Assert.Single(plan.NotCopied, static each => each is { Name: "g", IsProblem: true });
+                Assert.Contains("offset 9 for t-0, where the source has 4", ahead.Reason);
             },
             nodesHere: 3
         );
@@ -133,6 +134,26 @@ public sealed class OffsetTests
             Assert.True((await sites.OrderAsync(MirrorAction.Promote)).IsComplete);
             Assert.Empty(await sites.Here.Admin.Groups.ListAsync());
         });
+
+    [Fact]
+    public void A_rebalancing_group_holds_a_promotion_up_only_if_it_has_offsets_for_its_topics() =>
+        TwoSites.Run(
+            static async sites =>
+            {
+                await sites.Source.CreateAsync("other");
+                await StartAsync(sites, sites.Definition with { Topics = ["t"], Groups = [] });
+                await CommitAsync(sites.Source, "g", 3);
+                await using var ours = new Consumer(sites.Source.Client, new() { GroupId = "g", GroupProtocol = GroupProtocol.Classic });
+                await using var theirs = new Consumer(sites.Source.Client, new() { GroupId = "x", GroupProtocol = GroupProtocol.Classic });
+                ours.Subscribe(["t"]);
+                theirs.Subscribe(["other"]);
+                await ours.PollAsync(TimeSpan.FromSeconds(1));
+                await theirs.PollAsync(TimeSpan.FromSeconds(1));
+
+                Assert.Equal(["group 'g' is rebalancing at the source, so its topics are unknown"], await WaitsAsync(sites));
+            },
+            atSource: [("group.initial.rebalance.delay.ms", "60000")]
+        );
 
     [Fact]
     public void A_promotion_waits_for_a_first_commit_in_an_open_transaction() =>

@@ -115,14 +115,19 @@ internal sealed class GroupCopy(OffsetRound round, string id, bool isSelected)
                 findings.Wait($"group '{id}' does not get its offsets for {topic}: {reason}");
         }
 
-        foreach ((MirrorTopic topic, OffsetPlan plan) in plans)
+        foreach ((MirrorTopic topic, OffsetPlan plan) in plans.Where(static each => each.Plan.Kept.Count > 0))
         {
-            if (plan.Kept is [var first, ..])
-                findings.Skip(
-                    id,
-                    $"it keeps what it has committed here for {topic.Name}, which differs from the source in partition {first.Partition}"
-                        + (plan.Kept.Count > 1 ? $" and {plan.Kept.Count - 1} more" : "")
-                );
+            OffsetFacts shown = plan.Kept.MaxBy(static each => each.Here?.Offset - each.Source?.Offset);
+            (long? own, long? theirs) = (shown.Here?.Offset, shown.Source?.Offset);
+            string reason =
+                $"it keeps what it has committed here: {(own is null ? "a pending offset" : $"offset {own}")} for "
+                + $"{topic.Name}-{shown.Partition}, where the source has {theirs}"
+                + (plan.Kept.Count > 1 ? $" (and {plan.Kept.Count - 1} more)" : "");
+            // No wait: nothing tells a trial from a group that has moved early.
+            if (own > theirs)
+                findings.Refuse(id, $"{reason}. If that was a trial, it would skip records; reset its offsets here");
+            else
+                findings.Skip(id, reason);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
@@ -21,6 +22,7 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
 
     // The commits at the source when each group was last read.
     private readonly Dictionary<string, Dictionary<TopicPartition, Commit?>> earlier = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, GroupDescription> consumers = new(StringComparer.Ordinal);
     private IReadOnlyCollection<string> listedBefore = [];
     private List<string> hidden = [];
     private ErrorCode offsetsTopicError;
@@ -42,7 +44,7 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
         string[] groups = await ChooseAsync(round, listed, findings);
         // Before the offsets, since a consumer commits when it leaves.
         if (pass.Final.Count > 0)
-            await new SourceActivity(round, findings).CheckMembersAsync(groups, listed, earlier.ContainsKey);
+            await new SourceActivity(round, findings).CheckMembersAsync(groups, listed, consumers);
         List<GroupCopy> copies =
         [
             .. groups

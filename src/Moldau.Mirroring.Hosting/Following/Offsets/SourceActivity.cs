@@ -13,25 +13,41 @@ internal sealed class SourceActivity(OffsetRound round, Findings findings)
     /// <summary>Adds a wait for each group whose members consume one of the topics.</summary>
     /// <param name="groups">The groups, whether they are copied or not.</param>
     /// <param name="listed">Those that the source lists.</param>
-    /// <param name="hasOffsets">Tells whether a group is known to have offsets for the mirror's topics.</param>
-    public Task CheckMembersAsync(string[] groups, SortedDictionary<string, GroupListing> listed, Predicate<string> hasOffsets) =>
-        CheckAsync(Array.FindAll(groups, each => listed.GetValueOrDefault(each)?.State is not ("Empty" or "Dead")), async group =>
+    /// <param name="consumers">The groups that were last seen consuming a topic of the mirror. Updated.</param>
+    public Task CheckMembersAsync(
+        string[] groups,
+        SortedDictionary<string, GroupListing> listed,
+        ConcurrentDictionary<string, GroupDescription> consumers
+    )
+    {
+        string[] active = Array.FindAll(groups, each => listed.GetValueOrDefault(each)?.State is not ("Empty" or "Dead"));
+        foreach (string gone in consumers.Keys.Except(active))
+            consumers.TryRemove(gone, out _);
+        return CheckAsync(active, async group =>
         {
+            string unknown;
             try
             {
-                return OffsetRules.Consumes(await round.Source.DescribeAsync(group), Final.Contains) switch
-                {
-                    true => "still has members at the source",
-                    null => "is rebalancing at the source, so its topics are unknown",
-                    false => null,
-                };
+                GroupDescription now = await round.Source.DescribeAsync(group);
+                bool? consumes = OffsetRules.Consumes(now, round.Topics.ContainsKey);
+                if (consumes == true)
+                    consumers[group] = now;
+                else if (consumes == false)
+                    consumers.TryRemove(group, out _);
+                if (consumes is not null)
+                    return OffsetRules.Consumes(now, Final.Contains) == true ? "still has members at the source" : null;
+                unknown = "is rebalancing at the source, so its topics are unknown";
             }
             catch (KafkaException refusal) when (refusal.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
             {
-                // The groups of other tenants must not prevent every promotion.
-                return hasOffsets(group) ? $"may have members at the source, which answers {refusal.Code.KafkaName()}" : null;
+                unknown = $"may have members at the source, which answers {refusal.Code.KafkaName()}";
             }
+
+            // The groups of other teams must not prevent every promotion.
+            bool wasSeen = consumers.TryGetValue(group, out GroupDescription? last) && OffsetRules.Consumes(last, Final.Contains) == true;
+            return wasSeen || await HasOffsetsAsync(group) ? unknown : null;
         });
+    }
 
     /// <summary>Adds a wait for each group whose offsets are not settled, or not within the copy.</summary>
     /// <param name="copies">The groups that are copied.</param>
@@ -65,6 +81,19 @@ internal sealed class SourceActivity(OffsetRound round, Findings findings)
         : copy is not { End: var end } ? $"has an offset for {partition}, which is not being copied"
         : offset > end ? $"has the offset {offset} for {partition}, and the copy ends at {end}"
         : null;
+
+    private async Task<bool> HasOffsetsAsync(string group)
+    {
+        try
+        {
+            return (await round.Source.FetchAsync(group, Final.Contains)).Count > 0;
+        }
+        catch (KafkaException refusal) when (refusal.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.GroupIdNotFound)
+        {
+            // Share groups have no offsets, and those of a hidden group may have been copied earlier.
+            return round.NotedTopics[group].Any(Final.Contains);
+        }
+    }
 
     private string? FirstWait(Dictionary<TopicPartition, Commit?> now, Dictionary<TopicPartition, Commit?> before) =>
         now.Where(each => Final.Contains(each.Key.Topic))

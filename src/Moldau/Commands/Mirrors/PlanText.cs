@@ -67,6 +67,9 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
             .. failedOver.Length > 0 ? [("Last known lag", $"{MirrorLag.Of(failedOver)}")] : Array.Empty<(string, string)>(),
             .. MirrorFacts.Losses(all),
             .. Torn(plan),
+            .. MirrorFacts
+                .LeftOut(plan.NotCopied.Where(static each => each.Kind == CopiedKind.Group))
+                .Select(static each => ("Not copied", each)),
             ("Next", "start the clients against this cluster. Producers must be new processes, not reconnected ones"),
             ("Later", $"'moldau mirror status {Mirror}' and the doctor report late writes to the source, until the mirror is deleted"),
         ];
