@@ -57,6 +57,19 @@ public sealed class RecordComparisonTests
     public void Compaction_explains_only_what_a_cleaner_can_have_removed(string source, string copy, string differences) =>
         Assert.Equal(differences, Describe(Compare(source, copy, Compacting)));
 
+    [Theory]
+    [InlineData("a=1 b=1 a=2", "- b=1", "0-1 the copy lacks the latest record of a key")]
+    [InlineData("a=1 b=1 a=2", "- b=1 a=2", "")]
+    [InlineData("- b=1 a=2", "a=1 b=1", "")]
+    public void A_record_that_was_not_copied_explains_only_the_compaction_of_the_source(string source, string copy, string differences)
+    {
+        var records = new RecordComparison(Compacting, new OpenKeys([]));
+        records.Compare(Cursor(source), Cursor(copy), 0, 2, isCopied: true);
+        records.Compare(Cursor(source), Cursor(copy), 2, 3, isCopied: false);
+        records.CloseKeys();
+        Assert.Equal(differences, Describe(records.ToResult(2, 2)));
+    }
+
     [Fact]
     public void Retention_explains_only_expired_records()
     {

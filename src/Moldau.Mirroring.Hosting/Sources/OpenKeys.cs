@@ -26,6 +26,9 @@ internal sealed class OpenKeys
 
     public void Add(ReadOnlySpan<byte> key, long offset, bool isOfSource) => byHash[HashOf(key)] = isOfSource ? ~offset : offset;
 
+    /// <summary>Returns whether a key is open for a record that the copy lacks.</summary>
+    public bool IsOfSource(ReadOnlySpan<byte> key) => Count > 0 && byHash.GetValueOrDefault(HashOf(key)) < 0;
+
     /// <summary>Removes a key. Returns whether its record was the source's; null if it was not open.</summary>
     public bool? Remove(ReadOnlySpan<byte> key) => Count > 0 && byHash.Remove(HashOf(key), out long entry) ? entry < 0 : null;
 

@@ -151,7 +151,9 @@ internal sealed class RecordComparison(Explanations facts, OpenKeys open)
         }
         else if (counts)
         {
-            Supersede(source);
+            // The copy's cleaner has not seen what only the source has beyond the copied end.
+            if (isCopied || source is not { Record.Key: { HasValue: true } key } || !open.IsOfSource(key.Span))
+                Supersede(source);
             Supersede(copy);
             if (isCopied)
                 TakeBoth(source!, copy!);

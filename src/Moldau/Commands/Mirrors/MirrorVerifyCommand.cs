@@ -108,14 +108,18 @@ internal static class MirrorVerifyCommand
             where each.Error is not null
             group each.Partition by each.Error into same
             select ("Not compared", $"{Phrases.Topics(same)}: {same.Key}"),
+            .. from each in results
+            where each.Unchecked > 0
+            select (
+                "Not compared",
+                $"{each.Partition}: {Numbers.Of(each.Unchecked, "record")} on one side only, with too many keys to check for compaction"
+            ),
             .. MirrorFacts
                 .LeftOut(mirror.NotCopied.Where(static each => each is { Kind: CopiedKind.Topic, IsProblem: true }))
                 .Select(static each => ("Not compared", each)),
             .. results.Length == 0 ? [("Not compared", "the mirror has no topics")] : Array.Empty<(string, string)>(),
         ];
         (long equal, long explained) = (results.Sum(static each => each.Equal), results.Sum(static each => each.Explained));
-        if (results.Sum(static each => each.Unchecked) is > 0 and var open)
-            Terminal.Warning($"compaction may have removed {Numbers.Of(open, "record")}, whose keys were too many to look for");
         if (session.Json)
             JsonText.Write(
                 new JsonObject
