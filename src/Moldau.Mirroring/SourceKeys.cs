@@ -10,6 +10,7 @@ internal static class SourceKeys
     public const string Jaas = "sasl.jaas.config",
         TokenEndpoint = "sasl.oauthbearer.token.endpoint.url",
         RegistryLogin = "basic.auth.user.info",
+        RegistryToken = "bearer.auth.token",
         RegistryPrefix = "schema.registry.";
 
     private static readonly string[] Connecting =
@@ -23,7 +24,7 @@ internal static class SourceKeys
 
     /// <summary>Returns whether the value of a property or an option is a secret, and so has to be a reference.</summary>
     public static bool IsSecret(string name) =>
-        name is "password" or "clientSecret" or "bearer.auth.token" or RegistryLogin
+        name is "password" or "clientSecret" or RegistryToken or RegistryLogin
         || EndsWith(name, ".password", ".secret", "ssl.keystore.key");
 
     /// <summary>Returns whether a value is PEM text with certificates, which may be a reference. No message quotes it.</summary>
@@ -70,7 +71,7 @@ internal static class SourceKeys
     private static string? CheckRegistry(string key, string value) =>
         (key, value.ToUpperInvariant()) switch
         {
-            (RegistryLogin or "bearer.auth.token", _) => null,
+            (RegistryLogin or RegistryToken, _) => null,
             ("basic.auth.credentials.source", "USER_INFO") or ("bearer.auth.credentials.source", "STATIC_TOKEN") => null,
             _ when StartsWith(key, RegistryPrefix) && IsOfTls(key[RegistryPrefix.Length..]) => null,
             _ => throw MirrorException.Invalid(

@@ -62,6 +62,13 @@ internal static partial class SourceProperties
         if (Unused(definition.SourceConfig, definition.Schemas?.Url is not null).FirstOrDefault() is { } unused)
             throw MirrorException.Invalid($"remove from the source's properties, since {unused.Key}: {string.Join(", ", unused)}");
         CheckValues(definition.SourceConfig);
+        if (definition.SourceConfig.ContainsKey(SourceKeys.RegistryLogin) && definition.SourceConfig.ContainsKey(SourceKeys.RegistryToken))
+            throw MirrorException.Invalid($"set either {SourceKeys.RegistryLogin} or {SourceKeys.RegistryToken}, not both");
+        if (
+            definition.Schemas?.Url?.Contains("https://", StringComparison.OrdinalIgnoreCase) == false
+            && definition.SourceConfig.Keys.Any(static key => key.StartsWith(SourceKeys.RegistryPrefix, StringComparison.Ordinal))
+        )
+            throw MirrorException.Invalid($"{SourceKeys.RegistryPrefix}ssl.* needs a registry's URL that begins with https://");
     }
 
     /// <summary>Returns the login module; null if there is none, or if all of it is a reference.</summary>

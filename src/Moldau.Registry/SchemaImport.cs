@@ -22,7 +22,11 @@ public sealed record ImportStep(
     int Versions,
     IReadOnlyList<(string Subject, string Reason)> Problems,
     IReadOnlyList<(string Subject, int Version)> Surplus
-);
+)
+{
+    /// <summary>Gets the subjects that are left out and have an id that means another schema here, with the first such id.</summary>
+    public IReadOnlyList<(string Subject, int Id)> Collisions { get; init; } = [];
+}
 
 /// <summary>
 /// Copies subjects from another registry with their ids and versions. It adds versions, deletes them softly and changes configurations,
@@ -65,7 +69,10 @@ public sealed class SchemaImport
                 where latest is not null && !import.IsReleased(subject) && import.source.Find(subject, latest.Version) is null
                 select (subject.FullName, latest.Version),
             ]
-        );
+        )
+        {
+            Collisions = [.. import.FindCollisions([.. subjects]).DistinctBy(static each => each.Subject)],
+        };
     }
 
     // Registries store the same JSON with other blanks.
@@ -78,7 +85,7 @@ public sealed class SchemaImport
             return false;
         try
         {
-            return one.Text == other.Text || JsonElement.DeepEquals(JsonElement.Parse(one.Text), JsonElement.Parse(other.Text));
+            return one.Text == other.Text || AreSame(JsonElement.Parse(one.Text), JsonElement.Parse(other.Text));
         }
         catch (JsonException)
         {
@@ -86,13 +93,24 @@ public sealed class SchemaImport
         }
     }
 
+    private static bool AreSame(JsonElement one, JsonElement other)
+    {
+        try
+        {
+            return JsonElement.DeepEquals(one, other);
+        }
+        // For text that is no valid Unicode, and for a huge exponent.
+        catch (Exception e) when (e is InvalidOperationException or ArgumentException)
+        {
+            return one.GetRawText() == other.GetRawText();
+        }
+    }
+
     private static bool AreSame(SettingTable? one, SettingTable? other) =>
         one is null || other is null
             ? one == other
             : one.Values.Count == other.Values.Count
-                && one.Values.All(each =>
-                    other.Values.TryGetValue(each.Key, out JsonElement value) && JsonElement.DeepEquals(each.Value, value)
-                );
+                && one.Values.All(each => other.Values.TryGetValue(each.Key, out JsonElement value) && AreSame(each.Value, value));
 
     private void Run(List<SubjectName> subjects)
     {
@@ -143,6 +161,12 @@ public sealed class SchemaImport
         return found;
     }
 
+    private IEnumerable<(string Subject, int Id)> FindCollisions(HashSet<SubjectName> copied) =>
+        from entry in source.AllVersions
+        where !copied.Contains(entry.Subject)
+        where here.Schemas.Find(entry.Subject.Context, entry.Id) is [var holder, ..] && !AreSame(holder.Content, entry.Content)
+        select (entry.Subject.FullName, entry.Id);
+
     // Null for a version that the source does not have.
     private IEnumerable<SchemaEntry?> ReferencesOf(SchemaEntry entry) =>
         from reference in entry.Content.References
@@ -189,7 +213,8 @@ public sealed class SchemaImport
         SchemaContent? known = here.Schemas.Find(subject.Context, entry.Id) is [var holder, ..] ? holder.Content : null;
         SchemaEntry? present = here.Find(subject, version);
         if (known is not null && !AreSame(known, entry.Content))
-            return $"the id {entry.Id} of version {version} belongs to another schema here";
+            return $"the id {entry.Id} of version {version} belongs to another schema here. Deleting that one, or leaving this "
+                + "one out, changes what the id means for some records; mirror into an empty registry if you can";
         if (present is not null && present.Id != entry.Id)
             return $"version {version} has the id {entry.Id} at the source, and {present.Id} here";
         // A deleted version may have lost a reference at the source, where it is of no use either.

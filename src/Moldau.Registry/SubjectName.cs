@@ -8,8 +8,9 @@ namespace Moldau.Registry;
 /// </summary>
 /// <param name="Context">The context.</param>
 /// <param name="Name">The name within the context; empty for the context itself.</param>
-internal readonly record struct SubjectName(string Context, string Name)
+public readonly record struct SubjectName(string Context, string Name)
 {
+    /// <summary>The context of a subject that names none.</summary>
     public const string DefaultContext = ".";
 
     /// <summary>The context whose configuration and mode hold for all others that have none.</summary>
@@ -21,11 +22,13 @@ internal readonly record struct SubjectName(string Context, string Name)
     /// <summary>Gets what stands before the names of the context.</summary>
     public string ContextPrefix => Context == DefaultContext ? "" : $":{Context}:";
 
+    /// <summary>Gets whether the name is that of a context itself.</summary>
     public bool IsContext => Name.Length == 0;
 
     /// <summary>Gets the topic whose permissions apply; null for a context.</summary>
     public string? Topic => IsContext ? null : SubjectNames.TopicOfName(Name);
 
+    /// <summary>Gets whether the subject is in the default context.</summary>
     public bool IsDefaultContext => Context == DefaultContext;
 
     /// <summary>
@@ -60,5 +63,6 @@ internal readonly record struct SubjectName(string Context, string Name)
         && Name is not ("__GLOBAL" or "__EMPTY")
         && (isSetting || (Name.Length > 0 && Name != "*" && Context != GlobalContext));
 
+    /// <inheritdoc/>
     public override string ToString() => FullName;
 }

@@ -18,6 +18,9 @@ internal sealed class MemoryRegistry : IRegistryApi
     /// <summary>Gets or sets the response to every request of a mirror; null for the true ones.</summary>
     public RegistryResponse? Fault { get; set; }
 
+    /// <summary>Gets what the requests of a mirror wait for; null for nothing.</summary>
+    public TaskCompletionSource? Gate { get; init; }
+
     public void Replay(IEnumerable<RegistryRecord> records)
     {
         foreach (RegistryRecord record in records)
@@ -60,10 +63,11 @@ internal sealed class MemoryRegistry : IRegistryApi
     /// <summary>Returns all versions of all contexts.</summary>
     public string Dump() => Send("GET", "/schemas?deleted=true&subjectPrefix=:*:");
 
-    public Task<RegistryResponse> GetAsync(string path, CancellationToken cancellation)
+    public async Task<RegistryResponse> GetAsync(string path, CancellationToken cancellation)
     {
         Asked.Add(path);
-        return Task.FromResult(Fault ?? Registry.Handle(new RegistryRequest("GET", $"/{path}")).Response);
+        await (Gate?.Task ?? Task.CompletedTask);
+        return Fault ?? Registry.Handle(new RegistryRequest("GET", $"/{path}")).Response;
     }
 
     public ValueTask DisposeAsync() => default;

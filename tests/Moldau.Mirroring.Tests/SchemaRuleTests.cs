@@ -1,5 +1,6 @@
 using System.Text;
 using Moldau.Mirroring.Hosting.Following.Schemas;
+using Moldau.Protocol;
 using Moldau.Registry;
 
 namespace Moldau.Mirroring.Tests;
@@ -26,10 +27,7 @@ public sealed class SchemaRuleTests
         source.Send("PUT", "/config", """{"compatibility":"FULL"}""");
         source.Send("PUT", "/config/y", """{"compatibility":"NONE"}""");
 
-        ImportStep step = Import(
-            isByUrl ? await Reader(source).ReadAsync(true, TestContext.Current.CancellationToken) : source.Registry,
-            here
-        );
+        ImportStep step = Import(isByUrl ? await ReadAsync(Reader(source), end: 0) : source.Registry, here);
 
         Assert.Equal((source.Dump(), 6, 0), (here.Dump(), step.Versions, step.Problems.Count));
         foreach (string path in (string[])["/config", "/config/y", "/contexts", "/config/z?defaultToGlobal=true"])
@@ -64,8 +62,9 @@ public sealed class SchemaRuleTests
                 ("user", "version 1 refers to a version that is not copied, or that the source does not show"),
                 ("z", "the id 1 of version 1 belongs to another schema here"),
             ],
-            step.Problems
+            step.Problems.Select(static each => (each.Subject, each.Reason.Split(". ")[0]))
         );
+        Assert.Equal([("z", 1)], Import(source.Registry, here, All with { Selects = "none".Equals }).Collisions);
         Assert.Equal(before, here.Dump());
         Assert.Contains("BACKWARD", here.Send("GET", "/config/mine?defaultToGlobal=true"));
         // The remedy of the manual.
@@ -165,42 +164,73 @@ public sealed class SchemaRuleTests
     [Fact]
     public async Task A_registry_is_swept_for_a_new_id_or_a_promotion_and_each_schema_is_downloaded_once()
     {
-        CancellationToken token = TestContext.Current.CancellationToken;
         MemoryRegistry source = new(),
             here = new();
         source.Register("z", "z");
         source.Register("t-value", "t", 0, "z");
         source.Register("t-value", "t", 1, "z");
         await using RegistryReader reader = Reader(source, "t-*");
-        SchemaRegistry first = await reader.ReadAsync(false, token);
+        SchemaRegistry first = await ReadAsync(reader);
         source.Asked.Clear();
 
-        Assert.Same(first, await reader.ReadAsync(false, token));
+        Assert.Same(first, await ReadAsync(reader));
         Assert.Equal(["schemas/ids/4"], source.Asked);
         source.Register("t-value", "t", 2, "z");
-        Assert.Equal(4, Import(await reader.ReadAsync(false, token), here).Versions);
+        Assert.Equal(4, Import(await ReadAsync(reader), here).Versions);
         Assert.DoesNotContain("subjects/t-value/versions/1?deleted=true", source.Asked);
         source.Send("DELETE", "/subjects/t-value");
         source.Send("DELETE", "/subjects/t-value?permanent=true");
         source.Register("t-value", "other");
-        Assert.Contains("has the id 5 at the source", Assert.Single(Import(await reader.ReadAsync(true, token), here).Problems).Reason);
+        Assert.Contains("has the id 5 at the source", Assert.Single(Import(await ReadAsync(reader, end: 0), here).Problems).Reason);
     }
 
     [Theory]
     [InlineData(401, "", "basic.auth.user.info")]
     [InlineData(404, "<html>", "HTTP 404")]
     [InlineData(200, "<html>", "not that of a schema registry")]
+    [InlineData(200, """{"a":1,"a":2}""", "Duplicate")]
     [InlineData(200, "{}", "not that of a schema registry")]
     [InlineData(200, """["a"]""", "not that of a schema registry")]
     public async Task A_wrong_answer_is_not_taken_for_an_empty_registry(int status, string body, string message)
     {
         await using RegistryReader reader = Reader(new MemoryRegistry { Fault = new RegistryResponse(status, body) });
 
-        Assert.Contains(
-            message,
-            (await Assert.ThrowsAsync<MirrorException>(() => reader.ReadAsync(false, TestContext.Current.CancellationToken))).Message
-        );
+        Assert.Contains(message, (await Assert.ThrowsAsync<MirrorException>(() => ReadAsync(reader))).Message);
     }
+
+    [Fact]
+    public async Task A_slow_sweep_holds_no_pass_up_and_a_promotion_needs_one_after_the_last_write()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        var source = new MemoryRegistry { Gate = new() };
+        source.Register("a", "a");
+        await using RegistryReader reader = Reader(source);
+        Assert.Null(await reader.ReadAsync([], token));
+        Task<SchemaRegistry?> attempt = reader.ReadAsync([(new TopicPartition("t", 0), 5)], token);
+
+        source.Gate.SetResult();
+
+        // The sweep began before the attempt.
+        Assert.Null(await attempt);
+        SchemaRegistry final = await ReadAsync(reader, end: 5);
+        Assert.Same(final, await ReadAsync(reader, end: 5));
+        Assert.NotSame(final, await ReadAsync(reader, end: 6));
+    }
+
+    [Fact]
+    public void A_schema_that_cannot_be_compared_is_another_one()
+    {
+        MemoryRegistry source = new(),
+            here = new();
+        const string Key = """{"keytype":"SCHEMA","subject":"a","version":1}""";
+        source.Replay([Record(Key, """{"id":1,"schema":"1e99999999999"}""")]);
+        here.Replay([Record(Key, """{"id":1,"schema":"2"}""")]);
+
+        Assert.Single(Import(source.Registry, here).Problems);
+    }
+
+    private static async Task<SchemaRegistry> ReadAsync(RegistryReader reader, long? end = null) =>
+        (await reader.ReadAsync(end is null ? [] : [(new TopicPartition("t", 0), end.Value)], TestContext.Current.CancellationToken))!;
 
     private static RegistryRecord Record(string key, string value) => new(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value));
 
@@ -222,6 +252,9 @@ public sealed class SchemaRuleTests
     private sealed class StoppedClock : TimeProvider
     {
         public override long GetTimestamp() => 1;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
     }
 
     private sealed class Denying(RegistryPermission? denied) : IRegistryAccess

@@ -49,10 +49,7 @@ public sealed class SchemaTests
             await sites.CreateAsync(sites.Definition with { Schemas = new SchemaSource(null) });
             await sites.CopiedAsync("t");
 
-            Assert.Equal(
-                ["the subject 't-value' is not copied: the id 1 of version 1 belongs to another schema here"],
-                await WaitsAsync(sites)
-            );
+            Assert.Contains("'t-value' is not copied: the id 1 of version 1 belongs to another", Assert.Single(await WaitsAsync(sites)));
             await sites.UntilAsync(static status => status.NotCopied.Any(static each => each is { Name: "t-value", IsProblem: true }));
             Assert.Equal(here.Dump(), (await ReadAsync(sites.Here)).Dump());
         });

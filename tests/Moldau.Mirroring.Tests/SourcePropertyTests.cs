@@ -80,6 +80,15 @@ public sealed class SourcePropertyTests
         SourceProperties.Check(new("m", "old:9092", ["*"]) { SourceConfig = kept, Schemas = new("https://registry.example") });
     }
 
+    [Theory]
+    [InlineData("basic.auth.user.info=u:${env:P}|bearer.auth.token=${env:T}", "not both")]
+    [InlineData("schema.registry.ssl.truststore.location=/secrets/ca.crt", "https://")]
+    public void Registry_properties_that_would_be_ignored_are_refused(string text, string reason)
+    {
+        MirrorDefinition definition = new("m", "old:9092", ["*"]) { SourceConfig = Parse(text), Schemas = new("http://registry.example") };
+        Assert.Contains(reason, Assert.Throws<MirrorException>(() => SourceProperties.Check(definition)).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Properties_without_effect_are_named_and_not_stored()
     {

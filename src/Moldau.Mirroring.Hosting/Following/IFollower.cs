@@ -1,5 +1,6 @@
 using Moldau.Client;
 using Moldau.Mirroring.Hosting.Stewarding;
+using Moldau.Protocol;
 
 namespace Moldau.Mirroring.Hosting.Following;
 
@@ -17,7 +18,11 @@ internal sealed record FollowerPass(
     Ledger Ledger,
     IReadOnlyList<MirrorTopic> Topics,
     IReadOnlySet<string> Final
-);
+)
+{
+    /// <summary>Gets the ends that the source had for the final topics just before the pass.</summary>
+    public IReadOnlyList<(TopicPartition, long)> FinalEnds { get; init; } = [];
+}
 
 /// <summary>Represents the result of a pass.</summary>
 /// <param name="Count">The number of groups, ACLs or schemas that follow.</param>

@@ -110,6 +110,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
         KafkaClient client,
         TopicSurvey survey,
         IReadOnlySet<string> final,
+        IReadOnlyList<(TopicPartition, long)> finalEnds,
         CancellationToken cancellation
     )
     {
@@ -117,7 +118,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
         [
             .. survey.Copied.Select(static each => each.Here).OfType<MirrorTopic>().Where(each => ledger.State.EndingOf(each) is null),
         ];
-        var pass = new FollowerPass(host, Current, client, ledger, topics, final);
+        var pass = new FollowerPass(host, Current, client, ledger, topics, final) { FinalEnds = finalEnds };
         List<(FollowerStatus Status, IReadOnlyList<NotCopied> NotCopied)> results = [];
         List<string> waits = [];
         foreach (IFollower follower in followers)
@@ -182,7 +183,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
     {
         (TopicSurvey survey, _) = await FollowTopicsAsync(client, cancellation);
         if (Current is { IsPaused: false, IsEnded: false })
-            await FollowAsync(client, survey, NoTopics, cancellation);
+            await FollowAsync(client, survey, NoTopics, [], cancellation);
         TopicPartition[] ended =
         [
             .. from each in ledger.State.Endings

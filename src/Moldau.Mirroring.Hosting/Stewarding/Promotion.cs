@@ -59,6 +59,7 @@ internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror,
             source,
             survey,
             topics.Select(static each => each.Name).ToHashSet(),
+            [.. partitions.Select(each => (each, before[each].Offset))],
             cancellation
         );
         Dictionary<TopicPartition, ListedOffset> stable = await EndsAsync(IsolationLevel.ReadCommitted),

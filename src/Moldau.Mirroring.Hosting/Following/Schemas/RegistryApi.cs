@@ -5,7 +5,7 @@ using Moldau.Client;
 using Moldau.Client.Security;
 using Moldau.Mirroring.Hosting.Sources;
 using Moldau.Registry;
-using Moldau.Security.Tls;
+using Moldau.Security.Sasl.Jaas;
 
 namespace Moldau.Mirroring.Hosting.Following.Schemas;
 
@@ -110,13 +110,11 @@ internal sealed class RegistryApi(MirrorHost host, MirrorDefinition definition) 
         HttpClient client = DirectHttp.CreateClient(handler, Limits.RequestTime, ResponseBytes);
         try
         {
-            TlsOptions options = new TlsOptions().With(key => ValueOf(SourceKeys.RegistryPrefix + key));
-            var tls = new TlsClient(
-                StoreContents.Read(options.StoreProperty, File.ReadAllBytes).Parse(),
-                options.Protocols,
-                options.CipherSuites
-            );
-            handler.Secure(tls, address.IdnHost, options.ChecksHostName, host.Time.GetUtcNow());
+            // An empty ssl.endpoint.identification.algorithm has a meaning.
+            Dictionary<string, string> tls = definition
+                .SourceConfig.Keys.Where(static key => key.StartsWith(SourceKeys.RegistryPrefix, StringComparison.Ordinal))
+                .ToDictionary(static key => key[SourceKeys.RegistryPrefix.Length..], key => properties[key] ?? "");
+            handler.Secure(new JaasEntry("", tls), address, host.Time.GetUtcNow());
         }
         catch (FormatException invalid)
         {
@@ -126,13 +124,10 @@ internal sealed class RegistryApi(MirrorHost host, MirrorDefinition definition) 
 
         client.DefaultRequestHeaders.Accept.ParseAdd("application/vnd.schemaregistry.v1+json, application/json");
         client.DefaultRequestHeaders.Authorization =
-            properties["bearer.auth.token"] is { } token ? new AuthenticationHeaderValue("Bearer", token)
+            properties[SourceKeys.RegistryToken] is { } token ? new AuthenticationHeaderValue("Bearer", token)
             : properties[SourceKeys.RegistryLogin] is { } login
                 ? new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)))
             : null;
         return client;
-
-        // An empty ssl.endpoint.identification.algorithm has a meaning.
-        string? ValueOf(string key) => definition.SourceConfig.ContainsKey(key) ? properties[key] ?? "" : null;
     }
 }

@@ -1,13 +1,16 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Moldau.Client;
+using Moldau.Protocol;
 using Moldau.Registry;
 
 namespace Moldau.Mirroring.Hosting.Following.Schemas;
 
 /// <summary>
 /// Reads a schema registry through the requests that all implementations of Confluent's API have. None of them tells what has changed, so
-/// the subjects are swept: now and then, when the next id appears, and for a promotion. Each schema is downloaded once.
+/// the subjects are swept: now and then, when the next id appears, and for a promotion. Each schema is downloaded once. A sweep can
+/// take minutes, so it runs beside the passes.
 /// </summary>
 /// <param name="api">The registry.</param>
 /// <param name="subjects">The subjects to read, besides those that they refer to.</param>
@@ -18,54 +21,62 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
         ProbesPerPass = 50,
         IdleFactor = 20;
 
-    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(15),
+        FinalWait = TimeSpan.FromSeconds(2);
 
-    // A failed sweep keeps what it has downloaded.
+    // A JsonObject cannot have a property twice.
+    private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false };
+
+    // These three belong to the running refresh. A failed sweep keeps what it has downloaded.
     private readonly SortedDictionary<string, Subject> known = new(StringComparer.Ordinal);
-    private (SchemaRegistry Registry, long At, TimeSpan Took)? swept;
     private int highestId;
     private long bytes;
 
+    private Task<Sweep>? refresh;
+    private long refreshes;
+    private Sweep? swept;
+    private KafkaException? lastFailure;
+
+    // A schema is registered before a record uses it. So a promotion needs one sweep that began after its log ends were first seen.
+    private (IReadOnlyList<(TopicPartition, long)> Ends, long FirstRefresh) promotion = ([], 0);
+
     /// <inheritdoc/>
-    public Task<SchemaRegistry> ReadAsync(FollowerPass pass, CancellationToken cancellation) =>
-        ReadAsync(pass.Final.Count > 0, cancellation);
+    public Task<SchemaRegistry?> ReadAsync(FollowerPass pass, CancellationToken cancellation) => ReadAsync(pass.FinalEnds, cancellation);
 
     /// <inheritdoc cref="ISchemaReader.ReadAsync"/>
-    public async Task<SchemaRegistry> ReadAsync(bool isFinal, CancellationToken cancellation)
+    public async Task<SchemaRegistry?> ReadAsync(IReadOnlyList<(TopicPartition, long)> finalEnds, CancellationToken cancellation)
     {
-        try
-        {
-            bool isDue = isFinal || swept is not var (_, at, took) || time.GetElapsedTime(at) >= SweepInterval + (took * IdleFactor);
-            if (isDue || await ProbeAsync(cancellation))
-            {
-                long began = time.GetTimestamp();
-                swept = null;
-                swept = (await SweepAsync(cancellation), time.GetTimestamp(), time.GetElapsedTime(began));
-            }
-
-            return swept!.Value.Registry;
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
-        {
-            throw MirrorException.Invalid($"the answer is not that of a schema registry: {e.Message}");
-        }
+        bool isFinal = finalEnds.Count > 0;
+        if (isFinal && !finalEnds.SequenceEqual(promotion.Ends))
+            promotion = (finalEnds, refreshes + 1);
+        await CollectAsync();
+        bool isFresh = swept?.Number >= promotion.FirstRefresh && time.GetElapsedTime(swept.At) < SweepInterval + (swept.Took * IdleFactor);
+        refresh ??= RefreshAsync(++refreshes, isFresh ? swept : null, cancellation);
+        if (isFinal)
+            await ((Task)refresh)
+                .WaitAsync(FinalWait, time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await CollectAsync();
+        return lastFailure is not null ? throw new MirrorException(lastFailure.Code, lastFailure.Message)
+            : !isFinal || swept?.Number >= promotion.FirstRefresh ? swept?.Registry
+            : null;
     }
 
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => api.DisposeAsync();
+    /// <summary>Waits for the running refresh, whose token is cancelled, and closes the connections.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (refresh is Task running)
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await api.DisposeAsync();
+    }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    // The default context has no prefix.
-    private static string ContextOf(string subject) =>
-        subject.StartsWith(":.", StringComparison.Ordinal) ? subject[..(subject.IndexOf(':', 1) + 1)] : "";
+    private static string ContextOf(string subject) => SubjectName.Parse(subject).ContextPrefix;
 
     private static IEnumerable<string> ReferencesOf(string subject, JsonElement version) =>
         version.TryGetProperty("references", out JsonElement all) && all.ValueKind == JsonValueKind.Array
-            ? all.EnumerateArray()
-                .Select(static each => each.GetProperty("subject").GetString() ?? "")
-                .Select(name => name.StartsWith(":.:", StringComparison.Ordinal) ? name[3..] : name)
-                .Select(name => ContextOf(name).Length > 0 ? name : ContextOf(subject) + name)
+            ? all.EnumerateArray().Select(each => SubjectName.Parse(subject).Find(each.GetProperty("subject").GetString() ?? "").FullName)
             : [];
 
     private static void Replay(SchemaRegistry registry, string type, string subject, int version, JsonNode value)
@@ -84,6 +95,37 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
             throw new JsonException(problem);
 
         static byte[] BytesOf(JsonNode node) => System.Text.Encoding.UTF8.GetBytes(node.ToJsonString());
+    }
+
+    private async Task CollectAsync()
+    {
+        if (refresh is not { IsCompleted: true } done)
+            return;
+        (refresh, swept, lastFailure) = (null, null, null);
+        try
+        {
+            swept = await done;
+        }
+        catch (KafkaException failure)
+        {
+            lastFailure = failure;
+        }
+    }
+
+    private async Task<Sweep> RefreshAsync(long number, Sweep? fresh, CancellationToken cancellation)
+    {
+        try
+        {
+            if (fresh is not null && !await ProbeAsync(cancellation))
+                return fresh;
+            long began = time.GetTimestamp();
+            return new Sweep(await SweepAsync(cancellation), number, time.GetTimestamp(), time.GetElapsedTime(began));
+        }
+        catch (Exception e)
+            when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException or ArgumentException)
+        {
+            throw MirrorException.Invalid($"the answer is not that of a schema registry: {e.Message}");
+        }
     }
 
     // Returns whether there are new ids. They may belong to subjects that are not copied, or that are hidden.
@@ -186,13 +228,15 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
     private async Task<JsonElement?> FindAsync(string path, CancellationToken cancellation)
     {
         (int status, string body) = await api.GetAsync(path, cancellation);
-        return status == 200 ? JsonElement.Parse(body)
+        return status == 200 ? JsonElement.Parse(body, Strict)
             : status == 404 && body.Contains("\"error_code\"", StringComparison.Ordinal) ? null
             : throw MirrorException.Invalid(
                 $"the source's schema registry answers GET /{path} with HTTP {status}"
                     + (status is 401 or 403 ? $"; check {SourceKeys.RegistryLogin} or bearer.auth.token, and what that user may read" : "")
             );
     }
+
+    private sealed record Sweep(SchemaRegistry Registry, long Number, long At, TimeSpan Took);
 
     private sealed class Subject(string name)
     {

@@ -17,6 +17,7 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
     private readonly NamePatterns subjects = MirrorDefinition.SelectingSubjects(source.Subjects);
     private ISchemaReader? reader;
     private SchemaTopic? topic;
+    private ImportStep latest = new([], 0, [], []);
 
     // The registries when all was last found copied.
     private (SchemaRegistry Source, SchemaRegistry Here, ImportStep Step)? settled;
@@ -31,9 +32,14 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
         reader ??= source.Url is null
             ? new SchemaTopicReader()
             : new RegistryReader(new RegistryApi(host, pass.Mirror.Definition), subjects, host.Time);
-        ImportStep step = await ImportAsync(host, await reader.ReadAsync(pass, cancellation), ScopeOf(pass), cancellation);
         var findings = new Findings(Kind);
-        foreach ((string subject, string reason) in step.Problems)
+        if (await reader.ReadAsync(pass, cancellation) is { } there)
+            latest = await ImportAsync(host, there, ScopeOf(pass), cancellation);
+        else if (pass.Final.Count > 0)
+            findings.Wait("the source's schema registry is being read");
+        else
+            findings.Skip("*", "the source's schema registry is being read");
+        foreach ((string subject, string reason) in latest.Problems)
         {
             findings.Refuse(subject, reason);
             // Only the records tell which schemas a topic uses.
@@ -41,9 +47,11 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
                 findings.Wait($"the subject '{subject}' is not copied: {reason}");
         }
 
-        foreach ((string subject, int version) in step.Surplus)
+        foreach ((string subject, int version) in latest.Surplus)
             findings.Refuse(subject, $"its latest version here is {version}, which the source does not have");
-        return findings.ToResult(step.Versions);
+        foreach ((string subject, int id) in latest.Collisions)
+            findings.Skip(subject, $"it is left out, and records with its id {id} would be read with another schema here");
+        return findings.ToResult(latest.Versions);
     }
 
     /// <inheritdoc/>

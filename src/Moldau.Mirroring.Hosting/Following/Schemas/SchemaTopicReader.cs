@@ -11,7 +11,11 @@ namespace Moldau.Mirroring.Hosting.Following.Schemas;
 /// <summary>Follows the topic <c>_schemas</c> of a source.</summary>
 internal sealed class SchemaTopicReader : ISchemaReader
 {
+    // Only compaction helps a topic that is too large, and each attempt downloads all up to the limit.
+    private static readonly TimeSpan OversizePause = TimeSpan.FromMinutes(15);
+
     private (KafkaClient Client, SchemaLog Log)? open;
+    private (string Reason, long At)? oversize;
 
     /// <summary>Returns a record as Confluent's registry would have written it; null for one that Redpanda ignores. Pure.</summary>
     public static RegistryRecord? Translate(RegistryRecord record)
@@ -40,8 +44,10 @@ internal sealed class SchemaTopicReader : ISchemaReader
     }
 
     /// <inheritdoc/>
-    public async Task<SchemaRegistry> ReadAsync(FollowerPass pass, CancellationToken cancellation)
+    public async Task<SchemaRegistry?> ReadAsync(FollowerPass pass, CancellationToken cancellation)
     {
+        if (oversize is var (reason, at) && pass.Host.Time.GetElapsedTime(at) < OversizePause)
+            throw MirrorException.Invalid(reason);
         if (open?.Client != pass.Source)
         {
             await DisposeAsync();
@@ -59,6 +65,11 @@ internal sealed class SchemaTopicReader : ISchemaReader
                 pass.Final.Count > 0 && view.Position < await SchemaLog.EndAsync(pass.Source, IsolationLevel.ReadUncommitted, cancellation)
                 ? throw MirrorException.Invalid($"the source is writing to {SchemaLog.Topic}, or has an open transaction in it")
                 : view.Registry;
+        }
+        catch (KafkaException failure) when (failure.Code == ErrorCode.PolicyViolation)
+        {
+            oversize = (failure.Message, pass.Host.Time.GetTimestamp());
+            throw;
         }
         catch (KafkaException failure) when (failure.Code == ErrorCode.UnknownTopicOrPartition)
         {
