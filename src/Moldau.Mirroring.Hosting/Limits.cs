@@ -9,8 +9,9 @@ internal static class Limits
     /// <summary>The size of a definition as JSON, which every broker reads every second.</summary>
     public const int DefinitionBytes = 64 << 10;
 
-    /// <summary>The least and the most that one fetch asks for.</summary>
-    public const int FetchBytesMin = 1 << 20,
+    /// <summary>What one fetch asks for: on a slow link, at first or when memory is short, and at most.</summary>
+    public const int SlowFetchBytes = 64 << 10,
+        FetchBytesMin = 1 << 20,
         FetchBytesMax = 16 << 20;
 
     /// <summary>The most that one fetch asks of one partition.</summary>

@@ -29,6 +29,9 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
     private volatile List<Route> routes = [];
     private int rotation;
 
+    // What a fetch asks for. It halves after a failure, because a slow link may not deliver more within the time limit.
+    private long window = Limits.FetchBytesMin;
+
     public IEnumerable<PartitionCopy> Copies => routes.Select(static each => each.Copy);
 
     /// <summary>Returns an error of the source as the problem of a partition.</summary>
@@ -95,6 +98,7 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         catch (Exception failure) when (SourceClient.IsFailure(failure))
         {
             session.Restart();
+            window = Math.Max(window / 2, Limits.SlowFetchBytes);
             foreach (Route route in all)
                 route.Copy.Failed($"broker {broker.Id} of the source: {failure.Message}");
             link.Wake();
@@ -123,7 +127,7 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         CancellationToken stopped
     )
     {
-        using MemoryLease lease = host.Memory.TakeBetween(Limits.FetchBytesMin, Limits.FetchBytesMax);
+        using MemoryLease lease = host.Memory.TakeBetween(Limits.FetchBytesMin, window);
         bool hasIds = asked.Values.All(static each => each.Route.Copy.Source.TopicId != Uuid.Zero);
         short version = connection.VersionOf(ApiKey.Fetch, hasIds ? short.MaxValue : (short)(FirstVersionByTopicId - 1));
         var request = new FetchRequest
@@ -146,6 +150,7 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         long sentMs = host.NowMs;
         TimeSpan timeout = source.Cluster.Options.RequestTimeout + wait;
         FetchResponse response = await connection.FetchAsync(request, buffer, timeout, version).OrCancelled(stopped);
+        bool isQuick = host.NowMs - sentMs < timeout.TotalMilliseconds / 4;
         if (!session.Handle(response))
         {
             buffer.Release();
@@ -165,6 +170,8 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         foreach ((Route route, _) in response.ThrottleTimeMs == 0 ? asked.Values : Enumerable.Empty<(Route, long)>())
             route.Copy.Unchanged(sentMs);
         long bytes = answers.Sum(static each => (long)each.Fetched.Records.Length);
+        if (isQuick && bytes >= window / 2)
+            window = Math.Min(window * 2, Limits.FetchBytesMax);
         List<(PartitionCopy Copy, FetchedPartition Fetched)>? left = await AppendAsync(answers, stopped);
         if (left is { Count: > 0 })
         {
