@@ -37,7 +37,8 @@ public sealed class ApplyTests(MoldauCli cli)
         Assert.Empty(await ResourceSchema.ProblemsAsync(YamlFile.Parse(export)[0]));
         JsonNode schema = JsonNode.Parse(await first.ExportAsync("--json-schema"))!;
         await second.PlanAsync("registry: {compatibility: full}");
-        Assert.Equal(KeysOf(schema["properties"]), KeysOf(JsonNode.Parse(await second.ExportAsync("--json", "--pin"))));
+        // A mirror needs a source, which MirrorCommandTests has.
+        Assert.Equal(KeysOf(schema["properties"]).Except(["mirrors"]), KeysOf(JsonNode.Parse(await second.ExportAsync("--json", "--pin"))));
 
         await first.PlanAsync("{}", "--prune", "--scope", "*", "--yes");
         Assert.Equal(empty, await first.ExportAsync());
