@@ -67,9 +67,9 @@ internal sealed class TransactionChecksums(LogState log)
         }
     }
 
-    // A replay does not yield the same entries after compaction or retention, and a crash may interrupt the removal of a segment's files.
+    // A replay yields other entries after compaction or retention, or from a trimmed start. A crash may interrupt the removal of files.
     private bool MayDiffer(LogSegment segment, bool isClean) =>
-        (!isClean && !log.Files.FileExists(segment.Transactions.Path))
+        (!isClean && (segment.BaseOffset < log.LocalStartOffset || !log.Files.FileExists(segment.Transactions.Path)))
         || segment.Transactions.Entries.Any(entry => entry.FirstOffset >= 0 && entry.FirstOffset < log.Segments[0].BaseOffset)
         || Adoption.MayBeCompacted(log, segment.BaseOffset);
 

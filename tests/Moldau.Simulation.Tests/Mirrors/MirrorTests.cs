@@ -34,6 +34,11 @@ public sealed class MirrorTests
         }
     }
 
+    // The source is trimmed within a segment that has an aborted transaction, and loses power.
+    [Fact]
+    [Trait("category", "long")]
+    public void A_crash_after_a_trim_is_not_reported_as_a_damaged_transaction_index() => MirrorScenario.Play(3099, Lie.None);
+
     [Theory]
     [Trait("category", "long")]
     [InlineData("missed-truncation", 4)]
