@@ -1,6 +1,11 @@
+using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
+using Moldau.Client.Security;
 using Moldau.Insight;
+using Moldau.Simulation.Disk;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
 
 namespace Moldau.Mirroring.Tests;
 
@@ -90,6 +95,61 @@ public sealed class StopTests
             nodesAtSource: 3
         );
 
+    [Fact]
+    public void A_restored_source_is_noticed_although_it_has_grown_again_in_the_same_leader_epoch() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("t", 3);
+            await sites.Source.WriteAsync("t", 1, "kept");
+            await sites.Source.WriteAsync("t", 2, "trimmed");
+            await sites.CreateAsync();
+            sites.Source.Hosts[0].Kill();
+            SimulatedDisk backup = sites.Source.Hosts[0].Disk.Clone(seed: 1);
+            await sites.Source.StartAsync();
+            await sites.Source.WriteAsync("t", 0, "lost");
+            for (int partition = 0; partition < 3; partition++)
+                await sites.CopiedAsync("t", partition);
+            await sites.PauseAsync();
+            sites.Source.Hosts[0].Kill();
+            Restore(backup, sites.Source.Hosts[0].Disk, "/kafka");
+            await sites.Source.StartAsync();
+            await sites.Source.TrimAsync("t", 2, 1);
+            for (int partition = 0; partition < 3; partition++)
+                await sites.Source.WriteAsync("t", partition, "other", "more");
+            await sites.PauseAsync(false);
+
+            CopyStop stop = (await sites.UntilAsync("t", 0, static each => each.Stop is not null)).Stop!;
+            Assert.Contains("another record", stop.Reason, StringComparison.Ordinal);
+            Assert.Equal(["0:lost"], await sites.Here.ReadAsync("t"));
+            await sites.CopiedAsync("t", 1);
+            await sites.CopiedAsync("t", 2);
+        });
+
+    [Fact]
+    public void A_restored_source_with_earlier_leader_epochs_is_copied_as_far_as_it_has_lost_nothing() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("t", 2);
+            await sites.Source.WriteAsync("t", 1, "kept");
+            await sites.CreateAsync();
+            sites.Source.Hosts[0].Kill();
+            SimulatedDisk backup = sites.Source.Hosts[0].Disk.Clone(seed: 1);
+            await sites.Source.StartAsync();
+            sites.Source.Hosts[0].Kill();
+            await sites.Source.StartAsync();
+            await sites.Source.WriteAsync("t", 0, "lost");
+            await sites.CopiedAsync("t");
+            sites.Source.Hosts[0].Kill();
+            Restore(backup, sites.Source.Hosts[0].Disk, "/kafka");
+            await sites.Source.StartAsync();
+            await using KafkaClient restarted = sites.Source.Connect(new ClientSecurity());
+            await using var producer = new Producer(restarted);
+            await producer.ProduceAsync(Site.Record("t", 1, "new"));
+
+            await sites.UntilAsync("t", 1, static each => each.CopiedEnd == 2);
+            await sites.UntilAsync("t", 0, static each => each.Problem?.Contains("restored", StringComparison.Ordinal) == true);
+        });
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -124,4 +184,20 @@ public sealed class StopTests
                 await sites.Here.ReadAsync("t")
             );
         });
+
+    private static void Restore(SimulatedDisk backup, SimulatedDisk disk, string directory)
+    {
+        disk.CreateDirectory(directory);
+        foreach (string name in disk.ListFiles(directory))
+            disk.DeleteFile(Path.Combine(directory, name));
+        foreach (string path in backup.ListFiles(directory).Select(name => Path.Combine(directory, name)))
+        {
+            using IFile from = backup.Open(path, FileOpen.Read),
+                to = disk.Open(path, FileOpen.CreateEmpty);
+            to.Write(0, AtomicFile.ReadAll(from, path, int.MaxValue));
+        }
+
+        foreach (string name in backup.ListDirectories(directory))
+            Restore(backup, disk, Path.Combine(directory, name));
+    }
 }

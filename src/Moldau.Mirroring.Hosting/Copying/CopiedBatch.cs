@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Moldau.Mirroring.Hosting.Sources;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage;
@@ -33,6 +34,34 @@ internal static class CopiedBatch
             (Offset)offset,
             epoch
         );
+
+    /// <summary>Returns whether the first batches of two logs both have a record at an offset, and not the same one.</summary>
+    /// <exception cref="RecordFormatException">The records are damaged.</exception>
+    public static bool Differ(ReadOnlyMemory<byte> source, ReadOnlyMemory<byte> copy, long offset)
+    {
+        RecordBatchEnumerator there = new(source.Span),
+            here = new(copy.Span);
+        if (!there.MoveNext() || !here.MoveNext())
+            return false;
+        // Only a batch that a cleaner has rewritten, or another one, has to be decompressed.
+        if (
+            there.Current.MaxTimestamp == here.Current.MaxTimestamp
+            && there.CurrentBytes[RecordBatchLayout.Count..].SequenceEqual(here.CurrentBytes[RecordBatchLayout.Count..])
+        )
+            return false;
+        foreach (Record one in RecordReader.Open(source[..there.CurrentBytes.Length]))
+        {
+            if (one.Offset != offset)
+                continue;
+            foreach (Record other in RecordReader.Open(copy[..here.CurrentBytes.Length]))
+            {
+                if (other.Offset == offset)
+                    return RecordComparison.PartThatDiffers(one, other) is not null;
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>Changes a batch whose checksum was verified.</summary>
     public static void Adopt(Span<byte> batch, LeaderEpoch epoch)

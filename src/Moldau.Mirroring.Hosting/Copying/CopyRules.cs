@@ -84,6 +84,15 @@ internal static class CopyRules
             );
     }
 
+    /// <summary>Returns the position after the source has returned another record in place of the last copied one.</summary>
+    public static CopyPosition Replaced(CopyPosition position, long logEnd) =>
+        Stop(
+            position,
+            StopKind.Truncated,
+            logEnd,
+            $"the source now has another record at offset {logEnd - 1} than the one that was copied"
+        );
+
     /// <summary>Returns the position after the source has told the range of its log.</summary>
     /// <param name="position">The position.</param>
     /// <param name="logEnd">The end of the log here.</param>

@@ -4,6 +4,7 @@ using Moldau.Metadata.Configuration;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage;
+using Moldau.Storage.Files;
 
 namespace Moldau.Mirroring.Hosting.Copying;
 
@@ -76,6 +77,11 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         appending;
     private bool isOutOfRange;
 
+    // A source that was restored from a copy of its disks uses its leader epochs again, so they do not show what it has lost. That takes a
+    // restart, and so the first fetch over each connection begins with the last copied record.
+    private object? fetchedOver;
+    private bool isCompared;
+
     public PartitionKey Key { get; } = new(topic.Id.ToString(), partition.Name.Partition);
 
     public TopicPartition Name => partition.Name;
@@ -147,13 +153,15 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     }
 
     /// <summary>Returns what the partition needs from a leader of the source, and the offset to fetch.</summary>
-    public (CopyNeed Need, long Offset) NeedOf(int sourceEpoch, long nowMs)
+    public (CopyNeed Need, long Offset) NeedOf(int sourceEpoch, object connection, long nowMs)
     {
         long logEnd = partition.LogEndOffset,
             committed = partition.HighWatermark;
         bool isAhead = committed < logEnd && partition.BytesBetween(committed, logEnd) >= Limits.UncommittedBytes;
         lock (gate)
         {
+            if (!ReferenceEquals(connection, fetchedOver))
+                (fetchedOver, validatedIn, isCompared, IsInformed) = (connection, NotValidated, false, false);
             CopyNeed need =
                 position is null || position.Stop is { IsAccepted: false } || nowMs < idleUntilMs ? CopyNeed.Nothing
                 : !IsSaved || isAhead || appending > 0 ? CopyNeed.Soon
@@ -161,8 +169,8 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
                 : position.Start < 0 || position.Stop is not null || isOutOfRange ? CopyNeed.Range
                 : CopyNeed.Records;
             if (need == CopyNeed.Records)
-                validatedIn = sourceEpoch;
-            return (need, Math.Max(logEnd, position?.SkipTo ?? 0));
+                (validatedIn, isCompared) = (sourceEpoch, isCompared || logEnd <= position!.SkipTo);
+            return (need, isCompared ? Math.Max(logEnd, position?.SkipTo ?? 0) : logEnd - 1);
         }
     }
 
@@ -181,7 +189,9 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         Decide(logEnd, known =>
         {
             CopyPosition next = CopyRules.Located(known, logEnd, first, end);
-            (isContradiction, isOutOfRange, progress) = (ReferenceEquals(next, known), false, progress with { SourceEnd = end });
+            bool isLastDeleted = !isCompared && first == logEnd;
+            isContradiction = ReferenceEquals(next, known) && !isLastDeleted;
+            (isCompared, isOutOfRange, progress) = (isCompared || isLastDeleted, false, progress with { SourceEnd = end });
             return next;
         });
         // Apache Kafka does so for a remote segment that is missing.
@@ -228,11 +238,13 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     /// <param name="fetched">The answer.</param>
     /// <param name="tombstoneMs">The source's <c>delete.retention.ms</c>; null if it is unknown.</param>
     /// <returns>False if nothing was done because that value is needed.</returns>
-    public bool Append(in FetchedPartition fetched, long? tombstoneMs)
+    public bool Append(FetchedPartition fetched, long? tombstoneMs)
     {
         IsInformed = false;
         try
         {
+            if (fetched.FetchOffset == partition.LogEndOffset - 1 && Compare(fetched))
+                fetched = fetched with { FetchOffset = fetched.FetchOffset + 1 };
             FetchedRun run = FetchedRun.Read(fetched.Records, fetched.FetchOffset);
             long logEnd = partition.LogEndOffset,
                 stable = partition.LastStableOffset,
@@ -245,7 +257,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
                 if (!IsCurrent(logEnd) || position!.Stop is not null || Math.Max(logEnd, position.SkipTo) != fetched.FetchOffset)
                     return true;
                 // A late response of a replaced leader may have records that its successor, which was asked meanwhile, does not.
-                if (fetched.SourceEpoch != validatedIn)
+                if (fetched.SourceEpoch != validatedIn || !isCompared)
                     return true;
                 if (run.HasHoles && logEnd > position.Start && tombstoneMs is null)
                     return false;
@@ -274,9 +286,9 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
                 (sourceStart, IsInformed) = (fetched.Start, failure is null && partition.LogEndOffset >= fetched.FetchOffset);
             }
         }
-        catch (RecordFormatException damaged)
+        catch (Exception unreadable) when (unreadable is RecordFormatException or DiskException)
         {
-            Failed(damaged.Message);
+            Failed(unreadable.Message);
         }
 
         return true;
@@ -377,6 +389,29 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             entry.RecordedIn == 0
             || Math.Max(entry.Offset, partition.LogStartOffset) >= partition.LogEndOffset
             || partition.EndOffsetForEpoch(new LeaderEpoch(entry.RecordedIn - 1))?.StartOffset != partition.LogEndOffset;
+    }
+
+    // Takes an answer that begins with the last copied record. Returns whether the rest of it can be appended.
+    private bool Compare(in FetchedPartition fetched)
+    {
+        (long last, int sourceEpoch) = (fetched.FetchOffset, fetched.SourceEpoch);
+        FetchedRun there = FetchedRun.Read(fetched.Records, last);
+        if (there.Bytes.IsEmpty)
+            return false;
+        using PartitionRead here = partition.ReadBlocking(new ReadRange(last, last + 1, MaxBytes: 1) { IsValidated = true });
+        if (here.Error is not (ErrorCode.None or ErrorCode.OffsetOutOfRange or ErrorCode.OffsetMovedToTieredStorage))
+        {
+            Failed($"the last copied record cannot be read here: {here.Error.KafkaName()}");
+            return false;
+        }
+
+        bool isReplaced = there.Epochs[0].Epoch == Last.Epoch && CopiedBatch.Differ(there.Bytes, here.Records.ToMemory(), last);
+        Decide(last + 1, known =>
+        {
+            isCompared |= !isReplaced && sourceEpoch == validatedIn;
+            return isReplaced ? CopyRules.Replaced(known, last + 1) : known;
+        });
+        return !isReplaced;
     }
 
     private void Decide(long logEnd, Func<CopyPosition, CopyPosition> rule)

@@ -64,25 +64,25 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
             validating = [],
             locating = [];
         fetching.Clear();
-        bool isAnyHeld = false;
-        long nowMs = host.NowMs,
-            began = host.Time.GetTimestamp();
-        // A source without fetch sessions fills its response in the order of the request.
-        rotation = (rotation + 1) % all.Count;
-        for (int i = 0; i < all.Count; i++)
-        {
-            Route route = all[(rotation + i) % all.Count];
-            (CopyNeed need, long offset) = route.Copy.NeedOf(route.SourceEpoch, nowMs);
-            isAnyHeld |= need is not (CopyNeed.Nothing or CopyNeed.Records);
-            if (need == CopyNeed.Records)
-                fetching[route.Copy.Name] = (route, offset);
-            else if (need is CopyNeed.Validation or CopyNeed.Range)
-                (need == CopyNeed.Range ? locating : validating).Add(route);
-        }
-
+        long began = host.Time.GetTimestamp();
         try
         {
             KafkaConnection connection = await source.Cluster.Links.ConnectAsync(broker, LinkPurpose.Fetch, owner, stopped);
+            bool isAnyHeld = false;
+            long nowMs = host.NowMs;
+            // A source without fetch sessions fills its response in the order of the request.
+            rotation = (rotation + 1) % all.Count;
+            for (int i = 0; i < all.Count; i++)
+            {
+                Route route = all[(rotation + i) % all.Count];
+                (CopyNeed need, long offset) = route.Copy.NeedOf(route.SourceEpoch, connection, nowMs);
+                isAnyHeld |= need is not (CopyNeed.Nothing or CopyNeed.Records);
+                if (need == CopyNeed.Records)
+                    fetching[route.Copy.Name] = (route, offset);
+                else if (need is CopyNeed.Validation or CopyNeed.Range)
+                    (need == CopyNeed.Range ? locating : validating).Add(route);
+            }
+
             var questions = new SourceQuestions(connection, Refused, stopped);
             if (validating.Count > 0)
                 await questions.ValidateAsync(validating);

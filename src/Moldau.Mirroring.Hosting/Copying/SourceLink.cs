@@ -22,7 +22,8 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
     private readonly SourceClient source = new(host, mirror);
     private readonly Lock gate = new();
     private volatile IReadOnlyList<PartitionCopy> copies = [];
-    private long refreshedAt;
+    private long refreshedAt,
+        forgottenAt;
     private double freeAtMs;
 
     public Mirror Mirror => mirror;
@@ -101,6 +102,7 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
             KafkaClient client = await source.GetAsync(stopped);
             Cluster cluster = client.Cluster;
             HashSet<string> topics = [.. wanted.Select(static each => each.Name.Topic)];
+            await ForgetFailingAsync(cluster, wanted, topics, stopped);
             cluster.Release(Interest, kept: topics);
             foreach (string topic in topics)
                 cluster.AddInterest(topic, mayCreate: false, Interest);
@@ -117,6 +119,25 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
                 copy.Failed(failure.Message);
             return NextTurn.After(Limits.Backoff * 2);
         }
+    }
+
+    // A client ignores leader epochs below those that it has seen, and a source that was restored from a backup has only such.
+    private async Task ForgetFailingAsync(
+        Cluster cluster,
+        IReadOnlyList<PartitionCopy> wanted,
+        HashSet<string> topics,
+        CancellationToken stopped
+    )
+    {
+        long nowMs = host.NowMs;
+        if (host.Time.GetElapsedTime(forgottenAt) < Limits.ProblemPatience)
+            return;
+        string[] failing = [.. from copy in wanted where copy.LastingProblem(nowMs) is not null select copy.Name.Topic];
+        if (failing.Length == 0)
+            return;
+        forgottenAt = host.Time.GetTimestamp();
+        cluster.Release(Interest, kept: topics.Except(failing).ToHashSet());
+        await cluster.RefreshAsync(stopped);
     }
 
     // Returns whether each partition has a leader.

@@ -40,8 +40,8 @@ internal sealed class SourceQuestions(KafkaConnection connection, Action<Partiti
                 (PartitionCopy copy, int sourceEpoch) = question.Route;
                 if (answer.ErrorCode != 0)
                     refused(copy, (ErrorCode)answer.ErrorCode);
-                else if (answer.EndOffset < 0) // This leader is older than the record, and so has been replaced.
-                    refused(copy, ErrorCode.FencedLeaderEpoch);
+                else if (answer.EndOffset < 0)
+                    Outdated(copy);
                 else
                     copy.Validated(sourceEpoch, question.LogEnd, answer.LeaderEpoch, answer.EndOffset);
             }
@@ -94,6 +94,16 @@ internal sealed class SourceQuestions(KafkaConnection connection, Action<Partiti
         }
 
         return same;
+    }
+
+    // Usually the leader has been replaced, which passes. A restored source looks the same, so only the operator can tell.
+    private void Outdated(PartitionCopy copy)
+    {
+        refused(copy, ErrorCode.FencedLeaderEpoch);
+        copy.Failed(
+            "the source's leader is older than the copied records. If the source was restored from a backup, "
+                + "fail the topic over, or delete it here to copy it again"
+        );
     }
 
     private async Task<Dictionary<TopicPartition, long>> ListAsync(List<Route> routes, Func<PartitionCopy, OffsetSpec> spec)

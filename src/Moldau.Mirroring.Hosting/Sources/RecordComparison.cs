@@ -103,7 +103,8 @@ internal sealed class RecordComparison(Explanations facts, OpenKeys open)
             OpenKeys = open.ToBytes(),
         };
 
-    private static string? PartThatDiffers(in Record one, in Record other) =>
+    /// <summary>Returns in what two records differ; null if they are equal.</summary>
+    public static string? PartThatDiffers(in Record one, in Record other) =>
         one.Key != other.Key ? "keys"
         : one.Value != other.Value ? "values"
         : one.TimestampMs != other.TimestampMs ? "timestamps"
