@@ -15,7 +15,7 @@ public sealed class OffsetTests
     public void Offsets_follow_within_the_copy_with_their_metadata_and_without_an_epoch() =>
         TwoSites.Run(static async sites =>
         {
-            await StartAsync(sites, sites.Definition with { Topics = ["t"], Groups = ["app-*", "!app-test"] });
+            await StartAsync(sites, sites.Definition with { Topics = ["t"], Groups = ["app-*", "!app-test", "Foreign"] });
             await sites.Source.CreateAsync("other");
             await sites.Source.Admin.Groups.AlterOffsetsAsync("app-1", [new(T0, 7, 0, "state"), new(new("other", 0), 0)]);
             foreach (string group in (string[])["app-ahead", "app-test", "foreign"])
@@ -27,6 +27,10 @@ public sealed class OffsetTests
             await CommitAsync(sites.Source, "app-1", 2);
             await UntilAsync(sites, "app-1", 2);
             Assert.Equal(["app-1", "app-ahead"], (await sites.Here.Admin.Groups.ListAsync()).Select(static each => each.Id));
+            Assert.Contains(
+                new NotCopied(CopiedKind.Group, "Foreign", "the source lists no such group"),
+                (await sites.UntilAsync(static status => status.NotCopied.All(static each => each.Name != "app-*"))).NotCopied
+            );
             Assert.Contains("group 'app-ahead' has the offset 50 for t-0, and the copy ends at 10", await WaitsAsync(sites));
             await Assert.ThrowsAsync<MirrorException>(() => sites.CreateAsync(sites.Definition with { Name = "x", Groups = ["a,b"] }));
         });
