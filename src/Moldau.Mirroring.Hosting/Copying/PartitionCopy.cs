@@ -206,6 +206,15 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             isOutOfRange = true;
     }
 
+    /// <summary>Takes an answer without records. Returns whether only the last copied one is missing, as after compaction.</summary>
+    public bool SkipsComparison(in FetchedPartition empty)
+    {
+        if (empty.End != partition.LogEndOffset || empty.FetchOffset != empty.End - 1)
+            return false;
+        lock (gate)
+            return isCompared = true;
+    }
+
     /// <summary>Notes why nothing can be copied at the moment. The partition rests for a while.</summary>
     public void Failed(string reason)
     {

@@ -184,7 +184,7 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         // Some brokers have offsets without a batch at the end of a compacted log. Nothing tells those from a read that has failed.
         foreach ((PartitionCopy copy, FetchedPartition fetched) in bytes == 0 && response.ThrottleTimeMs == 0 ? answers : [])
         {
-            if (fetched.FetchOffset < fetched.End)
+            if (fetched.FetchOffset < fetched.End && !copy.SkipsComparison(fetched))
                 copy.Failed($"the source returns no records from offset {fetched.FetchOffset}, although its end is {fetched.End}");
         }
 
