@@ -53,6 +53,10 @@ public sealed class SchemaImport
 
     private bool IsFull => records.Count >= RecordsPerStep || bytes >= BytesPerStep;
 
+    /// <summary>Returns the subject of each version that a registry has.</summary>
+    public static IEnumerable<string> SubjectsOf(SchemaRegistry registry) =>
+        registry.State.AllVersions.Select(static each => each.Subject.FullName);
+
     /// <summary>Returns the next records for a registry. They may be written only if no others have been since.</summary>
     public static ImportStep Plan(SchemaRegistry source, SchemaRegistry here, ImportScope scope)
     {

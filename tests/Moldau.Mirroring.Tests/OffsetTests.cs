@@ -28,7 +28,7 @@ public sealed class OffsetTests
             await UntilAsync(sites, "app-1", 2);
             Assert.Equal(["app-1", "app-ahead"], (await sites.Here.Admin.Groups.ListAsync()).Select(static each => each.Id));
             Assert.Contains(
-                new NotCopied(CopiedKind.Group, "Foreign", "the source lists no such group"),
+                new NotCopied(CopiedKind.Group, "Foreign", "nothing at the source matches it"),
                 (await sites.UntilAsync(static status => status.NotCopied.All(static each => each.Name != "app-*"))).NotCopied
             );
             Assert.Contains("group 'app-ahead' has the offset 50 for t-0, and the copy ends at 10", await WaitsAsync(sites));

@@ -14,12 +14,13 @@ public sealed class SchemaTests
         {
             var source = new MemoryRegistry();
             await sites.Source.CreateAsync("t");
-            await sites.CreateAsync(sites.Definition with { Schemas = new SchemaSource(null) });
+            await sites.CreateAsync(sites.Definition with { Schemas = new SchemaSource(null) { Subjects = ["*", "t-*", "T-*"] } });
             await sites.CopiedAsync("t");
             Assert.Contains("the source has no topic _schemas", Assert.Single(await WaitsAsync(sites)));
             source.Register("t-value", "t");
             await WriteAsync(sites.Source, source);
             await sites.UntilAsync(static status => status.Followers.Any(static each => each is { Kind: CopiedKind.Schema, Count: 1 }));
+            await sites.UntilAsync(static status => status.NotCopied is [{ Kind: CopiedKind.Schema, Name: "T-*", IsProblem: false }]);
             sites.Source.Hosts[0].Kill();
             await sites.UntilAsync(static status => status.Problem is not null);
             await sites.Source.StartAsync();

@@ -18,6 +18,13 @@ internal sealed class Findings(CopiedKind kind)
     /// <summary>Adds something that is left out by design.</summary>
     public void Skip(string name, string reason) => entries.Add(new NotCopied(kind, name, reason));
 
+    /// <summary>Adds the patterns that match none of the source's names. After a typo, what was meant is not copied.</summary>
+    public void SkipUnmatched(NamePatterns patterns, IEnumerable<string> names, Func<IReadOnlyList<string>, NamePatterns> parse)
+    {
+        foreach ((string pattern, _) in patterns.Samples.Where(each => each.Pattern != "*" && !names.Any(parse([each.Pattern]).Includes)))
+            Skip(pattern, "nothing at the source matches it");
+    }
+
     /// <summary>Adds something that needs attention.</summary>
     public void Refuse(string name, string reason) => entries.Add(new NotCopied(kind, name, reason) { IsProblem = true });
 

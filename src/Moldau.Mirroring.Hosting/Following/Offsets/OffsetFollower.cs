@@ -131,13 +131,7 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
                 findings.Skip(group, reason);
         }
 
-        // After a typo, the group that was meant would start without offsets.
-        foreach ((string pattern, _) in patterns.Samples.Where(static each => each.Pattern != "*"))
-        {
-            if (!listed.Keys.Any(MirrorDefinition.SelectingGroups([pattern]).Includes))
-                findings.Skip(pattern, "the source lists no such group");
-        }
-
+        findings.SkipUnmatched(patterns, listed.Keys, MirrorDefinition.SelectingGroups);
         TimeProvider time = round.Pass.Host.Time;
         bool sweeps = round.Pass.Final.Count > 0 || sweptAt is not { } at || time.GetElapsedTime(at) >= SweepInterval;
         await CheckListingAsync(round, sweeps, findings);

@@ -34,7 +34,10 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
             : new RegistryReader(new RegistryApi(host, pass.Mirror.Definition), subjects, host.Time);
         var findings = new Findings(Kind);
         if (await reader.ReadAsync(pass, cancellation) is { } there)
+        {
             latest = await ImportAsync(host, there, ScopeOf(pass), cancellation);
+            findings.SkipUnmatched(subjects, SchemaImport.SubjectsOf(there), MirrorDefinition.SelectingSubjects);
+        }
         else if (pass.Final.Count > 0)
             findings.Wait("the source's schema registry is being read");
         else
