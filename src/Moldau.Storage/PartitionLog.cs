@@ -421,7 +421,8 @@ public sealed class PartitionLog
         // the tier for them.
         if (held.State.Config.IsTiered && offset < held.State.Segments[0].BaseOffset)
             return TruncateFullyAndStartAt((Offset)Math.Min(offset, LogStartOffset), leaderEpoch);
-        return GuardedTruncation.Run(this, offset, leaderEpoch, LogTruncation.TruncateTo, offset);
+        long end = Locked(_ => LogTruncation.EndBefore(log, offset), beforehand: () => LogReader.Prepare(log, offset));
+        return GuardedTruncation.Run(this, end, leaderEpoch, LogTruncation.TruncateTo, end);
     }
 
     /// <summary>Removes everything. The log continues at an offset. Blocks and returns errors as <see cref="TruncateTo"/> does.</summary>

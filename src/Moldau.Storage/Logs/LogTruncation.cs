@@ -43,6 +43,14 @@ internal static class LogTruncation
         return log.Directory.LogStartsChanged = true;
     }
 
+    /// <summary>
+    /// Returns where a truncation to an offset leaves the log. It must not end among compacted offsets, which recovery would take for lost.
+    /// </summary>
+    public static long EndBefore(LogState log, long offset) =>
+        log.Config.Compact && offset > log.LocalStartOffset && offset < log.End.Offset
+            ? Math.Max(log.LocalStartOffset, log.Segments[LogState.Floor(log.Segments, offset)].EndBefore(offset))
+            : offset;
+
     /// <summary>Removes everything from an offset on.</summary>
     public static void TruncateTo(LogState log, long offset, long nowMs)
     {

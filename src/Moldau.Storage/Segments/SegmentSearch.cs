@@ -59,6 +59,20 @@ internal static class SegmentSearch
         }
     }
 
+    /// <summary>Returns the end of the last batch that is wholly before an offset; the offset itself if damage may hide that batch.</summary>
+    public static long EndBefore(this LogSegment segment, long offset)
+    {
+        int from = segment.Offsets.Lookup(offset - 1).Position;
+        if (segment.Damage.Length > 0 || offset == segment.BaseOffset || from < 0 || from >= segment.Size)
+            return offset;
+        long end = segment.BaseOffset;
+        using OpenFile file = segment.Log.Acquire();
+        var walk = new BatchWalker(file, from, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
+        while (walk.MoveNext() && walk.Header.LastOffset < offset)
+            end = walk.Header.LastOffset + 1;
+        return walk.State is BatchScan.Batch or BatchScan.End && (from == 0 || end > segment.BaseOffset) ? end : offset;
+    }
+
     /// <summary>Returns the position at which a truncation to an offset cuts the file.</summary>
     public static int CutPosition(this LogSegment segment, long offset) =>
         Math.Min(
