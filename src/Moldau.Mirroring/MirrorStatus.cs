@@ -102,6 +102,9 @@ internal sealed record PartitionStatus(int Partition, int Leader)
     /// <summary>Gets the offsets that the source deleted before they were copied.</summary>
     public IReadOnlyList<LostRange> Gaps { get; init; } = [];
 
+    /// <summary>Gets the offset below which the operator has accepted that the source may have had other records; 0 if there is none.</summary>
+    public long UnconfirmedTo { get; init; }
+
     /// <summary>Gets the transactions that the mirror has aborted.</summary>
     public IReadOnlyList<OpenTransaction> Aborts { get; init; } = [];
 

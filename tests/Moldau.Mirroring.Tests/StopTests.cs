@@ -43,6 +43,33 @@ public sealed class StopTests
             Assert.Equal(["0:a", "3:b"], await sites.Here.ReadAsync("t"));
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_new_leader_without_any_copied_offset_needs_consent_unless_the_mirror_saw_them_deleted(bool isAway) =>
+        TwoSites.Run(async sites =>
+        {
+            await sites.Source.CreateAsync("t");
+            await sites.Source.WriteAsync("t", 0, "a");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("t");
+            await sites.PauseAsync(isAway);
+            await sites.Source.TrimAsync("t", 0, 1);
+            await sites.WaitAsync(2);
+            sites.Source.Hosts[0].Kill();
+            await sites.Source.StartAsync();
+            await sites.Source.WriteAsync("t", 0, "b");
+            await sites.PauseAsync(false);
+            if (isAway)
+            {
+                await sites.UntilAsync("t", 0, static each => each.Stop?.Kind == StopKind.Overtaken);
+                await sites.OrderAsync(MirrorAction.Continue);
+            }
+
+            PartitionStatus status = await sites.CopiedAsync("t");
+            Assert.Equal((isAway ? 1 : 0, 0), (status.UnconfirmedTo, status.Gaps.Count));
+        });
+
     [Fact]
     public void A_recreated_topic_is_not_mixed_with_its_copy() =>
         TwoSites.Run(static async sites =>
@@ -122,7 +149,7 @@ public sealed class StopTests
             Assert.Contains("another record", stop.Reason, StringComparison.Ordinal);
             Assert.Equal(["0:lost"], await sites.Here.ReadAsync("t"));
             await sites.CopiedAsync("t", 1);
-            await sites.CopiedAsync("t", 2);
+            await sites.UntilAsync("t", 2, static each => each.Stop?.Kind == StopKind.Overtaken);
         });
 
     [Fact]

@@ -44,6 +44,12 @@ internal sealed record CopyPosition(int LeaderEpoch)
     /// <summary>Gets the offset below which the operator has accepted that tombstones may be missed; 0 if there is none.</summary>
     public long UncheckedTo { get; init; }
 
+    /// <summary>Gets the latest end of the copy at which a leader that had confirmed it was seen to have deleted all of it.</summary>
+    public long DeletedTo { get; init; }
+
+    /// <inheritdoc cref="PartitionStatus.UnconfirmedTo"/>
+    public long UnconfirmedTo { get; init; }
+
     public ImmutableArray<LostRange> Gaps { get; init; } = [];
 
     public ImmutableArray<OpenTransaction> Aborts { get; init; } = [];
@@ -85,6 +91,7 @@ internal sealed record CopyPosition(int LeaderEpoch)
             LagMs = Progress.CompleteAtMs > 0 ? Math.Max(0, nowMs - Progress.CompleteAtMs) : null,
             Stop = Stop is { IsAccepted: false } ? Stop : null,
             Gaps = Gaps,
+            UnconfirmedTo = UnconfirmedTo,
             Aborts = Aborts,
             MayHaveDeletedKeys = UncheckedTo > 0,
         };

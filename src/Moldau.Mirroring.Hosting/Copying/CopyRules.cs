@@ -14,6 +14,9 @@ namespace Moldau.Mirroring.Hosting.Copying;
 /// <param name="MayHaveMissed">Whether the copy has been incomplete for as long as the source keeps tombstones and markers.</param>
 internal sealed record CopyFacts(long LogEnd, FetchedRun Run, long SourceEnd, IReadOnlyList<ProducerInfo> Open, bool MayHaveMissed)
 {
+    /// <summary>Gets the log start offset of the source.</summary>
+    public long SourceStart { get; init; }
+
     /// <summary>
     /// Gets whether the open transactions were fetched within that time. The source still has their markers then, since it keeps a marker
     /// that long after the records are gone.
@@ -37,6 +40,8 @@ internal static class CopyRules
             );
         if (!position.IsBegun)
             position = position with { IsBegun = true };
+        if (facts.SourceStart == logEnd && logEnd > Math.Max(position.Start, position.DeletedTo))
+            position = position with { DeletedTo = logEnd };
         long free = FillTo(position, facts) - logEnd;
         if (free == 0 && run.Bytes.IsEmpty)
             return position;
@@ -83,6 +88,25 @@ internal static class CopyRules
                     : $"the source has lost the records of its leader epoch {epoch}, which were copied"
             );
     }
+
+    /// <summary>
+    /// Returns the position if a new leader of the source has none of the copied offsets any more. It has forgotten their epochs too, and
+    /// names its start as their end, also if it has had other records there.
+    /// </summary>
+    public static CopyPosition Forgotten(CopyPosition position, long logEnd, long sourceStart) =>
+        logEnd <= Math.Max(position.Start, position.UnconfirmedTo) || (sourceStart == logEnd && position.DeletedTo >= logEnd) ? position
+        : position.Stop is { IsAccepted: true, Kind: StopKind.Overtaken } || logEnd < position.SkipTo
+            ? position with
+            {
+                UnconfirmedTo = logEnd,
+            }
+        : Stop(
+            position,
+            StopKind.Overtaken,
+            logEnd,
+            $"the source has deleted {(sourceStart > logEnd ? $"the offsets {logEnd} to {sourceStart - 1}, and " : "")}"
+                + "all that was copied. Its new leader cannot tell whether it has had other records at those offsets"
+        );
 
     /// <summary>Returns the position after the source has returned another record in place of the last copied one.</summary>
     public static CopyPosition Replaced(CopyPosition position, long logEnd) =>

@@ -174,10 +174,12 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         }
     }
 
-    /// <summary>Takes the answer of the source's leader in an epoch about the end of an earlier one.</summary>
-    public void Validated(int sourceEpoch, long logEnd, int answeredEpoch, long epochEnd) => Decide(logEnd, known =>
+    /// <summary>Takes the answer of the source's leader in an epoch about the end of an earlier one, and its first offset.</summary>
+    public void Validated(int sourceEpoch, long logEnd, int answeredEpoch, long epochEnd, long first) => Decide(logEnd, known =>
         {
             CopyPosition next = CopyRules.Validated(known, logEnd, answeredEpoch, epochEnd);
+            if (ReferenceEquals(next, known) && first >= logEnd && sourceEpoch != answeredEpoch)
+                next = CopyRules.Forgotten(known, logEnd, first);
             validatedIn = ReferenceEquals(next, known) ? sourceEpoch : NotValidated;
             return next;
         });
@@ -277,6 +279,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
                     (openSinceMs, recent) = (recent?.AtMs ?? 0, (logEnd, fetched.SentMs));
                 facts = new CopyFacts(logEnd, run, fetched.End, open, MayHaveMissed: nowMs - progress.CompleteAtMs >= tombstoneMs)
                 {
+                    SourceStart = fetched.Start,
                     HasRecentOpen = nowMs - openSinceMs < tombstoneMs,
                 };
                 progress = progress with { SourceEnd = fetched.End };

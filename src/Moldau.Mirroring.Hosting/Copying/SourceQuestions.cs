@@ -30,6 +30,7 @@ internal sealed class SourceQuestions(KafkaConnection connection, Action<Partiti
         }
 
         OffsetForLeaderEpochResponse response = await connection.SendAsync(request, cancellation: cancellation);
+        Dictionary<TopicPartition, long> firsts = await ListAsync(routes, static _ => OffsetSpec.Earliest);
         HashSet<string> same = await SameTopicsAsync(routes.Select(static each => each.Copy));
         foreach (OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult topic in response.Topics.Where(each => same.Contains(each.Topic)))
         {
@@ -42,8 +43,8 @@ internal sealed class SourceQuestions(KafkaConnection connection, Action<Partiti
                     refused(copy, (ErrorCode)answer.ErrorCode);
                 else if (answer.EndOffset < 0)
                     Outdated(copy);
-                else
-                    copy.Validated(sourceEpoch, question.LogEnd, answer.LeaderEpoch, answer.EndOffset);
+                else if (firsts.TryGetValue(copy.Name, out long first))
+                    copy.Validated(sourceEpoch, question.LogEnd, answer.LeaderEpoch, answer.EndOffset, first);
             }
         }
     }

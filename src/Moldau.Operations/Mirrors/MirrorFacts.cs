@@ -174,6 +174,8 @@ internal static class MirrorFacts
                 yield return ("Gap", $"{each.Id}: the source had deleted the offsets {gap.From} to {gap.To - 1}");
             foreach (OpenTransaction abort in each.Status.Aborts)
                 yield return ("Aborted", Of(each.Id, abort));
+            if (each.Status.UnconfirmedTo > 0)
+                yield return ("Unconfirmed", $"{each.Id} below offset {each.Status.UnconfirmedTo}: the source may have had other records");
             if (each.Status.MayHaveDeletedKeys)
                 yield return ("Kept copy", $"{each.Id} may have keys that the source has deleted");
         }

@@ -40,7 +40,9 @@ internal sealed class CopyAudit(MirrorSetup setup, CopiedLog copy, SourcePartiti
             else
                 return
                 [
-                    new($"is of no single history: it has {record}, where the source has {original?.ToString() ?? "nothing"}", null)
+                    new($"is of no single history: it has {record}, where the source has {original?.ToString() ?? "nothing"}", status =>
+                        status.UnconfirmedTo > record.Offset
+                    )
                     {
                         IsMismatch = true,
                     },

@@ -290,7 +290,7 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
             && all.Exists(each => each.Histories.Any(history => history.Skip((int)stop.Offset).Any(each.MayBeCleaned)));
         return stop.Kind switch
         {
-            StopKind.Overtaken => start > stop.Offset,
+            StopKind.Overtaken => start > stop.Offset || (start == stop.Offset && all.Exists(static each => each.Histories.Count > 1)),
             StopKind.Compacted => isCompacted,
             StopKind.Truncated => MayHaveLost
                 || (setup.IsSourceUnclean && all.Exists(each => each.LostFrom < Math.Max(start, stop.Offset))),

@@ -28,6 +28,7 @@ internal sealed class SiteWriter(SiteClient client, MirrorModel model, string na
     private readonly bool hasOwnEpochs = client.Process.Random.Chance(500);
     private readonly bool isAtDestination = name.StartsWith(MirrorSetup.DestinationPrefix, StringComparison.Ordinal);
     private (long Id, short Epoch)? session;
+    private bool isOutOfStep;
     private int written;
 
     /// <summary>Gets where the offsets of transactions are noted; null if they have none.</summary>
@@ -100,8 +101,8 @@ internal sealed class SiteWriter(SiteClient client, MirrorModel model, string na
                 await EndAsync(commits: error == ErrorCode.None && Random.Chance(700));
         }
 
-        if (error != ErrorCode.None && !isAtDestination)
-            session = null;
+        if (isOutOfStep || (error != ErrorCode.None && !isAtDestination))
+            (session, isOutOfStep) = (null, false);
         return error;
     }
 
@@ -150,8 +151,7 @@ internal sealed class SiteWriter(SiteClient client, MirrorModel model, string na
                 throw new BrokenPromiseException(
                     $"a new producer is taken for a mirrored one: {partition} tells {name} {error.KafkaName()}"
                 );
-            if (kind == WriterKind.Idempotent)
-                session = null;
+            isOutOfStep = true;
         }
 
         if (error != ErrorCode.None)

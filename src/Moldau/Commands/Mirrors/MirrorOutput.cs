@@ -166,6 +166,7 @@ internal static class MirrorOutput
             row["problem"] = each.Problem;
             row["gaps"] = ArrayOf(each.Gaps, static gap => new() { ["from"] = gap.From, ["to"] = gap.To });
             row["aborts"] = ArrayOf(each.Aborts, abort => ToJson(each.Partition, abort));
+            row["unconfirmedTo"] = each.UnconfirmedTo;
             row["mayHaveDeletedKeys"] = each.MayHaveDeletedKeys;
             row["lateRecords"] = each.LateRecords;
         }
