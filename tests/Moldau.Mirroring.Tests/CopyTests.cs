@@ -165,6 +165,8 @@ public sealed class CopyTests
                 (await sites.Source.Mirrors.CreateAsync(reverse with { Topics = ["*", "!t"] }, isDryRun: true, default)).Topics
             );
             await RefusedAsync("itself", sites.CreateAsync(reverse));
+            await RefusedAsync("at most 1", sites.CreateAsync(reverse with { ReplicationFactor = 3 }));
+            await RefusedAsync("without a protocol", sites.CreateAsync(reverse with { From = "PLAINTEXT://old1:9092" }));
             await RefusedAsync(
                 "was created for",
                 sites.Here.Mirrors.AlterAsync(reverse with { Name = TwoSites.Name }, isDryRun: false, default)

@@ -43,6 +43,8 @@ internal static class DefinitionRules
         if (definition.Schemas is { } schemas && MirrorDefinition.SelectingSubjects(schemas.Subjects).IsEmpty)
             throw MirrorException.Invalid("a mirror that copies schemas needs subjects: names, or patterns such as 'orders-*'");
         SourceProperties.Check(definition);
+        if (definition.From.Contains("://", StringComparison.Ordinal))
+            throw MirrorException.Invalid("the source must be HOST:PORT, without a protocol; that is security.protocol in its properties");
         try
         {
             _ = ClientOptions.For(definition.From).BootstrapServers.Select(HostAndPort.Parse).ToArray();

@@ -20,6 +20,8 @@ internal static class Definitions
     {
         MirrorDefinition definition = request.Definition ?? throw MirrorException.Invalid("the request has no definition");
         DefinitionRules.Check(definition);
+        if (host.Image.Cluster.Brokers.Count is var brokers && definition.ReplicationFactor > brokers)
+            throw MirrorException.Invalid($"the replication factor must be at most {brokers}, the number of brokers");
         if (definition.Acls && !caller.AllowsOnCluster(AclOperation.Alter))
             throw new MirrorException(
                 ErrorCode.ClusterAuthorizationFailed,
