@@ -426,11 +426,12 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         return !isReplaced;
     }
 
+    // An answer that arrives after the seal says nothing about a log that may end with markers of its own.
     private void Decide(long logEnd, Func<CopyPosition, CopyPosition> rule)
     {
         lock (gate)
         {
-            if (IsCurrent(logEnd) && position!.Stop is not { IsAccepted: false })
+            if (partition.Config.WriteMode == WriteMode.Mirror && IsCurrent(logEnd) && position!.Stop is not { IsAccepted: false })
                 Change(rule(position));
         }
     }

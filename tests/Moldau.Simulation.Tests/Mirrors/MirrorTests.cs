@@ -39,6 +39,11 @@ public sealed class MirrorTests
     [Trait("category", "long")]
     public void A_crash_after_a_trim_is_not_reported_as_a_damaged_transaction_index() => MirrorScenario.Play(3099, Lie.None);
 
+    // A fetch is in flight while a failover aborts a transaction at its offset.
+    [Fact]
+    [Trait("category", "long")]
+    public void A_late_response_is_not_compared_with_the_marker_of_a_failover() => MirrorScenario.Play(100111, Lie.None);
+
     [Theory]
     [Trait("category", "long")]
     [InlineData("missed-truncation", 4)]
