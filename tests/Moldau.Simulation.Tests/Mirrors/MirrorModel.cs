@@ -168,7 +168,7 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
             string? trouble =
                 topic?.Partitions.ElementAtOrDefault(partition.Index) is not { } reported ? "is neither copied nor listed as not copied"
                 : source.Log(partition) is not { } original || destination.Log(partition) is not { } copy ? "has no leader"
-                : isEnded && !isListed && IsOfAnotherTopic(topic, partition, original)
+                : isEnded && !isListed && reported.UnconfirmedTo == 0 && IsOfAnotherTopic(topic, partition, original)
                     ? "is of another topic at the source, which is not listed"
                 : isEnded ? FindAfterEnding(partition, topic.State, reported, original, copy)
                 : status.IsEnded ? $"is {topic.State}, although the whole mirror has ended"
