@@ -84,6 +84,8 @@ internal static class MirrorOrderCommand
 
     private static async Task<int> ContinueAsync(Session session, MirrorAdmin admin, PlanText text, MirrorOrder order)
     {
+        // The wait below reads the status, so a user who may not is refused before anything changes.
+        await admin.DescribeAsync(text.Mirror, session.Cancellation);
         MirrorPlan plan = await admin.OrderAsync(text.Mirror, order, session.Cancellation);
         TopicStatus[] deleted = PlanText.With(plan, TopicStep.CopyAgain);
         NotCopied[] refused = await MirrorCommand.AwaitTopicsAsync(
