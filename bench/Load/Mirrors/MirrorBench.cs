@@ -6,6 +6,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Load.Compare.Brokers;
+using Moldau.Load.Compare.Runs;
 using Moldau.Load.Partitions;
 using Moldau.Load.Startup;
 using Moldau.Processes;
@@ -46,8 +47,9 @@ internal sealed class MirrorBench(MirrorOptions options, MoldauProgram program, 
             }
         );
         var bench = new MirrorBench(options, program, peer, kafka.Node, source);
-        await bench.MeasureThroughputAsync();
+        // First, because writing the backlog out and freeing its copies stalls the flushes of a shared disk.
         await bench.MeasureLagAsync();
+        await bench.MeasureThroughputAsync();
         await bench.MeasurePromotionAsync();
         await bench.MeasureMemoryAsync();
         string? makerVersion = peer.Distribution.VersionOf("connect-mirror");
@@ -136,16 +138,24 @@ internal sealed class MirrorBench(MirrorOptions options, MoldauProgram program, 
 
     private async Task MeasureLagAsync()
     {
-        const string topic = "steady";
+        const string topic = "steady",
+            direct = "direct";
+        await CreateAsync(direct, Partitions);
         await CreateAsync(topic, Partitions);
+        await AddLagAsync("Lag of a consumer of the source itself", source, direct);
         await using Destination destination = await StartAsync();
         await destination.MirrorAsync(topic);
         await destination.UntilAsync([(topic, Partitions)], 0);
+        await AddLagAsync("Lag of a consumer of the copy", destination.Client, topic);
+    }
+
+    private async Task AddLagAsync(string title, KafkaClient reader, string topic)
+    {
+        Disk.Settle();
         await using var producer = new Producer(source, new ProducerOptions { Compression = CompressionType.None });
-        await using var consumer = new Consumer(destination.Client, new ConsumerOptions { OffsetReset = OffsetReset.Earliest });
+        await using var consumer = new Consumer(reader, new ConsumerOptions { OffsetReset = OffsetReset.Earliest });
         double[] lags = await MirrorLag.MeasureAsync(producer, consumer, topic, Partitions, options.LagTime);
-        Add($"Lag at 10 MB/s, p50 (ms) | {lags[lags.Length / 2]:0} |");
-        Add($"Lag at 10 MB/s, p99 (ms) | {lags[lags.Length * 99 / 100]:0} |");
+        Add($"{title} at 10 MB/s: p50; p99 (ms) | {lags[lags.Length / 2]:0}; {lags[lags.Length * 99 / 100]:0} |");
     }
 
     private async Task MeasurePromotionAsync()
