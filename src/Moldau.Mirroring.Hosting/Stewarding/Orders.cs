@@ -152,7 +152,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
             }
             catch (Exception silent) when (silent is KafkaException or OperationCanceledException)
             {
-                // See above.
+                // The plan then lacks this broker's open transactions. The result has those that were aborted.
             }
         }
 

@@ -36,9 +36,8 @@ internal static class PlanRules
                 : from topic in topics
                 from partition in topic.Status.Partitions
                 where partition.Stop is not null
-                select FormattableString.Invariant(
-                    $"{topic.Status.Id} {topic.Step} {partition.Partition} {partition.Stop!.Kind} {(partition.Stop.Kind == StopKind.Recreated ? 0 : partition.Stop.Offset)}"
-                );
+                let offset = partition.Stop!.Kind == StopKind.Recreated ? 0 : partition.Stop.Offset
+                select FormattableString.Invariant($"{topic.Status.Id} {topic.Step} {partition.Partition} {partition.Stop!.Kind} {offset}");
         string text = string.Join('\n', [clusterId, mirror.Id, order.Action.ToString(), .. parts]);
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 6));
     }
