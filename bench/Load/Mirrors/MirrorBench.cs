@@ -37,8 +37,8 @@ internal sealed class MirrorBench(MirrorOptions options, MoldauProgram program, 
         var program = new MoldauProgram(
             options.Executable ?? (options.IsQuick ? MoldauProgram.BuiltExecutable() : await PublishedNode.MakeAsync())
         );
-        await using var kafka = new TemporaryNode();
-        await kafka.LaunchAsync(new Dictionary<string, string> { ["offsets.topic.num.partitions"] = "1" }, peer);
+        await using var kafka = new Source();
+        await kafka.StartAsync(peer, options.BacklogBytes);
         await using var source = KafkaClient.Create(
             ClientOptions.For(kafka.Node.Setup.Bootstrap) with
             {
@@ -47,7 +47,7 @@ internal sealed class MirrorBench(MirrorOptions options, MoldauProgram program, 
             }
         );
         var bench = new MirrorBench(options, program, peer, kafka.Node, source);
-        // First, because writing the backlog out and freeing its copies stalls the flushes of a shared disk.
+        // First, because freeing the copies of the backlog stalls the flushes of some disks.
         await bench.MeasureLagAsync();
         await bench.MeasureThroughputAsync();
         await bench.MeasurePromotionAsync();
@@ -57,8 +57,9 @@ internal sealed class MirrorBench(MirrorOptions options, MoldauProgram program, 
             ## Mirrors
 
             {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}.
-            `dotnet run -c Release --project bench/Load -- mirror --peer $KAFKA_HOME`: from Apache Kafka {peer.Version} into one node,
-            beside MirrorMaker 2 of Kafka {makerVersion}. [Method](README.md#mirrors).
+            `dotnet run -c Release --project bench/Load -- mirror --peer $KAFKA_HOME`: from Apache Kafka {peer.Version},
+            with its files {kafka.Place}, into one node, beside MirrorMaker 2 of Kafka {makerVersion}.
+            [Method](README.md#mirrors).
 
             | | mirror | MirrorMaker 2 |
             |---|---:|---:|
