@@ -189,6 +189,31 @@ public sealed class TransactionIndexTests
         Assert.Equal(0, store.Logs.Directories[0].DamagedFiles);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_that_began_below_the_log_start_is_no_damage_after_a_crash(bool endsInNextSegment)
+    {
+        await using (TestStore killed = await TestStore.Open(disk, "/data"))
+        {
+            PartitionLog log = killed.Create("t");
+            log.AppendAsLeader(TestBatch.Idempotent(1, 0, 0, 1, transactional: true), Client);
+            log.AppendAsLeader(TestBatch.Idempotent(1, 0, 1, 1, transactional: true), Client);
+            if (endsInNextSegment)
+                log.Roll();
+            log.AppendAsLeader(TestBatch.Marker(1, 0, commit: false), Coordinator);
+            LogFlush.Run(log.State, FlushScope.All);
+            log.State.TransactionChecksums.Save();
+            log.SetHighWatermark(log.LogEndOffset);
+            Assert.Equal((ErrorCode.None, ErrorCode.None), (log.DeleteRecords((Offset)1), log.PersistLogStart()));
+        }
+
+        disk.Kill();
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        Assert.Equal(2, Assert.Single(store["t", 0].AbortedTransactions((Offset)1, store["t", 0].LogEndOffset)).LastOffset);
+        Assert.Equal(0, store.Logs.Directories[0].DamagedFiles);
+    }
+
     [Fact]
     public async Task A_roll_writes_the_index()
     {
