@@ -8,41 +8,6 @@ using Moldau.Storage.Files;
 
 namespace Moldau.Mirroring.Hosting.Copying;
 
-/// <summary>Specifies what a partition needs from its leader at the source.</summary>
-internal enum CopyNeed
-{
-    /// <summary>Nothing for now: it is stopped, or has had an error.</summary>
-    Nothing,
-
-    /// <summary>Nothing for a moment, until its position or its records are committed.</summary>
-    Soon,
-
-    /// <summary>The range of the log.</summary>
-    Range,
-
-    /// <summary>The end of the epoch of the last copied record.</summary>
-    Validation,
-
-    /// <summary>Records.</summary>
-    Records,
-}
-
-/// <summary>Represents the source's answer for a partition.</summary>
-/// <param name="SourceEpoch">The epoch of the leader that was asked.</param>
-/// <param name="FetchOffset">The offset that was asked for.</param>
-/// <param name="Records">The bytes, which are changed in place.</param>
-/// <param name="Start">The log start offset of the source.</param>
-/// <param name="End">Its high watermark.</param>
-/// <param name="SentMs">When the request was sent.</param>
-internal readonly record struct FetchedPartition(
-    int SourceEpoch,
-    long FetchOffset,
-    Memory<byte> Records,
-    long Start,
-    long End,
-    long SentMs
-);
-
 /// <summary>
 /// Copies one partition for as long as this node leads it in one epoch. Thread-safe: a lock guards the state and is never held during IO.
 /// The log refuses an append that another has overtaken.
@@ -57,20 +22,13 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     private const int NotValidated = int.MinValue;
 
     private readonly Lock gate = new();
+    private readonly CopyLag lag = new();
 
     // Null until the steward has answered. Nothing is appended while the two differ.
     private CopyPosition? position,
         saved;
-    private CopyProgress progress = new(-1, 0, 0);
-
-    // The high watermark of the source at a time, which the copy has not reached yet.
-    private (long End, long AtMs)? goal;
-
-    // The records from this offset on were fetched after this time. It becomes openSinceMs when no earlier transaction is open.
-    private (long Offset, long AtMs)? recent;
     private (string Reason, long SinceMs)? problem;
-    private long openSinceMs,
-        sourceStart,
+    private long sourceStart,
         idleUntilMs,
         savedAtMs;
     private int validatedIn = NotValidated,
@@ -119,6 +77,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         {
             if (position is null || (IsSaved && position.Stop is { IsAccepted: false } && partition.Config.WriteMode == WriteMode.Mirror))
                 return new PositionUpdate(Key, epoch, null);
+            CopyProgress progress = lag.Progress;
             TimeSpan interval =
                 position.Progress.SourceEnd == progress.SourceEnd && position.Progress.CompleteTo == progress.CompleteTo
                     ? Limits.IdleProgressInterval
@@ -139,8 +98,9 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             {
                 (position, saved) = (first, recorded);
                 // The log may have lost its end since.
-                progress =
-                    recorded.Progress.CompleteTo <= partition.LogEndOffset ? recorded.Progress : new(recorded.Progress.SourceEnd, 0, 0);
+                lag.Restart(
+                    recorded.Progress.CompleteTo <= partition.LogEndOffset ? recorded.Progress : new(recorded.Progress.SourceEnd, 0, 0)
+                );
             }
             else if (update.Position is null ? IsSaved : update.Position == position! with { Progress = update.Position.Progress })
             {
@@ -157,6 +117,9 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     {
         long logEnd = partition.LogEndOffset,
             committed = partition.HighWatermark;
+        // Each response for it would stay in memory until the disk answers.
+        if (partition.IsHanging)
+            return (CopyNeed.Nothing, logEnd);
         bool isAhead = committed < logEnd && partition.BytesBetween(committed, logEnd) >= Limits.UncommittedBytes;
         lock (gate)
         {
@@ -193,7 +156,8 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             CopyPosition next = CopyRules.Located(known, logEnd, first, end);
             bool isLastDeleted = !isCompared && first == logEnd;
             isContradiction = ReferenceEquals(next, known) && !isLastDeleted;
-            (isCompared, isOutOfRange, progress) = (isCompared || isLastDeleted, false, progress with { SourceEnd = end });
+            (isCompared, isOutOfRange) = (isCompared || isLastDeleted, false);
+            lag.Saw(end);
             return next;
         });
         // Apache Kafka does so for a remote segment that is missing.
@@ -241,7 +205,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         lock (gate)
         {
             if (IsInformed)
-                Advance(progress.SourceEnd, sentMs);
+                Advance(lag.Progress.SourceEnd, sentMs);
         }
     }
 
@@ -274,15 +238,13 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
                     return false;
                 // What is copied first cannot have missed a tombstone.
                 if (logEnd <= position.Start)
-                    (progress, goal) = (new CopyProgress(fetched.End, 0, fetched.SentMs), null);
-                if (recent is null || recent.Value.Offset <= stable)
-                    (openSinceMs, recent) = (recent?.AtMs ?? 0, (logEnd, fetched.SentMs));
-                facts = new CopyFacts(logEnd, run, fetched.End, open, MayHaveMissed: nowMs - progress.CompleteAtMs >= tombstoneMs)
+                    lag.Restart(new CopyProgress(fetched.End, 0, fetched.SentMs));
+                lag.Fetched(logEnd, stable, fetched.End, fetched.SentMs);
+                facts = new CopyFacts(logEnd, run, fetched.End, open, MayHaveMissed: nowMs - lag.Progress.CompleteAtMs >= tombstoneMs)
                 {
                     SourceStart = fetched.Start,
-                    HasRecentOpen = nowMs - openSinceMs < tombstoneMs,
+                    HasRecentOpen = nowMs - lag.OpenSinceMs < tombstoneMs,
                 };
-                progress = progress with { SourceEnd = fetched.End };
                 if (Change(CopyRules.Fetched(known = position, facts)))
                     return true;
                 appending++;
@@ -350,7 +312,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             stable = partition.LastStableOffset;
         lock (gate)
         {
-            PartitionStatus recorded = ((position ?? new CopyPosition(epoch)) with { Progress = progress }).ToStatus(
+            PartitionStatus recorded = ((position ?? new CopyPosition(epoch)) with { Progress = lag.Progress }).ToStatus(
                 Key.Partition,
                 host.NodeId,
                 nowMs
@@ -359,14 +321,12 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             {
                 CopiedEnd = Math.Min(committed, position?.FinalEnd ?? committed),
                 StableEnd = stable,
-                Problem = position is null
-                    ? "its position has not been read yet"
-                    : problem?.Reason
-                        ?? (
-                            committed < partition.LogEndOffset && !partition.HasEnoughAfterAppend
-                                ? "too few replicas are in sync here"
-                                : null
-                        ),
+                Problem =
+                    position is null ? "its position has not been read yet"
+                    : partition.IsHanging ? "its disk here does not answer"
+                    : problem is not null ? problem.Value.Reason
+                    : committed < partition.LogEndOffset && !partition.HasEnoughAfterAppend ? "too few replicas are in sync here"
+                    : null,
             };
         }
     }
@@ -417,11 +377,11 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             return false;
         }
 
-        bool isReplaced = there.Epochs[0].Epoch == Last.Epoch && CopiedBatch.Differ(there.Bytes, here.Records.ToMemory(), last);
+        bool isReplaced = CopiedBatch.Differ(there.Bytes, here.Records.ToMemory(), last);
         Decide(last + 1, known =>
         {
             isCompared |= !isReplaced && sourceEpoch == validatedIn;
-            return isReplaced ? CopyRules.Replaced(known, last + 1) : known;
+            return isReplaced && sourceEpoch == validatedIn ? CopyRules.Replaced(known, last + 1) : known;
         });
         return !isReplaced;
     }
@@ -464,14 +424,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
 
     private void Advance(long sourceEnd, long sentMs)
     {
-        long logEnd = partition.LogEndOffset;
-        if (logEnd >= sourceEnd || goal is null)
-            goal = (sourceEnd, sentMs);
-        if (logEnd >= goal.Value.End)
-            (progress, goal) = (
-                new CopyProgress(sourceEnd, goal.Value.End, goal.Value.AtMs),
-                logEnd >= sourceEnd ? null : (sourceEnd, sentMs)
-            );
+        lag.Advance(partition.LogEndOffset, sourceEnd, sentMs);
         problem = null;
     }
 
