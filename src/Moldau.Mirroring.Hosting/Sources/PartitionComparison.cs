@@ -20,10 +20,9 @@ internal sealed class PartitionComparison(MirrorHost host, Steward steward, Mirr
     /// <exception cref="MirrorException">The mirror has no such partition, or a side cannot be read.</exception>
     public async Task<Comparison> RunAsync()
     {
-        var partition = new TopicPartition(part.Topic, part.Partition);
         (string sourceId, Ending? ending) = Find();
         // The copy first: whatever it has, or has trimmed, the source had before.
-        ComparedLog copy = await AskAsync(isSource: false, (client, token) => ComparedLog.DescribeAsync(client, partition, token));
+        ComparedLog copy = await DescribeAsync(isSource: false);
         // Read after the end of the copy, since facts are recorded before the append.
         CopyPosition? position = steward.Ledger.State.Positions.GetValueOrDefault(new PartitionKey($"{copy.TopicId}", part.Partition));
         long copiedEnd = position?.FinalEnd ?? (position is null && ending is not null ? 0 : copy.End),
@@ -31,7 +30,7 @@ internal sealed class PartitionComparison(MirrorHost host, Steward steward, Mirr
             first = Math.Max(part.From, position?.Start ?? 0);
         if (first >= end && open.Count == 0)
             return new Comparison(end, end, 0, []);
-        ComparedLog source = await AskAsync(isSource: true, (client, token) => ComparedLog.DescribeAsync(client, partition, token));
+        ComparedLog source = await DescribeAsync(isSource: true);
         if (sourceId != $"{source.TopicId}" && sourceId != $"{Uuid.Zero}")
             return new Comparison(end, end, 0, [new Difference(Math.Min(first, end), end, SourceFetcher.OtherTopic)]);
 
@@ -86,6 +85,7 @@ internal sealed class PartitionComparison(MirrorHost host, Steward steward, Mirr
         using MemoryLease lease = host.Memory.TakeBetween(2 * Limits.FetchBytesMin, 2 * Limits.PartitionFetchBytes);
         long next = from,
             began = host.Time.GetTimestamp();
+        bool areEndsOld = from < end;
         for (long bytes = 0; next < end || open.Count > 0; bytes += lease.Bytes)
         {
             if (
@@ -98,6 +98,9 @@ internal sealed class PartitionComparison(MirrorHost host, Steward steward, Mirr
                 records.Differ(next, end, $"the source's log ends at offset {source.End}");
                 next = end;
             }
+            else if (next >= Math.Max(source.End, copy.End) && areEndsOld)
+                // A cleaner may have removed a record for one that was written after the ends were read.
+                (copy, source, areEndsOld) = (await DescribeAsync(isSource: false), await DescribeAsync(isSource: true), false);
             else if (next >= Math.Max(source.End, copy.End))
                 records.CloseKeys();
             else if (await CompareFetchAsync(records, (source, copy), next, end, (int)lease.Bytes / 2) is { } reached)
@@ -145,6 +148,9 @@ internal sealed class PartitionComparison(MirrorHost host, Steward steward, Mirr
             copy.Dispose();
         }
     }
+
+    private Task<ComparedLog> DescribeAsync(bool isSource) =>
+        AskAsync(isSource, (client, token) => ComparedLog.DescribeAsync(client, new TopicPartition(part.Topic, part.Partition), token));
 
     private async Task<T> AskAsync<T>(bool isSource, Func<KafkaClient, CancellationToken, Task<T>> ask)
     {
