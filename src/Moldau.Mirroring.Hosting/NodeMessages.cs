@@ -24,7 +24,11 @@ internal sealed record RecordedPosition(PartitionKey Key, CopyPosition Position)
 /// <param name="Mirror">The name of its mirror.</param>
 /// <param name="Topic">The name of its topic.</param>
 /// <param name="Status">The state.</param>
-internal sealed record PartitionReport(PartitionKey Key, string Mirror, string Topic, PartitionStatus Status);
+internal sealed record PartitionReport(PartitionKey Key, string Mirror, string Topic, PartitionStatus Status)
+{
+    /// <summary>Returns whether the partition waits for consent. Only the steward's status has a stop for a topic that was created again.</summary>
+    public bool IsStopped() => Status is { Stop: not null } or { Problem: SourceFetcher.OtherTopic };
+}
 
 /// <summary>Represents a request of one broker to another. Properties may be added, and are never renamed.</summary>
 /// <param name="Updates">For the steward: the positions. Null asks a worker for its report.</param>

@@ -1,4 +1,5 @@
 using Moldau.Client;
+using Moldau.Client.Clusters;
 using Moldau.Protocol;
 
 namespace Moldau.Mirroring.Hosting;
@@ -8,6 +9,7 @@ internal sealed class SourceClient(MirrorHost host, Mirror mirror) : IAsyncDispo
 {
     private KafkaClient? client;
     private long? failingSince;
+    private bool isOutdated;
 
     /// <summary>Returns whether an exception is the source's fault, and so must not stop this node.</summary>
     public static bool IsFailure(Exception failure) => failure is KafkaException or MessageVersionException or WireFormatException;
@@ -15,6 +17,8 @@ internal sealed class SourceClient(MirrorHost host, Mirror mirror) : IAsyncDispo
     /// <summary>Returns the client, which has reached the pinned cluster and refuses connections to any other.</summary>
     public async Task<KafkaClient> GetAsync(CancellationToken cancellation)
     {
+        if (isOutdated)
+            await DisposeAsync();
         client ??= host.Connect(mirror.Definition);
         if (client.Snapshot.ClusterId is null)
             await client.Cluster.RefreshAsync(cancellation);
@@ -26,6 +30,17 @@ internal sealed class SourceClient(MirrorHost host, Mirror mirror) : IAsyncDispo
                 $"{mirror.Definition.From} is the cluster {id}, and the mirror was created for {mirror.SourceClusterId}"
             );
     }
+
+    /// <summary>
+    /// Has the client replaced if it has known later leader epochs than the source names now. It ignores the earlier ones, and a source that
+    /// was restored from a backup has only such.
+    /// </summary>
+    public void Compare(ClusterSnapshot before, IEnumerable<TopicMetadata> now) =>
+        isOutdated |= now.Any(topic =>
+            before.Topic(topic.Name) is { } known
+            && known.Id == topic.Id
+            && topic.Partitions.Any(each => each.LeaderEpoch >= 0 && each.LeaderEpoch < known.Partition(each.Number)?.LeaderEpoch)
+        );
 
     /// <summary>Notes that the source has answered.</summary>
     public void Worked() => failingSince = null;
@@ -41,7 +56,7 @@ internal sealed class SourceClient(MirrorHost host, Mirror mirror) : IAsyncDispo
     /// <summary>Closes the client. The next <see cref="GetAsync"/> makes another one.</summary>
     public async ValueTask DisposeAsync()
     {
-        failingSince = null;
+        (failingSince, isOutdated) = (null, false);
         if (Interlocked.Exchange(ref client, null) is { } closed)
             await closed.DisposeAsync();
     }

@@ -50,6 +50,13 @@ internal sealed record MirrorDefinition(string Name, string From, IReadOnlyList<
         return topic => (topic.StartsWith('_') ? underscored : all).Includes("topic", topic);
     }
 
+    /// <summary>Returns the first pattern that adds none of some topics, as after a typing error; null if there is none.</summary>
+    public static string? Unmatched(IReadOnlyList<string> patterns, string[] topics)
+    {
+        string[] exceptions = [.. patterns.Where(static each => each.TrimStart().StartsWith('!'))];
+        return patterns.Except(exceptions).FirstOrDefault(each => !Array.Exists(topics, Selecting([each, .. exceptions])));
+    }
+
     /// <summary>Returns the patterns of groups, whose ids are free text like the names of users.</summary>
     /// <exception cref="MirrorException">A pattern is invalid.</exception>
     public static NamePatterns SelectingGroups(IReadOnlyList<string> patterns) => new(ScopeOf("user", patterns), "user");

@@ -62,6 +62,9 @@ internal sealed record MirrorPlan(string Consent, IReadOnlyList<PlannedTopic> To
     /// <summary>Gets the transactions that a failover aborts here, and that have ended in other copied partitions.</summary>
     public IReadOnlyList<TornTransaction> Torn { get; init; } = [];
 
+    /// <summary>Gets what the plan lacks because a broker has not answered, as clauses.</summary>
+    public IReadOnlyList<string> Unknown { get; init; } = [];
+
     /// <summary>Gets what is not copied, and so is missing afterwards.</summary>
     public IReadOnlyList<NotCopied> NotCopied { get; init; } = [];
 

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Fixtures.Certificates;
@@ -48,10 +49,9 @@ public sealed class MirroredRegistryTests
             },
         };
         await mirrors.CreateAsync(definition, isDryRun: false, Cancellation);
-        while (
-            !(await mirrors.DescribeAsync("prod", Cancellation)).Followers.Any(static each => each.Problem?.Contains("HTTP 401") == true)
-        )
-            await Task.Delay(100, Cancellation);
+        await Visit.UntilAsync(async () =>
+            (await mirrors.DescribeAsync("prod", Cancellation)).Followers.Any(static each => each.Problem?.Contains("HTTP 401") == true)
+        );
 
         await File.WriteAllTextAsync(password, "secret", Cancellation);
         var order = new MirrorOrder(MirrorAction.Promote, []);

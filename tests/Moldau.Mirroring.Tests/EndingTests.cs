@@ -79,6 +79,62 @@ public sealed class EndingTests
             nodesAtSource: 3
         );
 
+    [Theory]
+    [InlineData("Promote")]
+    [InlineData("FailOver")]
+    [InlineData("Continue")]
+    public void An_order_with_a_pattern_that_matches_nothing_changes_nothing(string action) =>
+        TwoSites.Run(async sites =>
+        {
+            await sites.Source.CreateAsync("input");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("input");
+
+            MirrorException refusal = await Assert.ThrowsAsync<MirrorException>(() =>
+                sites.OrderAsync(Enum.Parse<MirrorAction>(action), "input", "outptu")
+            );
+
+            Assert.Contains("matches outptu", refusal.Message, StringComparison.Ordinal);
+            await sites.UntilAsync(static status => status.Topics[0].State == TopicState.Copying);
+        });
+
+    [Fact]
+    public void A_promotion_is_not_complete_while_its_pattern_matches_a_topic_that_is_not_copied() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("orders-a");
+            await sites.Source.CreateAsync("orders-b");
+            await sites.Here.CreateAsync("orders-b");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("orders-a");
+            Assert.True((await sites.OrderAsync(MirrorAction.Promote, "orders-a")).IsComplete);
+
+            MirrorPlan plan = await sites.OrderAsync(new MirrorOrder(MirrorAction.Promote, ["orders-*"]), seconds: 1);
+
+            Assert.False(plan.IsDecided);
+            Assert.StartsWith("orders-b is not copied", Assert.Single(plan.Waits), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void The_plan_of_a_failover_names_a_broker_whose_transactions_it_lacks() =>
+        TwoSites.Run(
+            static async sites =>
+            {
+                await sites.Source.CreateAsync("t", partitions: 3);
+                await sites.CreateAsync();
+                for (int partition = 0; partition < 3; partition++)
+                    await sites.CopiedAsync("t", partition);
+                int steward = (await sites.Here.Admin.Topics.DescribeAsync(["_moldau_mirrors"]))[0].Partitions[0].LeaderId,
+                    silent = (steward % 3) + 1;
+                sites.World.Network.Block(sites.Here.Hosts[steward - 1], sites.Here.Hosts[silent - 1]);
+
+                MirrorPlan plan = await sites.PlanAsync(new MirrorOrder(MirrorAction.FailOver, []));
+
+                Assert.Contains(plan.Unknown, each => each.Contains($"broker {silent} leads", StringComparison.Ordinal));
+            },
+            nodesHere: 3
+        );
+
     // Both clusters give their first producers the same ids, and each begins with sequence 0.
     [Fact]
     public void Producers_of_this_cluster_are_not_taken_for_copied_ones_even_after_a_replay() =>

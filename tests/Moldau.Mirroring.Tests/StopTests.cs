@@ -3,6 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Client.Security;
 using Moldau.Insight;
+using Moldau.Simulation;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
@@ -87,6 +88,27 @@ public sealed class StopTests
             Assert.Equal(TopicStep.CopyAgain, (await sites.OrderAsync(MirrorAction.Continue)).Topics[0].Step);
             await sites.CopiedAsync("t");
             Assert.Equal(["0:new", "1:newer"], await sites.Here.ReadAsync("t"));
+        });
+
+    [Fact]
+    public void A_copy_is_not_deleted_while_the_source_cannot_replace_it() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("t");
+            await sites.Source.WriteAsync("t", 0, "old");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("t");
+            await sites.Source.Admin.Topics.DeleteAsync(["t"]);
+            await sites.Source.CreateAsync("t");
+            await sites.UntilAsync("t", 0, static each => each.Stop?.Kind == StopKind.Recreated);
+            var order = new MirrorOrder(MirrorAction.Continue, []);
+            order = order with { Consent = (await sites.PlanAsync(order)).Consent };
+
+            sites.Source.Hosts[0].Kill();
+
+            MirrorException refusal = await Assert.ThrowsAsync<MirrorException>(() => sites.PlanAsync(order));
+            Assert.Contains("t would be deleted here, and cannot be copied again", refusal.Message, StringComparison.Ordinal);
+            Assert.Equal(["0:old"], await sites.Here.ReadAsync("t"));
         });
 
     [Fact]
@@ -175,7 +197,49 @@ public sealed class StopTests
 
             await sites.UntilAsync("t", 1, static each => each.CopiedEnd == 2);
             await sites.UntilAsync("t", 0, static each => each.Problem?.Contains("restored", StringComparison.Ordinal) == true);
+
+            // The source has other records at these offsets by the time that it reaches the epoch of the copied one.
+            await producer.ProduceAsync(Site.Record("t", 0, "other"));
+            await producer.ProduceAsync(Site.Record("t", 0, "more"));
+            sites.Source.Hosts[0].Kill();
+            await sites.Source.StartAsync();
+            await sites.UntilAsync("t", 0, static each => each.Stop?.Kind == StopKind.Truncated);
+            Assert.Equal(["0:lost"], await sites.Here.ReadAsync("t"));
         });
+
+    [Fact]
+    public void A_restored_source_that_has_lost_nothing_can_be_promoted_from_its_earlier_leaders() =>
+        TwoSites.Run(
+            static async sites =>
+            {
+                SimulatedHost[] hosts = [.. sites.Source.Hosts];
+                await sites.Source.CreateAsync("t", 3);
+                await sites.Source.WriteAsync("t", 0, "kept");
+                await sites.CreateAsync();
+                await sites.WaitAsync(5);
+                Array.ForEach(hosts, static each => each.Kill());
+                SimulatedDisk[] backups = Array.ConvertAll(hosts, static each => each.Disk.Clone(seed: 1));
+                await sites.Source.StartAsync();
+                foreach (SimulatedHost host in hosts.Concat(hosts).Concat(hosts))
+                {
+                    await sites.WaitAsync(5);
+                    host.Kill();
+                    await sites.WaitAsync(5);
+                    await sites.Source.StartAsync();
+                }
+
+                await sites.PlanAsync(new MirrorOrder(MirrorAction.Promote, []));
+                Array.ForEach(hosts, static each => each.Kill());
+                foreach ((SimulatedDisk backup, SimulatedHost host) in backups.Zip(hosts))
+                    Restore(backup, host.Disk, "/kafka");
+                await sites.Source.StartAsync();
+
+                MirrorPlan plan = await sites.OrderAsync(new MirrorOrder(MirrorAction.Promote, []), seconds: 120);
+
+                Assert.True(plan.IsComplete, string.Join('\n', plan.Waits));
+            },
+            nodesAtSource: 3
+        );
 
     [Theory]
     [InlineData(false)]

@@ -38,6 +38,9 @@ internal sealed class TopicSurvey
 
     private readonly Dictionary<string, string> conflicts = new(StringComparer.Ordinal);
 
+    // The topics with a copy or an ending.
+    private readonly HashSet<string> known = new(StringComparer.Ordinal);
+
     /// <summary>Gets the id of the source.</summary>
     public string ClusterId { get; private init; } = "";
 
@@ -47,6 +50,10 @@ internal sealed class TopicSurvey
     public List<SurveyedTopic> Copied { get; } = [];
 
     public List<NotCopied> NotCopied { get; } = [];
+
+    /// <summary>Gets the topics that the source has, that are refused, and of which this mirror has never had a copy.</summary>
+    public IEnumerable<NotCopied> Lacking =>
+        NotCopied.Where(each => each.IsProblem && AtSource.ContainsKey(each.Name) && !known.Contains(each.Name));
 
     /// <summary>Gets the topics that come from this cluster.</summary>
     public List<string> Circular { get; } = [];
@@ -111,6 +118,8 @@ internal sealed class TopicSurvey
         )
         {
             MirrorTopic? here = copies.GetValueOrDefault(topic);
+            if (here?.Source.Mirror == name || state.Endings.ContainsKey(topic))
+                known.Add(topic);
             if (state.Endings.GetValueOrDefault(topic) is { } ending && ending.Mirror == name)
             {
                 if (!mirror.IsEnded && image.Topics.Find(topic) is null)

@@ -17,6 +17,9 @@ internal sealed record SourceView
 
     public IReadOnlyList<NotCopied> NotCopied { get; init; } = [];
 
+    /// <inheritdoc cref="TopicSurvey.Lacking"/>
+    public IReadOnlyList<NotCopied> Lacking { get; init; } = [];
+
     public IReadOnlyDictionary<Uuid, CopyStop> Recreated { get; init; } = new Dictionary<Uuid, CopyStop>();
 
     /// <summary>Gets the <see cref="SurveyedTopic.KeepsMs"/> of the copied topics.</summary>
@@ -93,12 +96,15 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
     /// <summary>Makes the topics follow. Called within <see cref="WithSourceAsync"/>. Returns the survey, and the topics that it found to differ.</summary>
     public async Task<(TopicSurvey Survey, HashSet<string> Changed)> FollowTopicsAsync(KafkaClient client, CancellationToken cancellation)
     {
+        ClusterSnapshot before = client.Snapshot;
         TopicSurvey survey = await TopicSurvey.TakeAsync(host, Current, ledger.State, client, cancellation);
+        source.Compare(before, survey.AtSource.Values);
         HashSet<string> changed = Current.IsPaused ? [] : await TopicFollower.PassAsync(host, Current, survey, cancellation);
         view = view with
         {
             Problem = null,
             NotCopied = survey.NotCopied,
+            Lacking = [.. survey.Lacking],
             Recreated = survey.Recreated,
             KeepsMs = survey.Copied.ToDictionary(static each => each.Source.Name, static each => each.KeepsMs),
         };

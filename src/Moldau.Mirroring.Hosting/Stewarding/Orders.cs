@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Connections;
 using Moldau.Mirroring.Hosting.Copying;
+using Moldau.Mirroring.Hosting.Following;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -27,10 +28,12 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
     public async Task<MirrorPlan> RunAsync()
     {
         MirrorPlan plan = await PlanAsync();
-        if (order.Topics.Count > 0 && plan.Topics.Count == 0 && order.Action != MirrorAction.Continue)
-            throw MirrorException.Invalid($"no topic of the mirror '{Name}' matches {string.Join(", ", order.Topics)}");
         foreach (PlannedTopic topic in plan.Topics)
             Authorize(topic.Status.Name, topic.Step);
+        CheckPatterns(plan);
+        await CheckSourceAsync([
+            .. from each in plan.Topics where each is { Step: TopicStep.CopyAgain, Status.EndedAt: null } select each.Status,
+        ]);
         if (order.Consent is not null && order.Consent != plan.Consent)
             throw MirrorException.Invalid($"the consent {order.Consent} is for another plan; look at the current one");
         if (plan.IsDecided)
@@ -52,6 +55,47 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
         };
     }
 
+    private void CheckPatterns(MirrorPlan plan)
+    {
+        IEnumerable<string> known = plan.Topics.Select(static each => each.Status.Name);
+        // A topic that has not stopped is not in the plan of a continuation.
+        if (order.Action == MirrorAction.Continue)
+            known = known.Concat(host.TopicsOf(Name).Select(static each => each.Name));
+        if (MirrorDefinition.Unmatched(order.Topics, [.. known]) is { } pattern)
+            throw MirrorException.Invalid($"no topic of the mirror '{Name}' matches {pattern}");
+    }
+
+    // The copy may be all that is left of a topic.
+    private async Task CheckSourceAsync(TopicStatus[] deleted)
+    {
+        if (deleted.Length == 0)
+            return;
+        MirrorUpkeep upkeep = steward.UpkeepOf(mirror);
+        TopicSurvey survey;
+        try
+        {
+            survey = await upkeep.WithSourceAsync(
+                (source, token) => TopicSurvey.TakeAsync(host, mirror, steward.Ledger.State, source, token)
+            );
+        }
+        catch (KafkaException failure)
+        {
+            throw Refusal(deleted[0], $"the source cannot be asked: {failure.Message}");
+        }
+
+        foreach (TopicStatus topic in deleted)
+        {
+            if (survey.NotCopied.Find(each => each.Kind == CopiedKind.Topic && each.Name == topic.Name) is { } refused)
+                throw Refusal(topic, refused.Reason);
+        }
+
+        MirrorException Refusal(TopicStatus topic, string reason) =>
+            MirrorException.Invalid(
+                $"nothing was changed: {topic.Name} would be deleted here, and cannot be copied again: {reason}. "
+                    + $"'moldau mirror failover {Name} --topics {topic.Name}' keeps its records"
+            );
+    }
+
     private void Authorize(string topic, TopicStep step)
     {
         (AclOperation operation, string name) =
@@ -67,8 +111,10 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
     {
         Mirror now = steward.Ledger.State.Mirrors.GetValueOrDefault(Name) ?? throw MirrorException.NotFound(Name);
         MirrorStatus status = await new StatusView(host, steward).DescribeAsync(now);
+        List<string> unknown = [];
         IReadOnlyDictionary<TopicPartition, IReadOnlyList<ActiveProducer>> producers = await ProducersAsync(
-            order.Action == MirrorAction.Promote ? [] : status.Topics
+            order.Action == MirrorAction.Promote ? [] : status.Topics,
+            unknown
         );
         PlannedTopic[] topics =
         [
@@ -91,7 +137,9 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
             IsDecided =
                 order.Action != MirrorAction.Continue
                 && (order.Topics.Count > 0 || now.IsEnded)
-                && topics.All(static each => each.Step == TopicStep.None),
+                && topics.All(static each => each.Step == TopicStep.None)
+                && !(order.Action == MirrorAction.Promote && !now.IsEnded && steward.ViewOf(now).Lacking.Any(each => selects(each.Name))),
+            Unknown = unknown,
             Torn = order.Action == MirrorAction.FailOver ? PlanRules.Torn(aborted.Distinct(), producers) : [],
             NotCopied = StatusView.ShownTo(
                 caller,
@@ -126,8 +174,11 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
             new OpenTransaction(CopiedBatch.ToSource(each.ProducerId), (short)each.Epoch, each.TransactionStart, each.LastTimestampMs)
         );
 
-    // A failover does not depend on this: the leaders record what they abort. A broker that does not answer has a problem in the status.
-    private async Task<IReadOnlyDictionary<TopicPartition, IReadOnlyList<ActiveProducer>>> ProducersAsync(IReadOnlyList<TopicStatus> topics)
+    // A failover does not depend on this: the leaders record what they abort.
+    private async Task<IReadOnlyDictionary<TopicPartition, IReadOnlyList<ActiveProducer>>> ProducersAsync(
+        IReadOnlyList<TopicStatus> topics,
+        List<string> unknown
+    )
     {
         Dictionary<TopicPartition, IReadOnlyList<ActiveProducer>> all = [];
         Access quiet = caller with { IsQuiet = true };
@@ -152,7 +203,8 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
             }
             catch (Exception silent) when (silent is KafkaException or OperationCanceledException)
             {
-                // The plan then lacks this broker's open transactions. The result has those that were aborted.
+                string reason = silent is KafkaException ? silent.Message : $"it has not answered within {ProducersTime.TotalSeconds} s";
+                unknown.Add($"open and torn transactions in the partitions that broker {led.Key} leads: {reason}");
             }
         }
 

@@ -95,14 +95,10 @@ internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror,
     private IEnumerable<string> WaitsOf(MirrorTopic[] topics, TopicSurvey survey, HashSet<string> changed)
     {
         HashSet<string> copied = [.. topics.Select(static each => each.Name)];
-        foreach ((_, string name, string reason) in survey.NotCopied.Where(each => each.IsProblem && selects(each.Name)))
-        {
-            if (copied.Contains(name))
-                yield return $"{name}: {reason}";
-            else if (survey.AtSource.ContainsKey(name) && !mirror.IsEnded && !steward.Ledger.State.Endings.ContainsKey(name))
-                yield return $"{name} is not copied: {reason}. To go on without it, add '!{name}' to the mirror's topics";
-        }
-
+        foreach ((_, string name, string reason) in survey.NotCopied.Where(each => each.IsProblem && copied.Contains(each.Name)))
+            yield return $"{name}: {reason}";
+        foreach ((_, string name, string reason) in survey.Lacking.Where(each => selects(each.Name) && !mirror.IsEnded))
+            yield return $"{name} is not copied: {reason}. To go on without it, add '!{name}' to the mirror's topics";
         foreach (string name in changed.Where(each => selects(each)))
             yield return $"{name} is being created or changed here";
         foreach (MirrorTopic topic in topics.Where(each => survey.Recreated.ContainsKey(each.Id)))

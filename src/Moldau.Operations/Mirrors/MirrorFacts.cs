@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Moldau.Declarative.Kinds;
 using Moldau.Mirroring;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Formats;
@@ -58,13 +59,16 @@ internal static class MirrorFacts
         Has(mirror, TopicState.Stopped) ? "stopped"
         : Has(mirror, TopicState.Ending) ? "ending"
         : IsLost(mirror) ? "lost"
-        : mirror.IsEnded ? (Has(mirror, TopicState.FailedOver) ? "failed-over" : "promoted")
+        : mirror.IsEnded ? (IsPromoted(mirror) ? "promoted" : "failed-over")
         : mirror.IsPaused ? "paused"
         : Failures(mirror).Any() ? "failing"
         : "copying";
 
     /// <summary>Returns whether read-only topics have outlived the definition of their mirror.</summary>
     public static bool IsLost(MirrorStatus mirror) => mirror.Definition.From.Length == 0 && Copies(mirror).Any();
+
+    /// <summary>Returns whether a mirror has ended without a failover.</summary>
+    public static bool IsPromoted(MirrorStatus mirror) => mirror.IsEnded && !Has(mirror, TopicState.FailedOver);
 
     /// <summary>Returns the topics that are still read-only.</summary>
     public static IEnumerable<TopicStatus> Copies(MirrorStatus mirror) => mirror.Topics.Where(static each => each.EndedAt is null);
@@ -128,6 +132,7 @@ internal static class MirrorFacts
             .. Stops(mirror.Topics).Select(static each => ("Stopped", each)),
             .. Failures(mirror).Select(static each => ("Problem", each)),
             .. LateWrites(mirror).Select(static each => ("Late writes", each)),
+            .. IsPromoted(mirror) ? NotWatched(mirror) : [],
         ];
 
     /// <summary>Returns why partitions wait for consent.</summary>
@@ -142,7 +147,7 @@ internal static class MirrorFacts
             .. from each in mirror.Followers
             where each.Problem is not null && mirror is { IsEnded: false, IsPaused: false }
             select $"{Word(each.Kind)}s: {each.Problem}",
-            .. LeftOut(mirror.NotCopied.Where(static each => each.IsProblem)),
+            .. LeftOut(mirror.NotCopied.Where(each => IsOpen(mirror, each))),
         ];
 
     /// <summary>Returns why partitions are not copied at the moment.</summary>
@@ -158,11 +163,18 @@ internal static class MirrorFacts
         where late > 0
         select $"{topic.Name}: the source has {Numbers.Of(late, "further record")}, which this cluster lacks";
 
+    /// <summary>Returns why a mirror that has ended cannot see late writes; null if it can. That is expected only after a failover.</summary>
+    public static string? Unwatched(MirrorStatus mirror) =>
+        mirror is { IsEnded: true, Problem: { } problem } && !IsLost(mirror)
+            ? $"late writes to the source cannot be seen: {problem}"
+            : null;
+
     /// <summary>Returns what a mirror lacks by design, or with the operator's consent.</summary>
     public static IEnumerable<(string Title, string Text)> Omissions(MirrorStatus mirror) =>
         [
             .. Losses(mirror.Topics),
-            .. LeftOut(mirror.NotCopied.Where(static each => !each.IsProblem)).Select(static each => ("Not copied", each)),
+            .. IsPromoted(mirror) ? [] : NotWatched(mirror),
+            .. LeftOut(mirror.NotCopied.Where(each => !IsOpen(mirror, each))).Select(static each => ("Not copied", each)),
         ];
 
     /// <summary>Returns what the copies lack, with the operator's consent.</summary>
@@ -194,6 +206,17 @@ internal static class MirrorFacts
             ? throw new MirrorException(ErrorCode.TopicAuthorizationFailed, $"you would own the mirror, and it could not copy the {denied}")
             : preview;
 
+    /// <summary>Returns what a change of a definition may delete. Without an override a topic has the source's value, which is unknown here.</summary>
+    public static IEnumerable<string> RisksOf(MirrorDefinition before, MirrorDefinition after) =>
+        before
+            .Configs.Keys.Union(after.Configs.Keys)
+            .Where(key => before.Configs.GetValueOrDefault(key) != after.Configs.GetValueOrDefault(key))
+            .Select(key => RetentionRisks.Of(key, before.Configs.GetValueOrDefault(key), after.Configs.GetValueOrDefault(key)))
+            .Append(
+                after.FollowsTrims() && !before.FollowsTrims() ? "following trims deletes the records that the source has deleted" : null
+            )
+            .OfType<string>();
+
     /// <summary>Returns a transaction of the source.</summary>
     public static string Of(TopicPartition partition, OpenTransaction open) =>
         $"{partition}: the transaction of producer {open.ProducerId} (epoch {open.ProducerEpoch}) from offset {open.FirstOffset}";
@@ -207,6 +230,12 @@ internal static class MirrorFacts
         topics
             .OrderByDescending(static each => each.State == TopicState.Stopped)
             .ThenByDescending(static each => MirrorLag.Of([each]).Records ?? long.MaxValue);
+
+    private static (string, string)[] NotWatched(MirrorStatus mirror) => Unwatched(mirror) is { } reason ? [("Not watched", reason)] : [];
+
+    // After the end only topics are looked at again, so a remedy for anything else would not be noticed.
+    private static bool IsOpen(MirrorStatus mirror, NotCopied entry) =>
+        entry.IsProblem && (!mirror.IsEnded || entry.Kind == CopiedKind.Topic);
 
     private static bool Has(MirrorStatus mirror, TopicState state) => mirror.Topics.Any(each => each.State == state);
 

@@ -74,7 +74,8 @@ internal sealed class MirrorKind : ResourceKind
         {
             return ledger == ErrorCode.UnknownTopicOrPartition ? [] : await admin.ListAsync(target.Cancellation);
         }
-        catch (KafkaException refusal) when (ledger != ErrorCode.None || refusal.Code == ErrorCode.ClusterAuthorizationFailed)
+        catch (KafkaException refusal)
+            when (!refusal.IsRetriable && (ledger != ErrorCode.None || refusal.Code == ErrorCode.ClusterAuthorizationFailed))
         {
             return isDeclared || scope.Samples(Noun).Any(each => scope.IncludesByKind(Noun, each.Name))
                 ? throw new ResourceException($"the mirrors cannot be read: {refusal.Message}")
@@ -133,7 +134,7 @@ internal sealed class MirrorKind : ResourceKind
         {
             Id = stored?.Id ?? "",
             Fields = fields,
-            Risks = stored is null ? [] : [.. RisksOf(stored.Definition, definition)],
+            Risks = stored is null ? [] : [.. MirrorFacts.RisksOf(stored.Definition, definition)],
         };
         planner.Add(change, async () =>
         {
@@ -143,17 +144,6 @@ internal sealed class MirrorKind : ResourceKind
                 await admin.SetPausedAsync(definition.Name, wanted.IsPaused, planner.Cancellation);
         });
     }
-
-    // Without an override a topic has the value of the source, which is not known here.
-    private static IEnumerable<string> RisksOf(MirrorDefinition before, MirrorDefinition after) =>
-        before
-            .Configs.Keys.Union(after.Configs.Keys)
-            .Where(key => before.Configs.GetValueOrDefault(key) != after.Configs.GetValueOrDefault(key))
-            .Select(key => RetentionRisks.Of(key, before.Configs.GetValueOrDefault(key), after.Configs.GetValueOrDefault(key)))
-            .Append(
-                after.FollowsTrims() && !before.FollowsTrims() ? "following trims deletes the records that the source has deleted" : null
-            )
-            .OfType<string>();
 
     private static List<FieldChange> Compare(JsonObject before, JsonObject after)
     {

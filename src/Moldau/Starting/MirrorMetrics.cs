@@ -1,5 +1,4 @@
 using Moldau.Broker.Metrics;
-using Moldau.Mirroring;
 using Moldau.Mirroring.Hosting;
 
 namespace Moldau.Starting;
@@ -12,29 +11,29 @@ internal sealed class MirrorMetrics(Func<List<PartitionReport>> partitions)
     public IEnumerable<MetricFamily> Create() =>
         [
             Of("lag_seconds", "s", "The longest time since the copy of a partition was known to be complete.", static all =>
-                all.Max(static each => each.LagMs) / 1000.0
+                all.Max(static each => each.Status.LagMs) / 1000.0
             ),
             Of("lag_records", "{record}", "Offsets between the copies and the last known ends of the source.", static all =>
-                all.Any(static each => each.LagRecords is not null) ? all.Sum(static each => each.LagRecords) : null
+                all.Any(static each => each.Status.LagRecords is not null) ? all.Sum(static each => each.Status.LagRecords) : null
             ),
             Of("stopped_partitions", "{partition}", "Partitions that wait for the operator's consent.", static all =>
-                all.Count(static each => each.Stop is not null)
+                all.Count(static each => each.IsStopped())
             ),
             Of("failing_partitions", "{partition}", "Partitions that cannot be copied at the moment.", static all =>
-                all.Count(static each => each is { Stop: null, Problem: not null })
+                all.Count(static each => !each.IsStopped() && each.Status.Problem is not null)
             ),
             Of("lost_offsets", "{record}", "Offsets that the source had deleted before they were copied.", static all =>
-                all.SelectMany(static each => each.Gaps).Sum(static gap => gap.To - gap.From)
+                all.SelectMany(static each => each.Status.Gaps).Sum(static gap => gap.To - gap.From)
             ),
             Of("aborted_transactions", "{transaction}", "Transactions that the mirror has aborted, in each partition.", static all =>
-                all.Sum(static each => each.Aborts.Count)
+                all.Sum(static each => each.Status.Aborts.Count)
             ),
         ];
 
-    private MetricFamily Of(string name, string unit, string help, Func<IEnumerable<PartitionStatus>, double?> value) =>
+    private MetricFamily Of(string name, string unit, string help, Func<IEnumerable<PartitionReport>, double?> value) =>
         new($"moldau.mirror.{name}", MetricKind.Gauge, unit, help, sink =>
         {
-            foreach (var topic in partitions().GroupBy(static each => (each.Mirror, each.Topic), static each => each.Status))
+            foreach (var topic in partitions().GroupBy(static each => (each.Mirror, each.Topic)))
             {
                 if (value(topic) is { } known)
                     sink.Add(known, [new MetricLabel("mirror", topic.Key.Mirror), new MetricLabel("topic", topic.Key.Topic)]);

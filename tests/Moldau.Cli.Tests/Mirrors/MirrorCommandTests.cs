@@ -22,6 +22,8 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
     [InlineData("create bad --from FROM --topics ^a.+", 2, "no regular expression")]
     [InlineData("create bad --from FROM --topics a --since 2999-01-01", 2, "has not come yet")]
     [InlineData("create bad --from FROM --topics a --from-config none.properties", 2, "no such file")]
+    [InlineData("create bad --from FROM --topics a --from-config .", 2, "is a directory")]
+    [InlineData("promote bad --topics pay,", 2, "an empty pattern")]
     [InlineData("create bad --from FROM --topics a -c retention.sm=1", 1, "did you mean retention.ms")]
     [InlineData("status bad", 1, "there is no mirror 'bad'")]
     public async Task A_mistake_is_refused_with_its_reason(string command, int exitCode, string reason) =>
@@ -120,7 +122,8 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
             select series[1].Value + (series[1].Value == "lag_seconds" ? "" : series[2].Value)
         );
 
-        await clusters.DoAsync("mirror alter web --throttle 1M --delete-config retention.ms");
+        Finished shortened = (await clusters.RunAsync("mirror alter web --throttle 1M --delete-config retention.ms")).Succeeded();
+        Assert.Contains("following trims deletes", shortened.Errors, StringComparison.Ordinal);
         JsonElement altered = await clusters.JsonAsync("mirror status web");
         Assert.Equal((1 << 20, true), (altered.GetProperty("bytesPerSecond").GetInt32(), altered.GetProperty("followsTrims").GetBoolean()));
 
@@ -129,6 +132,7 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
         await clusters.CreateAtSourceAsync("clicks", 1);
         await clusters.DoAsync("mirror resume web");
         await clusters.UntilAsync("web", static each => each.Stop is not null);
+        AssertFails(await clusters.RunAsync("mirror status web --topics clicks,clikcs"), 1, "matches clikcs");
         Assert.Matches("(?s)Deletes +clicks here.*Copying again", await clusters.DoAsync("mirror continue web --yes"));
         Assert.Matches("Failed over +1 topic", await clusters.DoAsync("mirror failover web --yes"));
     }

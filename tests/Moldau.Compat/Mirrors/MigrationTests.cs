@@ -101,6 +101,7 @@ public sealed class MigrationTests : IDisposable
             await page.RunAsync(1, moldau, token);
             Assert.True(await Client.EventuallyAsync(() => Task.FromResult(HasOutput()), static has => has, token));
             Assert.DoesNotContain("unrelated", await page.RunAsync(3, moldau, token), StringComparison.Ordinal);
+            // No condition is awaited: this is the time for which the mirror copies under load.
             await Task.Delay(TimeSpan.FromSeconds(5), token);
             Assert.DoesNotContain("PASSWORD", await page.RunAsync(4, moldau, token), StringComparison.Ordinal);
         }

@@ -39,13 +39,17 @@ public sealed class MirrorRuleTests
     }
 
     [Fact]
-    public void Conflicts_late_writes_and_a_lost_definition_are_found_but_not_a_source_that_is_gone_after_the_end()
+    public void Conflicts_late_writes_and_a_lost_definition_are_found_but_not_a_source_that_is_gone_after_a_failover()
     {
         Assert.Equal("", RulesOf(With(Complete) with { NotCopied = [new(CopiedKind.Config, "orders", "of a vendor")] }));
         NotCopied conflict = new(CopiedKind.Schema, "orders-value", "its id is taken") { IsProblem = true };
         Assert.Equal("Warning mirror-schemas", RulesOf(With(Complete) with { NotCopied = [conflict] }));
         Assert.Equal("", RulesOf(With(Complete with { LagMs = HourMs }, TopicState.FailedOver) with { Problem = "the source is gone" }));
         Assert.Equal("Warning mirror-late-writes", RulesOf(With(Complete with { LateRecords = 1 }, TopicState.Promoted)));
+        Assert.Equal("Warning mirror-late-writes", RulesOf(With(Complete, TopicState.Promoted) with { Problem = "the source is gone" }));
+        NotCopied ahead = new(CopiedKind.Group, "billing", "it is ahead") { IsProblem = true };
+        Assert.Equal("Warning mirror-failing", RulesOf(With(Complete) with { NotCopied = [ahead] }));
+        Assert.Equal("", RulesOf(With(Complete, TopicState.Promoted) with { NotCopied = [ahead] }));
         Assert.Equal("Critical mirror-lost", RulesOf(With(Complete) with { Definition = new("prod", "", []), IsEnded = true }));
     }
 

@@ -130,7 +130,15 @@ internal static class MirrorRules
                     ShellCommand.Of("mirror delete", mirror.Definition.Name)
                 )
             )
-            : null;
+        : MirrorFacts.Unwatched(mirror) is { } reason && MirrorFacts.IsPromoted(mirror)
+            ? Found(
+                mirror,
+                RuleNames.MirrorLateWrites,
+                Severity.Warning,
+                $"has ended, and {reason.TrimEnd('.')}.",
+                new Remedy("If the source is gone for good, delete the mirror.", ShellCommand.Of("mirror delete", mirror.Definition.Name))
+            )
+        : null;
 
     private static string FirstOf(string[] clauses) =>
         clauses[0].TrimEnd('.') + (clauses.Length > 1 ? $"; and {Numbers.Of(clauses.Length - 1)} more" : "");

@@ -104,7 +104,7 @@ internal static class MirrorArguments
         ParseResult parsed = session.Parsed;
         mirror = mirror with { Schemas = SchemasOf(mirror.Schemas, session) };
         if (parsed.GetValue(FromConfig) is { } path)
-            mirror = WithFile(mirror, path);
+            mirror = WithFile(mirror, path, session.IsSpecified(From));
         else if (session.IsSpecified(Schemas))
             mirror = WithProperties(mirror, mirror.SourceConfig, static _ => null);
         if (parsed.GetValue(NoGroups) && session.IsSpecified(Groups))
@@ -145,15 +145,24 @@ internal static class MirrorArguments
         return mirror with { SourceConfig = properties };
     }
 
-    private static MirrorDefinition WithFile(MirrorDefinition mirror, string path)
+    private static MirrorDefinition WithFile(MirrorDefinition mirror, string path, bool isAddressGiven)
     {
+        if (Directory.Exists(path))
+            throw new UsageException($"{FromConfig.Name} {path}: this is a directory, and not a properties file");
         try
         {
             Dictionary<string, string> given = PropertiesText
                 .Parse(PropertiesText.Decode(File.ReadAllBytes(path)))
                 .ToDictionary(StringComparer.Ordinal);
-            if (given.Remove("bootstrap.servers", out string? servers) && mirror.From.Length == 0)
-                mirror = mirror with { From = BootstrapAddresses.WithDefaultPorts(servers) };
+            if (given.Remove("bootstrap.servers", out string? servers) && !isAddressGiven)
+            {
+                string inFile = BootstrapAddresses.WithDefaultPorts(servers);
+                if (mirror.From.Length == 0)
+                    mirror = mirror with { From = inFile };
+                else if (inFile != mirror.From)
+                    Terminal.Warning($"{FromConfig.Name}: the source stays {mirror.From}; '{From.Name} {inFile}' changes it");
+            }
+
             return WithProperties(mirror, given, File.ReadAllBytes);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)

@@ -54,6 +54,8 @@ internal static class MirrorCommand
         [
             .. session.Parsed.GetValue(option)!.SelectMany(static each => each.Split(',', StringSplitOptions.TrimEntries)),
         ];
+        if (patterns.Contains(""))
+            throw new UsageException($"{option.Name} has an empty pattern; look for a comma too many");
         try
         {
             MirrorDefinition.Selecting(patterns);
@@ -66,7 +68,7 @@ internal static class MirrorCommand
     }
 
     /// <summary>Returns the mirror of the command line, with only the topics of <see cref="Topics"/>.</summary>
-    /// <exception cref="MirrorException">No topic matches.</exception>
+    /// <exception cref="MirrorException">A pattern matches no topic.</exception>
     public static async Task<MirrorStatus> DescribeAsync(Session session, MirrorAdmin admin)
     {
         string[] patterns = PatternsOf(session, Topics);
@@ -80,14 +82,10 @@ internal static class MirrorCommand
             NotCopied = [.. mirror.NotCopied.Where(each => each.Kind is CopiedKind.Topic or CopiedKind.Config && selects(each.Name))],
         };
         string hint = mirror.HiddenTopics > 0 ? "; you need 'describe' on a topic to see it" : "";
-        return mirror.Topics.Count + mirror.NotCopied.Count > 0
-            ? mirror with
-            {
-                HiddenTopics = 0,
-            }
-            : throw MirrorException.Invalid(
-                $"no topic of the mirror '{mirror.Definition.Name}' matches {string.Join(", ", patterns)}{hint}"
-            );
+        string[] found = [.. mirror.Topics.Select(static each => each.Name), .. mirror.NotCopied.Select(static each => each.Name)];
+        if (MirrorDefinition.Unmatched(patterns, found) is { } pattern)
+            throw MirrorException.Invalid($"no topic of the mirror '{mirror.Definition.Name}' matches {pattern}{hint}");
+        return mirror with { HiddenTopics = 0 };
     }
 
     /// <summary>

@@ -28,7 +28,7 @@ internal static class MirrorDefineCommand
             .WithExamples(
                 "moldau mirror create prod --from old:9093 --from-config old.properties --topics 'orders-*'",
                 "moldau mirror create all --from old:9092 --topics '*' --topics '!*-test' --schemas _schemas --dry-run",
-                "moldau mirror create archive --from old:9092 --topics payments --since=-7d -c retention.ms=-1"
+                "moldau mirror create archive --from old:9092 --topics payments -c retention.ms=-1 -c retention.bytes=-1"
             );
 
     public static Command Alter()
@@ -74,6 +74,8 @@ internal static class MirrorDefineCommand
         if (Array.Find(session.Parsed.GetValue(Deleted)!.Distinct().ToArray(), key => !configs.Remove(key)) is { } unset)
             throw new UsageException($"{Deleted.Name} {unset}: the mirror does not set this key");
         MirrorDefinition mirror = MirrorArguments.ApplyTo(known.Definition with { Configs = configs }, session);
+        foreach (string risk in MirrorFacts.RisksOf(known.Definition, mirror))
+            Terminal.Warning(risk);
         MirrorPreview preview = await DefineAsync(session, admin, mirror, admin.AlterAsync);
         if (mirror.Since != known.Definition.Since || mirror.ReplicationFactor != known.Definition.ReplicationFactor)
             Terminal.Warning("the start and the replication factor apply only to topics whose copy has not begun");

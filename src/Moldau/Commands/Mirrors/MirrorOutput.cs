@@ -108,6 +108,7 @@ internal static class MirrorOutput
         json["state"] = MirrorFacts.StateOf(mirror);
         (json["lag"], json["lagSeconds"], json["partitionsWithUnknownLag"]) = (lag.Records, lag.Seconds, lag.Unknown);
         json["problems"] = JsonArrays.Of(MirrorFacts.Problems(mirror).Select(static each => each.Text));
+        json["sourceProblem"] = mirror.Problem;
         json["followers"] = ToJson(mirror.Followers);
         json["notCopied"] = ToJson(mirror.NotCopied);
         json["hiddenTopics"] = mirror.HiddenTopics;
@@ -129,6 +130,7 @@ internal static class MirrorOutput
                     ["abortedIn"] = JsonArrays.Of(each.Aborted),
                     ["endedIn"] = JsonArrays.Of(each.Ended),
                 }),
+            ["notKnown"] = JsonArrays.Of(plan.Unknown),
             ["followers"] = ToJson(plan.Followers),
             ["notCopied"] = ToJson(plan.NotCopied),
             ["topics"] = ArrayOf(plan.Topics, static topic =>

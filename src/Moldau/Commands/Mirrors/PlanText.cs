@@ -68,7 +68,9 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
             .. MirrorFacts.Losses(all),
             .. Torn(plan),
             .. MirrorFacts
-                .LeftOut(plan.NotCopied.Where(static each => each.Kind == CopiedKind.Group))
+                .LeftOut(
+                    plan.NotCopied.Where(static each => each is { Kind: CopiedKind.Group } or { Kind: CopiedKind.Topic, IsProblem: true })
+                )
                 .Select(static each => ("Not copied", each)),
             ("Next", "start the clients against this cluster. Producers must be new processes, not reconnected ones"),
             ("Later", $"'moldau mirror status {Mirror}' and the doctor report late writes to the source, until the mirror is deleted"),
@@ -83,13 +85,15 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
         topics.Length == 0 ? [] : [(title, $"{MirrorFacts.Size(topics)}: {Phrases.List(topics.Select(static each => each.Name))}")];
 
     private static IEnumerable<(string, string)> Torn(MirrorPlan plan) =>
-        plan.Torn.Select(static each =>
-            (
-                "May be torn",
-                $"a transaction of producer {each.ProducerId}: aborted in {Phrases.List(each.Aborted)}"
-                    + (each.Ended.Count > 0 ? $", and possibly committed in {Phrases.List(each.Ended)}" : "")
+        plan
+            .Torn.Select(static each =>
+                (
+                    "May be torn",
+                    $"a transaction of producer {each.ProducerId}: aborted in {Phrases.List(each.Aborted)}"
+                        + (each.Ended.Count > 0 ? $", and possibly committed in {Phrases.List(each.Ended)}" : "")
+                )
             )
-        );
+            .Concat(plan.Unknown.Select(static each => ("Not known", each)));
 
     private IEnumerable<(string, string)> Ending(MirrorPlan plan)
     {
