@@ -77,6 +77,8 @@ public sealed class BlockedThreadTests
             await yielding.WaitReadableAsync(Token);
             begun.SetResult();
             sent.Wait(Token);
+            // After a short turn the loop would go on with this connection before it looks at the other one.
+            SpinWait.SpinUntil(() => yielding.TurnTime > TransportLimits.LongestTurn);
             await yielding.YieldAsync();
         }
 
