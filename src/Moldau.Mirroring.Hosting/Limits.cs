@@ -60,9 +60,6 @@ internal static class Limits
     /// <summary>The least time between two small fetches. Without it each batch of the source would cost a request and a flush.</summary>
     public static readonly TimeSpan FetchPace = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>The least time between two fetches for only those partitions that got no records although they have some.</summary>
-    public static readonly TimeSpan AloneInterval = TimeSpan.FromSeconds(1);
-
     /// <summary>How long a partition or a broker of the source is left alone after an error.</summary>
     public static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(250);
 

@@ -55,6 +55,31 @@ public sealed class SchemaTests
             Assert.Equal(here.Dump(), (await ReadAsync(sites.Here)).Dump());
         });
 
+    [Fact]
+    public void Schemas_that_were_registered_during_a_drill_follow_when_the_topic_is_copied_again() =>
+        TwoSites.Run(static async sites =>
+        {
+            var source = new MemoryRegistry();
+            source.Register("t-value", "t");
+            await WriteAsync(sites.Source, source);
+            await sites.Source.CreateAsync("t");
+            await sites.CreateAsync(sites.Definition with { Schemas = new SchemaSource(null) });
+            await sites.UntilAsync(static status => status.Followers.Any(static each => each is { Kind: CopiedKind.Schema, Count: 1 }));
+            await sites.CopiedAsync("t");
+            await sites.OrderAsync(MirrorAction.FailOver, "t");
+            source.Register("t-value", "t", 1);
+            await using var producer = new Producer(sites.Source.Client);
+            await producer.ProduceAsync(new ProducerRecord(ServiceTopics.Schemas, source.Records[^1].Key, source.Records[^1].Value));
+            await sites.WaitAsync(10);
+
+            await sites.Here.Admin.Topics.DeleteAsync(["t"]);
+            await sites.OrderAsync(MirrorAction.Continue, "t");
+            await sites.CopiedAsync("t");
+
+            Assert.True((await sites.OrderAsync(MirrorAction.Promote)).IsComplete);
+            Assert.Equal(source.Dump(), (await ReadAsync(sites.Here)).Dump());
+        });
+
     private static async Task<IReadOnlyList<string>> WaitsAsync(TwoSites sites) =>
         (await sites.OrderAsync(new MirrorOrder(MirrorAction.Promote, []), seconds: 6)).Waits;
 

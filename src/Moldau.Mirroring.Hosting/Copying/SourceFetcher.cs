@@ -23,15 +23,11 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
     private readonly int owner = source.Cluster.NextOwner();
     private readonly Dictionary<TopicPartition, (Route Route, long Offset)> fetching = [];
 
-    // Those that got no records below their end in a response that others may have filled. They are then asked for alone.
-    private readonly HashSet<TopicPartition> passedOver = [];
-
     // They take turns, because the session keeps the one of the last request. With thousands of partitions each is a large object.
     private Dictionary<TopicPartition, FetchPosition> wanted = [],
         wantedBefore = [];
     private volatile List<Route> routes = [];
     private int rotation;
-    private long askedAloneAt;
 
     // What a fetch asks for. It halves after a failure, because a slow link may not deliver more within the time limit.
     private long window = Limits.FetchBytesMin;
@@ -94,7 +90,6 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
                 await questions.LocateAsync(locating, link.Mirror.Definition.Since);
             if (fetching.Count == 0)
                 return NextTurn.Within(isAnyHeld ? Limits.FetchPace : Limits.FetchWait);
-            isAnyHeld |= KeepPassedOver();
             long bytes = await FetchAsync(connection, questions, fetching, isAnyHeld ? Limits.FetchPace : Limits.FetchWait, stopped);
             TimeSpan least = Limits.FetchPace * Math.Max(1, (double)all.Count / Limits.PartitionsPerPace);
             TimeSpan pace = bytes < Limits.FetchBytesMin / 2 ? least - host.Time.GetElapsedTime(began) : TimeSpan.Zero;
@@ -109,21 +104,6 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
             link.Wake();
             return NextTurn.After(Limits.Backoff);
         }
-    }
-
-    // Returns whether the next fetch is only for such partitions.
-    private bool KeepPassedOver()
-    {
-        if (passedOver.Count == 0 || host.Time.GetElapsedTime(askedAloneAt) < Limits.AloneInterval)
-            return false;
-        askedAloneAt = host.Time.GetTimestamp();
-        TopicPartition[] others = [.. fetching.Keys.Except(passedOver)];
-        passedOver.Clear();
-        if (others.Length == fetching.Count)
-            return false;
-        Array.ForEach(others, each => fetching.Remove(each));
-        session.Require(fetching.Keys.First());
-        return true;
     }
 
     private void Refused(PartitionCopy copy, ErrorCode error)
@@ -201,24 +181,14 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
 
         if (left is not null)
             buffer.Release();
-        if (response.ThrottleTimeMs == 0)
-            NoteEmpty(answers, hadRoom: bytes == 0);
-        return bytes;
-    }
-
-    // Some brokers have offsets without a batch at the end of a compacted log. Nothing tells those from a read that has failed.
-    private void NoteEmpty(List<(PartitionCopy Copy, FetchedPartition Fetched)> answers, bool hadRoom)
-    {
-        foreach ((PartitionCopy copy, FetchedPartition fetched) in answers)
+        // Some brokers have offsets without a batch at the end of a compacted log. Nothing tells those from a read that has failed.
+        foreach ((PartitionCopy copy, FetchedPartition fetched) in bytes == 0 && response.ThrottleTimeMs == 0 ? answers : [])
         {
-            passedOver.Remove(copy.Name);
-            if (!fetched.Records.IsEmpty || fetched.FetchOffset >= fetched.End)
-                continue;
-            if (!hadRoom)
-                passedOver.Add(copy.Name);
-            else if (!copy.SkipsComparison(fetched))
+            if (fetched.FetchOffset < fetched.End && !copy.SkipsComparison(fetched))
                 copy.Failed($"the source returns no records from offset {fetched.FetchOffset}, although its end is {fetched.End}");
         }
+
+        return bytes;
     }
 
     // Removes the partitions that the response has from those that were asked for, and returns those without an error.

@@ -1,5 +1,4 @@
 using Moldau.Client.Admin;
-using Moldau.Mirroring.Hosting.Stewarding;
 using Moldau.Registry;
 using Moldau.Registry.Hosting;
 using Moldau.Security;
@@ -19,8 +18,9 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
     private SchemaTopic? topic;
     private ImportStep latest = new([], 0, [], []);
 
-    // The registries when all was last found copied.
+    // The registries when all was last found copied, while these topics had ended.
     private (SchemaRegistry Source, SchemaRegistry Here, ImportStep Step)? settled;
+    private HashSet<string> ended = [];
 
     /// <inheritdoc/>
     public CopiedKind Kind => CopiedKind.Schema;
@@ -35,7 +35,11 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
         var findings = new Findings(Kind);
         if (await reader.ReadAsync(pass, cancellation) is { } there)
         {
-            latest = await ImportAsync(host, there, ScopeOf(pass), cancellation);
+            HashSet<string> now = [.. pass.Ledger.State.Endings.Keys.Except(pass.Topics.Select(static each => each.Name))];
+            if (!now.SetEquals(ended))
+                (ended, settled) = (now, null);
+            var scope = new ImportScope(subjects.Includes, subjects.Includes(null), now.Contains, new OwnerAccess(host, pass.Mirror.Owner));
+            latest = await ImportAsync(host, there, scope, cancellation);
             findings.SkipUnmatched(subjects, SchemaImport.SubjectsOf(there), MirrorDefinition.SelectingSubjects);
         }
         else if (pass.Final.Count > 0)
@@ -64,13 +68,6 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
             await reader.DisposeAsync();
         if (topic is not null)
             await topic.DisposeAsync();
-    }
-
-    private ImportScope ScopeOf(FollowerPass pass)
-    {
-        LedgerState state = pass.Ledger.State;
-        HashSet<string> ended = [.. state.Endings.Keys.Except(pass.Topics.Select(static each => each.Name))];
-        return new ImportScope(subjects.Includes, subjects.Includes(null), ended.Contains, new OwnerAccess(pass.Host, pass.Mirror.Owner));
     }
 
     private async Task<ImportStep> ImportAsync(MirrorHost host, SchemaRegistry there, ImportScope scope, CancellationToken cancellation)
