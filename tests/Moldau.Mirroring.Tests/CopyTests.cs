@@ -138,6 +138,25 @@ public sealed class CopyTests
         });
 
     [Fact]
+    public void A_throttled_backlog_neither_starves_a_live_topic_nor_looks_like_a_failure() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("live");
+            await sites.Source.CreateAsync("old", 20);
+            for (int partition = 0; partition < 20; partition++)
+                await sites.Source.WriteAsync("old", partition, Enumerable.Repeat(new string('x', 1000), 50));
+            await sites.CreateAsync(sites.Definition with { BytesPerSecond = 10_000 });
+            await sites.WaitAsync(10);
+
+            await sites.Source.WriteAsync("live", 0, "now");
+            await sites.CopiedAsync("live");
+
+            PartitionStatus[] old = [.. (await sites.UntilAsync(static _ => true)).Topics[1].Partitions];
+            Assert.InRange(old.Sum(static each => each.CopiedEnd), 1, 500);
+            Assert.All(old, static each => Assert.Null(each.Problem));
+        });
+
+    [Fact]
     public void A_paused_mirror_does_not_keep_the_last_problem_of_a_partition() =>
         TwoSites.Run(static async sites =>
         {

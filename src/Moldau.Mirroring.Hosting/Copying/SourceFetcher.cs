@@ -181,14 +181,23 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
 
         if (left is not null)
             buffer.Release();
-        // Some brokers have offsets without a batch at the end of a compacted log. Nothing tells those from a read that has failed.
-        foreach ((PartitionCopy copy, FetchedPartition fetched) in bytes == 0 && response.ThrottleTimeMs == 0 ? answers : [])
+        if (response.ThrottleTimeMs == 0)
+            NoteEmpty(answers, isAllEmpty: bytes == 0, first: request.SessionEpoch <= 0 ? wanted.Keys.First() : null);
+        return bytes;
+    }
+
+    // Some brokers have offsets without a batch at the end of a compacted log. Nothing tells those from a read that has failed. Other
+    // partitions may have filled the response, but not before the first one of a full request (KIP-74), and each is the first in turn.
+    private static void NoteEmpty(List<(PartitionCopy Copy, FetchedPartition Fetched)> answers, bool isAllEmpty, TopicPartition? first)
+    {
+        foreach ((PartitionCopy copy, FetchedPartition fetched) in answers)
         {
-            if (fetched.FetchOffset < fetched.End && !copy.SkipsComparison(fetched))
+            if (!fetched.Records.IsEmpty || fetched.FetchOffset >= fetched.End || !(isAllEmpty || copy.Name == first))
+                continue;
+            // Beside others, a read from tiered storage may just be late.
+            if (!copy.SkipsComparison(fetched) && isAllEmpty)
                 copy.Failed($"the source returns no records from offset {fetched.FetchOffset}, although its end is {fetched.End}");
         }
-
-        return bytes;
     }
 
     // Removes the partitions that the response has from those that were asked for, and returns those without an error.
