@@ -26,7 +26,7 @@ internal sealed record RecordedPosition(PartitionKey Key, CopyPosition Position)
 /// <param name="Status">The state.</param>
 internal sealed record PartitionReport(PartitionKey Key, string Mirror, string Topic, PartitionStatus Status)
 {
-    /// <summary>Returns whether the partition waits for consent. Only the steward's status has a stop for a topic that was created again.</summary>
+    /// <summary>Returns whether the partition waits for consent. Only the steward gives a recreated topic its stop.</summary>
     public bool IsStopped() => Status is { Stop: not null } or { Problem: SourceFetcher.OtherTopic };
 }
 

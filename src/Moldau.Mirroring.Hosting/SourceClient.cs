@@ -32,8 +32,8 @@ internal sealed class SourceClient(MirrorHost host, Mirror mirror) : IAsyncDispo
     }
 
     /// <summary>
-    /// Has the client replaced if it has known later leader epochs than the source names now. It ignores the earlier ones, and a source that
-    /// was restored from a backup has only such.
+    /// Has the client replaced if it has known later leader epochs than the source names now. It ignores the earlier ones, and a source
+    /// that was restored from a backup has only such.
     /// </summary>
     public void Compare(ClusterSnapshot before, IEnumerable<TopicMetadata> now) =>
         isOutdated |= now.Any(topic =>

@@ -40,7 +40,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
             return plan;
         List<string> waits = [];
         if (order.Action == MirrorAction.Promote)
-            waits = await new Promotion(host, steward, mirror, selects).AttemptAsync(
+            waits = await new Promotion(host, steward, mirror, selects, MayDescribe).AttemptAsync(
                 order.Consent is null ? null : ends => EndAsync(ends!)
             );
         else if (order.Consent is null)
@@ -58,9 +58,9 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
     private void CheckPatterns(MirrorPlan plan)
     {
         IEnumerable<string> known = plan.Topics.Select(static each => each.Status.Name);
-        // A topic that has not stopped is not in the plan of a continuation.
+        // The plan of a continuation lacks the topics that have not stopped, and those that it has deleted.
         if (order.Action == MirrorAction.Continue)
-            known = known.Concat(host.TopicsOf(Name).Select(static each => each.Name));
+            known = known.Concat(host.TopicsOf(Name).Select(static each => each.Name)).Concat(steward.ViewOf(mirror).KeepsMs.Keys);
         if (MirrorDefinition.Unmatched(order.Topics, [.. known]) is { } pattern)
             throw MirrorException.Invalid($"no topic of the mirror '{Name}' matches {pattern}");
     }
@@ -96,6 +96,8 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
             );
     }
 
+    private bool MayDescribe(string topic) => (caller with { IsQuiet = true }).Allows(AclOperation.Describe, ResourceType.Topic, topic);
+
     private void Authorize(string topic, TopicStep step)
     {
         (AclOperation operation, string name) =
@@ -103,7 +105,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
         Access quiet = caller with { IsQuiet = true };
         if ((order.Consent is null ? quiet : caller).Allows(operation, ResourceType.Topic, topic))
             return;
-        string which = quiet.Allows(AclOperation.Describe, ResourceType.Topic, topic) ? $"the topic {topic}" : "each of its topics";
+        string which = MayDescribe(topic) ? $"the topic {topic}" : "each of its topics";
         throw new MirrorException(ErrorCode.TopicAuthorizationFailed, $"{caller.Principal} needs '{name}' on {which}");
     }
 
@@ -181,10 +183,9 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
     )
     {
         Dictionary<TopicPartition, IReadOnlyList<ActiveProducer>> all = [];
-        Access quiet = caller with { IsQuiet = true };
         IEnumerable<IGrouping<int, TopicPartition>> leaders =
             from topic in topics
-            where quiet.Allows(AclOperation.Describe, ResourceType.Topic, topic.Name)
+            where MayDescribe(topic.Name)
             from each in topic.Partitions
             where each.Leader >= 0
             group new TopicPartition(topic.Name, each.Partition) by each.Leader;

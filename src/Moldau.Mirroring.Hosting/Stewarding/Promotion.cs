@@ -10,8 +10,11 @@ namespace Moldau.Mirroring.Hosting.Stewarding;
 /// <param name="steward">The steward.</param>
 /// <param name="mirror">The mirror.</param>
 /// <param name="selects">Tells the topics of the order.</param>
-internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror, Predicate<string> selects)
+/// <param name="isShown">Tells the topics that the caller may describe.</param>
+internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror, Predicate<string> selects, Predicate<string> isShown)
 {
+    private const string Hidden = "a topic that you may not describe is not copied yet";
+
     /// <summary>Checks the conditions, and copies the final offsets.</summary>
     /// <param name="decide">Records the endings while no pass can run; null to check only.</param>
     /// <returns>What the promotion waits for.</returns>
@@ -98,9 +101,11 @@ internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror,
         foreach ((_, string name, string reason) in survey.NotCopied.Where(each => each.IsProblem && copied.Contains(each.Name)))
             yield return $"{name}: {reason}";
         foreach ((_, string name, string reason) in survey.Lacking.Where(each => selects(each.Name) && !mirror.IsEnded))
-            yield return $"{name} is not copied: {reason}. To go on without it, add '!{name}' to the mirror's topics";
+            yield return isShown(name)
+                ? $"{name} is not copied: {reason}. To go on without it, add '!{name}' to the mirror's topics"
+                : Hidden;
         foreach (string name in changed.Where(each => selects(each)))
-            yield return $"{name} is being created or changed here";
+            yield return isShown(name) ? $"{name} is being created or changed here" : Hidden;
         foreach (MirrorTopic topic in topics.Where(each => survey.Recreated.ContainsKey(each.Id)))
             yield return $"{topic.Name} has stopped: {survey.Recreated[topic.Id].Reason}";
     }

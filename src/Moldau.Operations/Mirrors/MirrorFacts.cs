@@ -163,7 +163,7 @@ internal static class MirrorFacts
         where late > 0
         select $"{topic.Name}: the source has {Numbers.Of(late, "further record")}, which this cluster lacks";
 
-    /// <summary>Returns why a mirror that has ended cannot see late writes; null if it can. That is expected only after a failover.</summary>
+    /// <summary>Returns why a mirror that has ended cannot see late writes; null if it can. A failover expects that.</summary>
     public static string? Unwatched(MirrorStatus mirror) =>
         mirror is { IsEnded: true, Problem: { } problem } && !IsLost(mirror)
             ? $"late writes to the source cannot be seen: {problem}"
@@ -206,7 +206,8 @@ internal static class MirrorFacts
             ? throw new MirrorException(ErrorCode.TopicAuthorizationFailed, $"you would own the mirror, and it could not copy the {denied}")
             : preview;
 
-    /// <summary>Returns what a change of a definition may delete. Without an override a topic has the source's value, which is unknown here.</summary>
+    /// <summary>Returns what a change of a definition may delete.</summary>
+    /// <remarks>Without an override a topic has the value of the source, which is not known here.</remarks>
     public static IEnumerable<string> RisksOf(MirrorDefinition before, MirrorDefinition after) =>
         before
             .Configs.Keys.Union(after.Configs.Keys)

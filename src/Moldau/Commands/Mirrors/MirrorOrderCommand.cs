@@ -130,10 +130,12 @@ internal static class MirrorOrderCommand
 
         if (plan.IsComplete)
             return Finish(session, plan, text.After(plan), isDone: true);
-        string failed = plan.IsDecided
-            ? "it is decided, but not all topics are writable yet. The cluster completes it; the same command waits again"
-            : $"nothing was changed: the promotion was not ready within {deadline.TotalSeconds:0.#} s. --timeout waits longer";
-        return Finish(session, plan, PlanText.Waits(plan), isDone: false, failed);
+        string within = $"within {deadline.TotalSeconds:0.#} s. --timeout waits longer";
+        string failed =
+            plan.IsDecided ? "it is decided, but not all topics are writable yet. The cluster completes it; the same command waits again"
+            : PlanText.Ended(plan).Any() ? $"some topics have ended, and stay so. The others were not ready {within}"
+            : $"nothing was changed: the promotion was not ready {within}";
+        return Finish(session, plan, [.. PlanText.Ended(plan), .. PlanText.Waits(plan)], isDone: false, failed);
 
         void Show(MirrorPlan attempt)
         {

@@ -27,6 +27,9 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
             )
             .Select(static each => ("Waits for", each));
 
+    /// <summary>Returns the topics of an order whose end is decided.</summary>
+    public static IEnumerable<(string Title, string Text)> Ended(MirrorPlan plan) => Listed("Ended already", With(plan, TopicStep.None));
+
     /// <summary>Returns the plan.</summary>
     public IEnumerable<(string Title, string Text)> Before(MirrorPlan plan, string cluster) =>
         [
@@ -102,7 +105,7 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
         return
         [
             .. Listed(promotes ? "Promotes" : "Fails over", topics),
-            .. Listed("Ended already", With(plan, TopicStep.None)),
+            .. Ended(plan),
             .. Order.Topics.Count == 0 ? [("Ends", "the whole mirror: it takes no new topics")] : Array.Empty<(string, string)>(),
             (promotes ? "Lag" : "Last known lag", $"{MirrorLag.Of(topics)}"),
             .. from topic in MirrorFacts.Ranked(topics)
