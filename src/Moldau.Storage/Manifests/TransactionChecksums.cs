@@ -30,8 +30,7 @@ internal sealed class TransactionChecksums(LogState log)
         var rebuild = new TransactionIndexRebuild(log);
         foreach (LogSegment segment in log.Segments)
         {
-            // Recovery keeps the entries below its start, and so all that were misdirected from an earlier segment.
-            bool isUnlisted = Below(segment, complete).Length > Below(segment, end).Length || !Below(segment, segment.BaseOffset).IsEmpty;
+            bool isUnlisted = Below(segment, complete).Length > Below(segment, end).Length || HasStray(segment);
             if (isUnlisted || WordOf(segment, end) != expected.GetValueOrDefault(segment.BaseOffset.ToString(CultureInfo.InvariantCulture)))
                 rebuild.Correct(segment, isDamage: !MayDiffer(segment, checkpoints.Clean));
         }
@@ -66,6 +65,11 @@ internal sealed class TransactionChecksums(LogState log)
                 Volatile.Write(ref guardedEnd, end);
         }
     }
+
+    // A marker outside of the segment may be where neither a checksum nor recovery looks.
+    private bool HasStray(LogSegment segment) =>
+        segment.LoadedTransactions is [var first, ..] all
+        && (first.LastOffset < segment.BaseOffset || all[^1].LastOffset >= log.NextOffsetOf(segment));
 
     // A replay yields other entries after compaction or retention, or from a trimmed start. A crash may interrupt the removal of files.
     private bool MayDiffer(LogSegment segment, bool isClean) =>

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Simulation.Disk;
@@ -80,17 +79,13 @@ public sealed class CleanerDamageTests
         }
 
         string[] contents = log.Contents();
-        await log.Store.Close();
-        byte[] offset = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(offset, 1000);
-        Write("/data/t-0/00000000000000000000.txnindex", 18, offset);
-        // Without its checksum, as in a directory of Apache Kafka, the start does not notice.
-        disk.DeleteFile(TestStore.Manifest);
-        TestStore store = await TestStore.Open(disk, "/data", CompactedLog.Config);
-        await store.Clean();
-        Assert.Equal(contents, new CompactedLog(store, store["t", 0]).Contents());
-        Assert.Equal(0, await store.Clean());
-        Assert.Empty(store.Failures);
+        // In a directory of Apache Kafka the index has no checksum, so that the start does not notice.
+        TransactionIndex index = log.Log.State.Segments[0].Transactions;
+        index.Replace([index.Entries[0] with { LastOffset = 3 }]);
+        await log.Store.Clean();
+        Assert.Equal(contents, log.Contents());
+        Assert.Equal(0, await log.Store.Clean());
+        Assert.Empty(log.Store.Failures);
     }
 
     // Each record has one byte of key and value, so that it takes nine bytes, the fourth of which is the offset delta as a zigzag varint.

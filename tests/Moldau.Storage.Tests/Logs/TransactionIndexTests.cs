@@ -214,6 +214,22 @@ public sealed class TransactionIndexTests
         Assert.Equal(0, store.Logs.Directories[0].DamagedFiles);
     }
 
+    // After a crash amid a compaction, the manifest has no checksum for the new index.
+    [Fact]
+    public async Task An_entry_whose_marker_is_beyond_its_segment_is_damage_also_without_a_checksum()
+    {
+        await WriteAsync(static log =>
+        {
+            log.AppendAsLeader(TestBatch.Sized(1000), Client);
+            log.Roll();
+        });
+        using (IFile file = disk.Open($"/data/t-0/{SegmentNames.File(0, SegmentNames.TransactionIndex)}", FileOpen.CreateEmpty))
+            file.Write(0, TransactionIndex.Encode([First with { LastOffset = 1L << 42 }]));
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        Assert.Empty(store["t", 0].AbortedTransactions(Offset.Zero, store["t", 0].LogEndOffset));
+        Assert.Equal(1, store.Logs.Directories[0].DamagedFiles);
+    }
+
     [Fact]
     public async Task A_roll_writes_the_index()
     {
