@@ -10,13 +10,16 @@ internal static class LogRoll
 {
     /// <summary>
     /// Returns whether a new segment is needed before an append: the active one would exceed its size, it spans too much time, an index is
-    /// full, or the last offset exceeds the range of relative offsets.
+    /// full, it ends with damaged bytes, or the last offset exceeds the range of relative offsets.
     /// </summary>
     public static bool IsDue(LogState log, int bytes, long maxTimestampMs, long lastOffset, long nowMs)
     {
         LogSegment active = log.Active;
         LogConfig config = log.Config;
         if (active.Size > config.SegmentBytes - (long)bytes)
+            return true;
+        // A batch begins with zeros, and most end with some. The next one could complete a batch that is cut off, and seem damaged itself.
+        if (active.Damage is [.., var last] && last.Position < last.EndPosition && last.EndPosition == active.Size)
             return true;
         if (active.Size > 0 && SpanMs(active, maxTimestampMs, nowMs) > config.RollMs - (active.RollJitterMs ??= Jitter(log)))
             return true;
