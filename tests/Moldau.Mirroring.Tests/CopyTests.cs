@@ -55,6 +55,36 @@ public sealed class CopyTests
             Assert.Equal(["0:a", "1:b"], await sites.Here.ReadAsync("t"));
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_open_transaction_is_deleted_only_after_its_end(bool byRetention) =>
+        TwoSites.Run(
+            async sites =>
+            {
+                await sites.Source.CreateAsync("t");
+                await using var producer = new Producer(sites.Source.Client, new ProducerOptions { TransactionalId = "x" });
+                Transaction open = await producer.BeginTransactionAsync();
+                await open.ProduceAsync(Site.Record("t", 0, "open"));
+                await sites.CreateAsync(
+                    sites.Definition with
+                    {
+                        Configs = byRetention ? new() { ["retention.ms"] = "1" } : new Dictionary<string, string>(),
+                    }
+                );
+                await sites.CopiedAsync("t");
+                if (!byRetention)
+                    await sites.Source.TrimAsync("t", 0, 1);
+                await sites.WaitAsync(5);
+                Assert.Equal(0, await sites.Here.OffsetAsync("t", 0, OffsetSpec.Earliest));
+
+                await open.CommitAsync();
+                await sites.WaitAsync(5);
+                Assert.Equal(byRetention ? 2 : 1, await sites.Here.OffsetAsync("t", 0, OffsetSpec.Earliest));
+            },
+            here: [("log.retention.check.interval.ms", "1000"), ("log.initial.task.delay.ms", "0")]
+        );
+
     [Fact]
     public void A_copy_begins_at_the_start_of_the_source_or_at_a_time() =>
         TwoSites.Run(static async sites =>

@@ -268,12 +268,12 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         return true;
     }
 
-    /// <summary>Returns the offset below which the records should be deleted; null if they are.</summary>
+    /// <summary>Returns the offset below which the records should be deleted; null if they are. An open transaction stays.</summary>
     public long? NextTrim(bool followsSource)
     {
         lock (gate)
         {
-            long start = Math.Min(Math.Max(IsBegun ? position!.Start : 0, followsSource ? sourceStart : 0), partition.HighWatermark);
+            long start = Math.Min(Math.Max(IsBegun ? position!.Start : 0, followsSource ? sourceStart : 0), partition.LastStableOffset);
             return start > partition.LogStartOffset ? start : null;
         }
     }

@@ -121,7 +121,9 @@ internal sealed class LogRetention(LogState log)
     private int CountRemovable(bool isLocal, bool isFollower)
     {
         LogSegment[] segments = log.Segments;
-        long end = isFollower && !isLocal ? Math.Min(log.LogStartOffset, log.HighWatermark) : log.HighWatermark;
+        // The leader of a mirror aborts the open transactions that it knows. A replica that starts over knows only those with records.
+        long settled = log.Config.WriteMode == WriteMode.Clients ? log.HighWatermark : log.LastStableOffset,
+            end = isFollower && !isLocal ? Math.Min(log.LogStartOffset, log.HighWatermark) : settled;
         int closed = LogState.Floor(segments, isLocal ? Math.Min(TieredEnd, end) : end);
         return closed == segments.Length - 1 && segments[closed].Size > 0 && end >= log.End.Offset ? closed + 1 : closed;
     }
