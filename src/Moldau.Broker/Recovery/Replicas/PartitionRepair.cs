@@ -206,7 +206,9 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         long otherLogStart = isAtStart || (first.IsCertain && first.OtherLogStart >= first.To) ? first.OtherLogStart : -1;
         bool isDue = otherLogStart > first.From;
         if (
-            Log.Damage is [{ Kind: DamageKind.Start } doubtful, ..]
+            // Once a part has come back, the rest is known to be missing.
+            Log.Damage
+                is [{ Kind: DamageKind.Start, Position: 0 } doubtful, ..]
             && (doubtful.From, doubtful.To) == (Math.Min(first.From, doubtful.From), first.To)
             && (first.IsCertain || otherLogStart >= first.To)
         )
