@@ -17,7 +17,7 @@ internal sealed class RecoveryState(LogState log)
     /// <summary>Gets or sets the recovery point that is durable in the checkpoint file.</summary>
     public long ConfirmedPoint { get; set; }
 
-    /// <summary>Gets or sets whether the start has found a later leader epoch in the batches than their file had.</summary>
+    /// <summary>Gets or sets whether the latest leader epoch may be known only from the batches.</summary>
     public bool HasNewEpoch { get; set; }
 
     /// <summary>Gets or sets the bytes appended since the last producer snapshot, which recovery may have to read again.</summary>

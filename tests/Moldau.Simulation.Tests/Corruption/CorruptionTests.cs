@@ -51,6 +51,14 @@ public sealed class CorruptionTests
     [Trait("category", "long")]
     public void A_batch_whose_base_offset_is_in_a_zeroed_sector_is_not_served() => CorruptionScenario.Play(128, Lie.None);
 
+    [Fact]
+    [Trait("category", "long")]
+    public void A_first_segment_that_comes_back_in_part_is_reported_as_a_loss() => CorruptionScenario.Play(800046, Lie.None);
+
+    [Fact]
+    [Trait("category", "long")]
+    public void A_raised_epoch_in_the_only_batch_is_found_after_a_second_crash() => CorruptionScenario.Play(800092, Lie.None);
+
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
     [Trait("category", "full")]
