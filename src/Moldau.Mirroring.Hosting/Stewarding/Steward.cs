@@ -103,12 +103,16 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
         foreach ((PartitionKey key, int leaderEpoch, CopyPosition? sent) in updates)
         {
             CopyPosition? known = state.Positions.GetValueOrDefault(key);
-            if (
-                !topics.TryGetValue(key.TopicId, out MirrorTopic? topic)
-                || leaderEpoch < known?.LeaderEpoch
-                || sent?.Revision < known?.Revision
-            )
+            if (!topics.TryGetValue(key.TopicId, out MirrorTopic? topic) || leaderEpoch < known?.LeaderEpoch)
                 continue;
+            if (sent?.Revision < known?.Revision)
+            {
+                // The worker has missed the answer about its stop, which has got consent since. It asks for that next.
+                if (sent!.Stop is { } stop && known!.Stop == stop with { IsAccepted = true })
+                    accepted.Add(new RecordedPosition(key, known));
+                continue;
+            }
+
             // Whatever the source has deleted of a partition that was added later is a loss.
             CopyPosition first =
                 key.Partition < topic.Source.Partitions ? new(leaderEpoch) : new(leaderEpoch) { Start = 0, IsBegun = true };

@@ -44,6 +44,10 @@ public sealed class MirrorTests
     [Trait("category", "long")]
     public void A_late_response_is_not_compared_with_the_marker_of_a_failover() => MirrorScenario.Play(100111, Lie.None);
 
+    [Fact]
+    [Trait("category", "long")]
+    public void A_stop_is_continued_although_the_worker_has_missed_that_it_is_recorded() => MirrorScenario.Play(800039, Lie.None);
+
     [Theory]
     [Trait("category", "long")]
     [InlineData("missed-truncation", 4)]
