@@ -245,6 +245,7 @@ internal sealed class MirrorScenario
         if (!writesFirst || world.Random.Chance(500))
         {
             model.Seen.Add("restart after the ending");
+            model.MayHaveLost |= setup.IsDestinationUnclean;
             foreach (SimulatedNode node in destination.Nodes)
                 await node.RestartAsync();
             await WriteEverywhereAsync();

@@ -76,13 +76,18 @@ internal sealed class StoreAuditor(MemoryObjectStore store, SimulatedCluster clu
 
     private static IEnumerable<string> KeysOf(RemoteSegment segment) => Suffixes.Select(suffix => SegmentKey.Of(segment).Path + suffix);
 
+    // One that was begun by a clock that is ahead looks like the replacement of a damaged copy, which gets an hour.
+    private static bool IsLate(RemoteSegment segment, TierView view) =>
+        view.CopiesOf(segment.StartOffset, segment.EndOffset + 1)
+            .All(each => segment.EventTimeMs - each.EventTimeMs > CopyReadBack.LeaderWaitMs / 2);
+
     private string? FindTrouble(RemoteSegment segment, TierView view, HostedPartition leader, long copied)
     {
         // A segment of a lost history stays until the start passes it, and an unfinished copy until finished ones have its records.
         bool mayStay = segment.State switch
         {
             RemoteSegmentState.CopyFinished => true,
-            RemoteSegmentState.CopyStarted => segment.EndOffset >= copied || !view.Lineage.Matches(segment),
+            RemoteSegmentState.CopyStarted => segment.EndOffset >= copied || !view.Lineage.Matches(segment) || IsLate(segment, view),
             _ => false,
         };
         if (!mayStay || segment.EndOffset < leader.LogStartOffset)
