@@ -10,6 +10,9 @@ internal sealed class DamageReports(SimulatedWorld world, SimulatedHost host, Fu
 {
     private readonly TraceLoggers? trace = world.Trace.Lines is null ? null : new(world, host);
 
+    // The first frame of the journal is overwritten in place, so a disk that fails amid that write has really damaged it.
+    private bool hasJournalFailed;
+
     /// <summary>Gets how often the node has reported corruption.</summary>
     public int Count { get; private set; }
 
@@ -44,15 +47,18 @@ internal sealed class DamageReports(SimulatedWorld world, SimulatedHost host, Fu
         trace?.Log(logLevel, eventId, state, exception, formatter);
         if (Logged is not null && state is IEnumerable<KeyValuePair<string, object?>> values)
             Read(Logged, eventId.Name ?? "", values);
+        string text = logLevel >= LogLevel.Warning ? formatter(state, exception) : "";
         if (logLevel >= LogLevel.Warning)
-            Warned?.Invoke(formatter(state, exception));
+            Warned?.Invoke(text);
+        hasJournalFailed |=
+            text.Contains("moldau.journal-", StringComparison.Ordinal) && text.Contains("Write fails", StringComparison.Ordinal);
         if (eventId.Name == "TailsNotCompared")
             LeftUncompared?.Invoke();
         if (logLevel < LogLevel.Warning || eventId.Name is not { } name || !IsReport(name))
             return;
         Count++;
-        if (!mayBeDamaged())
-            world.Fail(new BrokenPromiseException($"{host.Name} reports damage, and has none: {formatter(state, exception)}"));
+        if (!mayBeDamaged() && !(hasJournalFailed && text.Contains("the first frame is damaged", StringComparison.Ordinal)))
+            world.Fail(new BrokenPromiseException($"{host.Name} reports damage, and has none: {text}"));
     }
 
     private static void Read(
