@@ -4,7 +4,7 @@ namespace Moldau.Raft;
 
 /// <summary>
 /// Keeps the promises that a replica made before its files were damaged (protocol-aware recovery). A replica that has lost records votes
-/// as if it still had them, one that has lost its votes does not vote, and neither stands for election.
+/// as if it still had them, or the longest log that it may have had; one that has lost its votes does not vote; none stands for election.
 /// </summary>
 internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
 {
@@ -12,7 +12,13 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
     private const int RefusedElectionsMax = 2;
 
     private readonly SortedSet<int> answered = [];
+
+    // Where the log ended when each voter last had nothing to continue it with.
+    private readonly Dictionary<int, OffsetAndEpoch> exhaustedAt = [];
     private int refusedElections;
+
+    // A log that may be short had no record of a later epoch than this one.
+    private int doubtedEpoch = int.MaxValue;
 
     /// <summary>Gets what is still lost.</summary>
     public ReplicaLoss Current { get; private set; } = loss;
@@ -26,7 +32,7 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
     /// not seek: with the log of a voter that lags, it would get that voter's vote.
     /// </summary>
     public bool SeeksRecords =>
-        Current.LogEnd is not null || (refusedElections >= RefusedElectionsMax && quorum.Log.EndOffset > 0 && !quorum.HasForgotten);
+        !Current.HasAllRecords || (refusedElections >= RefusedElectionsMax && quorum.Log.EndOffset > 0 && !quorum.HasForgotten);
 
     /// <summary>Gets the end of the records that this replica may have acknowledged, whether it has them or not.</summary>
     public OffsetAndEpoch Acknowledged => OffsetAndEpoch.Later(Current.LogEnd ?? default, quorum.Log.FlushedEnd);
@@ -48,7 +54,8 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
             return false;
         // Where every vote is needed, every other voter has all that was committed. A voter set in a damaged log may be outdated.
         bool isUnanimous = quorum.Voters.KRaftVersion == 0 && quorum.Voters.Current.Majority == quorum.Voters.Current.Count;
-        return Current.LogEnd is not { } reached || candidateEnd.CompareTo(reached) >= 0 || isUnanimous;
+        return isUnanimous
+            || (candidateEnd.CompareTo(Current.LogEnd ?? default) >= 0 && (!Current.MayBeShort || candidateEnd.Epoch > doubtedEpoch));
     }
 
     /// <summary>Called before the log of a running replica is discarded.</summary>
@@ -61,6 +68,9 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
             answered.Add(nodeId);
     }
 
+    /// <summary>Called when another voter has no record that follows an end of this log.</summary>
+    public void Exhausted(int voterId, OffsetAndEpoch end) => exhaustedAt[voterId] = end;
+
     /// <summary>Called when a pre-vote has failed, and a voter has refused it.</summary>
     public void ElectionRefused() => refusedElections = Math.Min(refusedElections + 1, RefusedElectionsMax);
 
@@ -71,7 +81,7 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
         refusedElections = 0;
         // Without its election state, the replica may follow a leader that is older than the lost records.
         if (isAtEnd && !Current.Votes)
-            Current = Current with { LogEnd = null };
+            Current = default;
         if (Current.Votes && quorum.NowMs >= OldElectionsEndMs)
             ResumeVoting();
     }
@@ -83,11 +93,23 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
             refusedElections = 0;
         if (Current.LogEnd is { } reached && quorum.Log.FlushedEnd.CompareTo(reached) >= 0)
             Current = Current with { LogEnd = null };
+        if (Current.MayBeShort && !Current.Votes)
+            doubtedEpoch = Math.Min(doubtedEpoch, quorum.Epoch);
+        if (Current.MayBeShort && (quorum.Log.FlushedEnd.Epoch > doubtedEpoch || HasAllThatVotersHave()))
+            Current = Current with { MayBeShort = false };
         // A candidate stores its epoch before it asks for votes, so the other voters together know every epoch with a lost vote.
-        bool knowsVoters = quorum.IsVoter && (Current.LogEnd is null || quorum.Voters.KRaftVersion == 0);
+        bool knowsVoters = quorum.IsVoter && (Current.HasAllRecords || quorum.Voters.KRaftVersion == 0);
         if (Current.Votes && knowsVoters && quorum.Voters.Current.Nodes.All(voter => voter.Is(quorum.Local) || answered.Contains(voter.Id)))
             ResumeVoting();
     }
+
+    // A committed record was on another voter too. A log that names none has lost the records that added them.
+    private bool HasAllThatVotersHave() =>
+        quorum.IsVoter
+        && quorum.Voters.Current.Count > 1
+        && quorum.Voters.Current.Nodes.All(voter =>
+            voter.Is(quorum.Local) || (exhaustedAt.TryGetValue(voter.Id, out OffsetAndEpoch end) && end == quorum.Log.FlushedEnd)
+        );
 
     // The current epoch may have a lost vote too: the replica gives it to the leader, or leaves the epoch.
     private void ResumeVoting()

@@ -314,6 +314,13 @@ public sealed class RaftCore
         return isTaken;
     }
 
+    /// <summary>Called on a replica that <see cref="NeedsHealing"/>, when a voter has no record after an end of this log.</summary>
+    public void Exhausted(long nowMs, int voterId, OffsetAndEpoch end)
+    {
+        quorum.Losses.Exhausted(voterId, end);
+        Step(nowMs);
+    }
+
     /// <summary>
     /// Called on a replica that has started with an empty log, when another voter has said whether it knows it as a member of the cluster.
     /// Only a voter that has heard from a leader since its start can deny it.

@@ -7,4 +7,10 @@ public readonly record struct ReplicaLoss(OffsetAndEpoch? LogEnd, bool Votes)
 {
     /// <summary>The offset of <see cref="LogEnd"/> if only its epoch has a bound.</summary>
     public const long UnknownOffset = long.MaxValue;
+
+    /// <summary>Gets whether the record of how far the log reached is lost, so that nothing would show the loss of its end.</summary>
+    public bool MayBeShort { get; init; }
+
+    /// <summary>Gets whether the replica is known to have every record that it has acknowledged.</summary>
+    public bool HasAllRecords => LogEnd is null && !MayBeShort;
 }

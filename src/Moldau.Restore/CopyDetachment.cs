@@ -189,8 +189,7 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
             nowMs
         );
         // They were made to the quorum of the original.
-        if (Path.Join(directory, PromiseFile.Name) is var promises && files.FileExists(promises))
-            files.DeleteFile(promises);
+        PromiseStore.Delete(files, directory);
         if (files.DirectoryExists(folder))
             files.Rename(folder, folder + Replaced);
         files.Rename(folder + Staged, folder);

@@ -8,6 +8,7 @@ public sealed class LossTests
 {
     private static readonly ReplicaLoss Records20 = new(new OffsetAndEpoch(20, 1), Votes: false);
     private static readonly ReplicaLoss Votes = new(null, Votes: true);
+    private static readonly ReplicaLoss Promises = new() { MayBeShort = true };
 
     [Theory]
     [InlineData(19, 1, false)]
@@ -52,6 +53,34 @@ public sealed class LossTests
         Assert.NotNull(script.Core.Loss.LogEnd);
         script.Answer(2, Fetched(null, highWatermark: 15));
         Assert.Null(script.Core.Loss.LogEnd);
+    }
+
+    [Theory]
+    [InlineData(1000, 1, false)]
+    [InlineData(11, 2, true)]
+    public void A_voter_whose_log_may_be_short_votes_only_for_a_log_of_a_later_epoch(long logEnd, int lastEpoch, bool isGranted) =>
+        Assert.Equal(isGranted, Damaged(Promises).Ask<RaftVoteResponse>(Vote(2, 4, logEnd, lastEpoch)).Granted);
+
+    [Fact]
+    public void A_log_is_not_short_if_no_other_voter_continues_its_present_end()
+    {
+        Script script = Damaged(Promises);
+        script.Core.Exhausted(script.NowMs, 2, new OffsetAndEpoch(10, 1));
+        Assert.True(script.Core.Heal(script.NowMs, new OffsetAndEpoch(10, 1), Records(10, 1, 5)));
+        script.Take();
+        script.Flush();
+        script.Core.Exhausted(script.NowMs, 3, new OffsetAndEpoch(15, 1));
+        Assert.Equal(Promises, script.Core.Loss);
+        script.Core.Exhausted(script.NowMs, 2, new OffsetAndEpoch(15, 1));
+        Assert.Equal(default, script.Core.Loss);
+    }
+
+    [Fact]
+    public void A_voter_whose_log_may_lack_the_addition_of_the_others_does_not_lead_alone()
+    {
+        Script script = Damaged(Promises, voters: 1);
+        script.After(60_000);
+        Assert.Equal((RaftRole.Unattached, Promises), (script.Core.Role, script.Core.Loss));
     }
 
     [Fact]

@@ -87,12 +87,7 @@ internal sealed record NodeIdentity(string ClusterId, Uuid MetadataDirectoryId)
         if (cluster.Membership == ClusterMembership.Proposed && HasRecords(files, folder))
             return;
         // First, because with the promises a log without its records would count as damaged.
-        if (Path.Join(options.MetadataLogDir, PromiseFile.Name) is var promises && files.FileExists(promises))
-        {
-            files.DeleteFile(promises);
-            files.FlushDirectory(options.MetadataLogDir);
-        }
-
+        PromiseStore.Delete(files, options.MetadataLogDir);
         // Records of an election that this node has won before. Nothing in them was committed.
         foreach (string name in files.ListFiles(folder))
             if (name != QuorumStateFile.Name && name != SnapshotNames.Of(OffsetAndEpoch.Bootstrap))

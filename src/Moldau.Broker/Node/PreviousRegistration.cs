@@ -1,7 +1,7 @@
 using Moldau.Broker.Quorum;
-using Moldau.Broker.Quorum.Formatting;
 using Moldau.Metadata.Image;
 using Moldau.Storage;
+using Moldau.Storage.Checkpoints;
 
 namespace Moldau.Broker.Node;
 
@@ -22,7 +22,7 @@ internal sealed class PreviousRegistration(NodeContext node, LogStore store, Fun
 
     private long firstAsked = -1;
 
-    /// <summary>Gets whether the metadata directory has the <see cref="UnusedDirectoryMark"/>.</summary>
+    /// <summary>Gets whether the metadata directory has the <see cref="MarkerFile.Unused"/> mark.</summary>
     public bool IsDirectoryUnused { get; init; }
 
     /// <summary>Refuses a directory that has regained the id of a disk with replicas. The cluster would count on their records.</summary>
@@ -50,7 +50,7 @@ internal sealed class PreviousRegistration(NodeContext node, LogStore store, Fun
                     + $"remove {self}', format it with --no-initial-controllers, start the node, and run 'moldau cluster voters add {self} "
                     + "--address HOST:PORT' with its controller listener"
             );
-        await node.Scheduler.RunBlockingOn(directory.Path, () => UnusedDirectoryMark.Remove(store.Files, directory.Path));
+        await node.Scheduler.RunBlockingOn(directory.Path, () => MarkerFile.Unused.RemoveDurably(store.Files, directory.Path));
     }
 
     /// <summary>Called before the first registration.</summary>

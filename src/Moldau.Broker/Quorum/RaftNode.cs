@@ -10,6 +10,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Raft;
 using Moldau.Storage;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum;
@@ -105,7 +106,7 @@ public sealed class RaftNode
     /// <summary>Gets the offset after the last record of the log.</summary>
     public long LogEndOffset => log.EndOffset;
 
-    /// <summary>Gets whether the directory had the <see cref="UnusedDirectoryMark"/> at the start.</summary>
+    /// <summary>Gets whether the directory had the <see cref="MarkerFile.Unused"/> mark at the start.</summary>
     internal bool IsDirectoryUnused { get; private set; }
 
     /// <summary>Gets the voters whose requests the authorizer has refused.</summary>
@@ -315,7 +316,7 @@ public sealed class RaftNode
         );
         ReplicaLoss loss = promises.LossOf(recovery.Log.End);
         // The lost records may have the voters. Their leader introduces itself.
-        if (loss.LogEnd is null)
+        if (loss.HasAllRecords)
             CheckVoters(recovery.Voters.Current);
         Bootstrap = snapshots.Latest is null or { Id.Offset: 0 } ? BootstrapRecords.Read(files, options.MetadataDirectory, snapshots) : [];
         core = new RaftCore(
@@ -337,8 +338,8 @@ public sealed class RaftNode
             && core.Voters is { KRaftVersion: > 0, Current.Count: > 1 }
             && core.Voters.Current.Contains(options.Core.Local)
         )
-            UnusedDirectoryMark.Write(files, options.MetadataDirectory);
-        IsDirectoryUnused = UnusedDirectoryMark.Exists(files, options.MetadataDirectory);
+            MarkerFile.Unused.WriteDurably(files, options.MetadataDirectory);
+        IsDirectoryUnused = MarkerFile.Unused.Exists(files, options.MetadataDirectory);
         replica.Ledger.Mended(promises.Flaws, loss.Votes ? "the node abstains until no earlier vote can matter" : "it is written again");
         if (loss.LogEnd is not null)
             replica.Ledger.Open(options.Folder, $"records from offset {log.EndOffset} on are lost");
@@ -516,9 +517,7 @@ public sealed class RaftNode
         {
             CommittedAtStart = core.CommittedAtStart,
             HasLostRecords =
-                (leader < 0 || core.CommittedAtStart < 0)
-                && options.Endpoints.Count > 0
-                && (core.Loss.LogEnd is not null || core.HasLostDisk),
+                (leader < 0 || core.CommittedAtStart < 0) && options.Endpoints.Count > 0 && (!core.Loss.HasAllRecords || core.HasLostDisk),
             LeaderEndpoint = leader < 0 ? null : VoterConnections.Choose(options, core.LeaderEndpoints),
         };
     }

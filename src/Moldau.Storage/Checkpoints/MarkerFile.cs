@@ -3,7 +3,7 @@ using Moldau.Storage.Files;
 namespace Moldau.Storage.Checkpoints;
 
 /// <summary>Represents an empty file whose existence records a fact. Apache Kafka ignores it. Blocking.</summary>
-internal sealed record MarkerFile(string Name)
+public sealed record MarkerFile(string Name)
 {
     /// <summary>
     /// Marks a directory that failed. After a failed write the page cache may keep a page as clean that the disk does not have: readers
@@ -24,6 +24,18 @@ internal sealed record MarkerFile(string Name)
     /// </summary>
     public static readonly MarkerFile MoveComplete = new("move-complete");
 
+    /// <summary>
+    /// Marks the metadata directory of an initial voter, from before its first record until its broker registers. The id of such a
+    /// directory comes from the command line, so an earlier disk may have had it.
+    /// </summary>
+    public static readonly MarkerFile Unused = new("moldau.unused");
+
+    /// <summary>
+    /// Marks the metadata directory of a node that has made promises to other voters. It tells a lost <c>moldau.promises</c> from one that
+    /// has never existed, because Apache Kafka wrote the log.
+    /// </summary>
+    public static readonly MarkerFile Promised = new("moldau.promised");
+
     /// <summary>Creates the file without a flush, unless it exists.</summary>
     public void Write(IFileSystem files, string folder) => files.Open(Path.Join(folder, Name), FileOpen.OpenOrCreate).Dispose();
 
@@ -40,4 +52,7 @@ internal sealed record MarkerFile(string Name)
 
     /// <summary>Deletes the file without a flush.</summary>
     public void Remove(IFileSystem files, string folder) => files.DeleteFile(Path.Join(folder, Name));
+
+    /// <summary>Deletes the file durably, if it exists.</summary>
+    public void RemoveDurably(IFileSystem files, string folder) => AtomicFile.Remove(files, folder, Name);
 }

@@ -1,3 +1,4 @@
+using Moldau.Broker.Quorum.Healing;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Raft;
@@ -42,6 +43,84 @@ public sealed class QuorumDamageTests
         Assert.Single(cluster.MachineOf(damaged).Disk.ListFiles(QuorumMember.Directory), static name =>
             name.StartsWith(Quarantine.Prefix, StringComparison.Ordinal)
         );
+    }
+
+    [Theory]
+    [InlineData(false, "missing")]
+    [InlineData(true, "missing")]
+    [InlineData(false, "emptied")]
+    [InlineData(false, "later slot")]
+    public void A_voter_that_has_lost_committed_records_and_its_promises_elects_no_leader_without_them(
+        bool hasStaticVoters,
+        string promises
+    )
+    {
+        using var cluster = new QuorumCluster(1, hasStaticVoters);
+        cluster.Commit(0, 5);
+        int leader = cluster.Leader!.Id;
+        (int behind, int damaged) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+        cluster.Kill(behind);
+        MetadataFiles files = Files(cluster, damaged);
+        byte[] before = files.Read(MetadataFiles.Promises);
+        cluster.Commit(5, 1);
+        cluster.Kill(leader);
+        cluster.Kill(damaged);
+        files.Shorten(MetadataFiles.FirstSegment, files.Batches()[^1]);
+        if (promises == "missing")
+            files.Delete(MetadataFiles.Promises);
+        else if (promises == "emptied")
+            files.Shorten(MetadataFiles.Promises, 0);
+        else
+            files.Flip(MetadataFiles.Promises, files.Read(MetadataFiles.Promises).AsSpan().CommonPrefixLength(before));
+
+        cluster.Start(behind);
+        for (int start = 0; start < 2; start++)
+        {
+            QuorumVoter voter = cluster.Start(damaged);
+            cluster.Pass(TimeSpan.FromSeconds(15));
+            Assert.Null(cluster.Leader);
+            Assert.Contains("Start the other voters", voter.Raft.Refusal, StringComparison.Ordinal);
+            cluster.Kill(damaged);
+        }
+
+        cluster.Start(damaged);
+        cluster.Start(leader);
+        AssertHealed(cluster, 6);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Voters_that_have_all_lost_their_promises_elect_a_leader_with_the_last_copy_of_a_record(bool hasStaticVoters)
+    {
+        using var cluster = new QuorumCluster(8, hasStaticVoters);
+        cluster.Commit(0, 5);
+        Array.ForEach(All, cluster.Kill);
+        Array.ForEach(All, id => Files(cluster, id).Delete(MetadataFiles.Promises));
+        foreach (int id in All[..2])
+        {
+            Files(cluster, id).Shorten(MetadataFiles.FirstSegment, Files(cluster, id).Batches()[^id]);
+            cluster.Start(id);
+        }
+
+        cluster.Pass(TimeSpan.FromSeconds(15));
+        cluster.Start(3);
+        AssertHealed(cluster, 5);
+    }
+
+    [Fact]
+    public void A_log_that_another_program_has_written_needs_no_promises_and_a_majority_elects()
+    {
+        using var cluster = new QuorumCluster(9);
+        cluster.Commit(0, 3);
+        Array.ForEach(All, cluster.Kill);
+        foreach (int id in All[..2])
+        {
+            PromiseStore.Delete(cluster.MachineOf(id).Disk, QuorumMember.Directory);
+            Assert.Empty(cluster.Start(id).Damage);
+        }
+
+        AssertHealed(cluster, 3);
     }
 
     [Theory]

@@ -18,6 +18,7 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
     private readonly Queue<ProposeControlBatch> proposed = [];
     private MemoryStream? fetching;
     private OffsetAndEpoch acknowledged;
+    private bool mayBeShort;
 
     public int Id => id;
 
@@ -70,7 +71,7 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
             state,
             history,
             cluster.Random,
-            new ReplicaLoss(state.End.CompareTo(acknowledged) < 0 ? acknowledged : null, false)
+            new ReplicaLoss(state.End.CompareTo(acknowledged) < 0 ? acknowledged : null, false) { MayBeShort = mayBeShort }
         );
         Core.Start(nowMs);
         Run();
@@ -83,9 +84,11 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
         log.RemoveRange(kept, log.Count - kept);
     }
 
-    /// <summary>Loses a random part of the durable log, and starts again.</summary>
+    /// <summary>Loses a random part of the durable log, at times with the record of its end, and starts again.</summary>
     public void Damage(long nowMs)
     {
+        if (cluster.Random(3) == 0)
+            (acknowledged, mayBeShort) = (default, true);
         int start = (int)(snapshot?.Id.Offset ?? 0);
         int kept = start + cluster.Random(log.Count - start + 1);
         log.RemoveRange(kept, log.Count - kept);
@@ -97,8 +100,9 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
     {
         OffsetAndEpoch end = Core.Log.End;
         if (end.Offset >= other.log.Count || (end.Offset > 0 && other.log[(int)end.Offset - 1].Epoch != end.Epoch))
-            return;
-        Core.Heal(nowMs, end, other.Read(end.Offset));
+            Core.Exhausted(nowMs, other.Id, end);
+        else
+            Core.Heal(nowMs, end, other.Read(end.Offset));
         Run();
     }
 
@@ -147,7 +151,7 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
     /// <summary>Performs the effects of the core. The power may fail between any two.</summary>
     public void Run()
     {
-        acknowledged = Core.Acknowledged;
+        (acknowledged, mayBeShort) = (Core.Acknowledged, Core.Loss.MayBeShort);
         foreach (RaftEffect effect in Core.TakeEffects())
         {
             if (cluster.CutsPowerNow())

@@ -109,12 +109,6 @@ internal sealed class Damager
             if (IsForgery(disk, kind, path, blow, all) || IsOtherFile(disk, path, blow) || IsPlausibleEpoch(disk, kind, path, blow))
                 continue;
             List<Loss> losses = Losses(node, kind, path, blow, all);
-            // Only the promises show that the metadata log has lost its end.
-            if (
-                kind.Name == FileKind.Promises
-                || losses.Exists(static loss => loss is { Log: CorruptionPlan.MetadataLog, To: long.MaxValue })
-            )
-                losses.Add(new(kind.Name == FileKind.Promises ? kind.Name : "log", $"{node.Host.Name} end of the metadata", 0, 1));
             if (!Premise.TryAdd(losses))
                 continue;
             losses.FindAll(static loss => loss.To == long.MaxValue).ForEach(loss => Tails.Struck(node, loss.Log));

@@ -37,9 +37,6 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
     /// <summary>The pair of the checkpoint of the log start offsets and any manifest of its node.</summary>
     public const string LogStarts = "log starts";
 
-    /// <summary>The name of the kind that guards the votes and the end of the metadata log.</summary>
-    public const string Promises = "promises";
-
     private const string Metadata = "/__cluster_metadata-0/",
         Offset = @"/\d{20}";
 
@@ -55,7 +52,7 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("metadata snapshot", Metadata + @"\d{20}-\d{10}\.checkpoint", Stake.Snapshot, 2),
         new("metadata salvage", Metadata + @"moldau\.salvage_[^/]*", Stake.Batches),
         new("quorum state", Metadata + "quorum-state", Stake.Votes),
-        new(Promises, @"/moldau\.promises", Stake.Votes),
+        new("promises", @"/moldau\.promises", Stake.Votes),
         new("bootstrap records", @"/bootstrap\.checkpoint"),
         new("segment", Offset + @"\.log(\.swap)?", Stake.Batches, 16),
         new("offset index", Offset + @"\.index(\.swap)?", Weight: 2),
@@ -80,7 +77,7 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("scrub progress", @"/moldau\.scrub"),
         new("tier cache", @"\.cold\.tmp", Weight: 2),
         new("quarantine", @"/moldau\.quarantine\.[^/]*"),
-        new("marker", @"/\.lock|/move-complete|/moldau\.failed-flush|/moldau\.lost-journal|/moldau\.unused"),
+        new("marker", @"/\.lock|/move-complete|/moldau\.failed-flush|/moldau\.lost-journal|/moldau\.unused|/moldau\.promised"),
         new("leftover", @"\.(deleted|cleaned|tmp|part)"),
     ];
 

@@ -219,6 +219,7 @@ public sealed class MetadataRemedyTests
     [InlineData("__cluster_metadata-0/quorum-state")]
     [InlineData("__cluster_metadata-0/quorum-state", "moldau.promises")]
     [InlineData("__cluster_metadata-0")]
+    [InlineData("__cluster_metadata-0", "moldau.promises")]
     [InlineData("meta.properties")]
     [InlineData("meta.properties", "moldau.promises")]
     public void A_voter_replaces_lost_files_by_itself(params string[] names) => Play(Three, isDynamic: true, async (cluster, business) =>

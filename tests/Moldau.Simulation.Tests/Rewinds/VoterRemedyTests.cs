@@ -1,5 +1,6 @@
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Simulation.Tests.Clusters;
+using Moldau.Storage.Checkpoints;
 using static Moldau.Simulation.Tests.Rewinds.OperatedCluster;
 using static Moldau.Simulation.Tests.Rewinds.Remedies;
 
@@ -60,7 +61,7 @@ public sealed class VoterRemedyTests
         Play(Three, isDynamic: true, static async (cluster, _) =>
         {
             await cluster.StopAsync(3);
-            UnusedDirectoryMark.Write(cluster[3].Host.Disk, Data);
+            MarkerFile.Unused.WriteDurably(cluster[3].Host.Disk, Data);
             await cluster.StartAsync(3);
         });
 

@@ -41,4 +41,12 @@ internal static partial class HealingMessages
         "{Key}={Value} has no effect, because it is not the value of the present plan. Remove the setting"
     )]
     public static partial void RecoveryNotAgreed(this ILogger logger, string key, string value);
+
+    [LoggerMessage(
+        826,
+        LogLevel.Warning,
+        "This node has lost moldau.promises, so its metadata log may have reached beyond offset {EndOffset}. It takes no part in "
+            + "elections until it has caught up with a leader, or with all other voters. Start the voters that are down"
+    )]
+    public static partial void PromisesLost(this ILogger logger, long endOffset);
 }

@@ -64,7 +64,7 @@ internal sealed class LogHealing(
             end.Offset >= core.Log.StartOffset && end.Offset < core.Log.EndOffset && core.Log.Check(end.Offset, end.Epoch).IsValid;
         ReadOnlyMemory<byte> batches = isInLog ? readLog(end.Offset) : replica.Salvage.Read(end);
         return new RaftFetchResponse(
-            ErrorCode.None,
+            isInLog && batches.IsEmpty ? ErrorCode.KafkaStorageError : ErrorCode.None,
             core.LeaderId,
             core.Epoch,
             -1,
@@ -86,17 +86,26 @@ internal sealed class LogHealing(
         {
             MaxBytes = options.FetchMaxBytes,
         };
-        messenger.Ask(others[asked % others.Length], request, response =>
+        VoterNode other = others[asked % others.Length];
+        messenger.Ask(other, request, response =>
         {
             isAsking = false;
-            if (
-                response is RaftFetchResponse { Error: ErrorCode.None, Check.IsValid: true, Records: { } records }
-                && core.Heal(clock.NowMs, end, records)
-            )
+            if (response is RaftFetchResponse { Error: ErrorCode.None, Check.IsValid: true } answer && Take(other, end, answer))
                 nextAskMs = clock.NowMs;
             else
                 asked = (asked + 1) % others.Length;
         });
+    }
+
+    // Returns whether records were appended.
+    private bool Take(VoterNode source, OffsetAndEpoch end, RaftFetchResponse answer)
+    {
+        if (answer.Records is { Bytes.IsEmpty: false } records)
+            return core.Heal(clock.NowMs, end, records);
+        // A log that begins later has the records in a snapshot.
+        if (answer.LogStartOffset <= end.Offset)
+            core.Exhausted(clock.NowMs, source.Id, end);
+        return false;
     }
 
     private void Announce()
@@ -110,6 +119,8 @@ internal sealed class LogHealing(
                 reached.Offset == ReplicaLoss.UnknownOffset ? "an unknown offset" : $"offset {reached.Offset}",
                 reached.Epoch
             );
+        else if (loss.MayBeShort)
+            logger.PromisesLost(core.Log.EndOffset);
         else if (loss.Votes)
             logger.VotesLost();
         else

@@ -72,7 +72,11 @@ internal sealed class MetadataInspection
         using var promises = new PromiseStore(files, options);
         var inspection = new MetadataInspection(files, options, directory, promises);
         if (options.Recovery is { } consent && inspection.PlanRecovery() is var recovery && recovery.RunIfAgreed(consent))
+        {
+            promises.GiveUp();
             inspection = new MetadataInspection(files, options, directory, promises);
+        }
+
         inspection.Run(new DamageLedger(files, directory));
     }
 

@@ -22,6 +22,9 @@ internal readonly record struct Promises(
 {
     /// <summary>Gets <see cref="RaftCore.Committed"/> at the time of the write.</summary>
     public long Committed { get; init; }
+
+    /// <summary>Gets whether later promises may be lost, see <see cref="ReplicaLoss.MayBeShort"/>.</summary>
+    public bool MayBeShort { get; init; }
 }
 
 /// <summary>
@@ -54,7 +57,11 @@ internal sealed class PromiseFile(IFileSystem files, string folder, ReplicaKey o
         SlotContent[] slots = [.. new[] { Read(stored, 0), Read(stored, SlotDistance) }.OfType<SlotContent>()];
         isDamaged = slots.Length == 0;
         // An operator may have copied the file from another node, or formatted the directory again.
-        return slots.MaxBy(static slot => slot.Sequence) is { } latest && latest.Owner == owner ? latest.Promises : null;
+        if (slots.MaxBy(static slot => slot.Sequence) is not { } latest || latest.Owner != owner)
+            return null;
+        // The other slot may have been the later one.
+        bool hasBoth = slots.Count(slot => slot.Owner == owner && slot.Sequence >= latest.Sequence - 1) == 2;
+        return hasBoth ? latest.Promises : latest.Promises with { MayBeShort = true };
     }
 
     /// <summary>Stores promises durably. The first write after <see cref="Dispose"/> replaces the whole file.</summary>
@@ -100,7 +107,11 @@ internal sealed class PromiseFile(IFileSystem files, string folder, ReplicaKey o
         var voted = new ReplicaKey(reader.ReadInt32(), reader.ReadUuid());
         var election = new ElectionState(epoch, leaderId, voted.Id < 0 ? null : voted);
         (Uuid directory, long committed) = version == 1 ? (owner.DirectoryId, 0) : (reader.ReadUuid(), reader.ReadInt64());
-        var promises = new Promises(acknowledged, election, storedEpoch, (flags & 1) != 0, (flags & 2) != 0) { Committed = committed };
+        var promises = new Promises(acknowledged, election, storedEpoch, (flags & 1) != 0, (flags & 2) != 0)
+        {
+            Committed = committed,
+            MayBeShort = (flags & 4) != 0,
+        };
         return new SlotContent(number, new ReplicaKey(node, directory), promises);
     }
 
@@ -111,7 +122,7 @@ internal sealed class PromiseFile(IFileSystem files, string folder, ReplicaKey o
         writer.WriteInt8((sbyte)Version);
         writer.WriteInt64(number);
         writer.WriteInt32(owner.Id);
-        writer.WriteInt8((sbyte)((promises.HasLostVotes ? 1 : 0) | (promises.HasPeers ? 2 : 0)));
+        writer.WriteInt8((sbyte)((promises.HasLostVotes ? 1 : 0) | (promises.HasPeers ? 2 : 0) | (promises.MayBeShort ? 4 : 0)));
         writer.WriteInt64(promises.Acknowledged.Offset);
         writer.WriteInt32(promises.Acknowledged.Epoch);
         writer.WriteInt32(promises.StoredEpoch);

@@ -1,4 +1,5 @@
 using Moldau.Raft;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Healing;
@@ -11,6 +12,7 @@ namespace Moldau.Broker.Quorum.Healing;
 internal sealed class PromiseStore : IDisposable
 {
     private readonly IFileSystem files;
+    private readonly string directory;
     private readonly string electionPath;
     private readonly QuorumStateFile election;
     private readonly PromiseFile file;
@@ -19,19 +21,24 @@ internal sealed class PromiseStore : IDisposable
     private readonly PromiseFile inFolder;
     private readonly List<Flaw> flaws = [];
     private readonly bool isElectionOutdated;
+    private bool isMarked;
 
-    /// <summary>Reads both files, and changes none.</summary>
+    /// <summary>Reads the files, and changes none.</summary>
     public PromiseStore(IFileSystem files, RaftNodeOptions options)
     {
-        (this.files, electionPath) = (files, Path.Join(options.Folder, QuorumStateFile.Name));
+        (this.files, directory, electionPath) = (files, options.MetadataDirectory, Path.Join(options.Folder, QuorumStateFile.Name));
+        isMarked = MarkerFile.Promised.Exists(files, directory);
         election = new QuorumStateFile(files, options.Folder);
-        file = new PromiseFile(files, options.MetadataDirectory, options.Core.Local);
+        file = new PromiseFile(files, directory, options.Core.Local);
         inFolder = new PromiseFile(files, options.Folder, options.Core.Local);
         Promises? copy = new[] { ReadCopy(flaws), inFolder.Read(out _) }.MaxBy(static each => (each?.Election.Epoch, each?.Acknowledged));
         ElectionState? stored = ReadElection(out bool isDamaged);
-        IsComplete = copy is not null && !(stored?.Epoch > copy.Value.Election.Epoch);
+        bool mayBeShort = copy?.MayBeShort ?? isMarked,
+            hasPeers = copy?.HasPeers == true || (mayBeShort && isMarked);
+        IsComplete = copy is not null && !mayBeShort && !(stored?.Epoch > copy.Value.Election.Epoch);
         // A replica stores its epoch before it gets records.
-        bool isLost = isDamaged || (stored is null && (copy is { } known ? known.StoredEpoch >= 0 : HasRecords(files, options.Folder)));
+        bool isLost =
+            isDamaged || (stored is null && (copy is { } known ? known.StoredEpoch >= 0 : isMarked || HasRecords(files, options.Folder)));
         if (isLost || (stored is { } state && copy is { } other && Contradicts(state, other)))
             flaws.Add(Flaw.OfFile(files, electionPath));
         Current = (copy ?? default) with
@@ -39,6 +46,8 @@ internal sealed class PromiseStore : IDisposable
             Election = Merge(stored ?? ElectionState.Initial, copy?.Election ?? ElectionState.Initial),
             StoredEpoch = stored?.Epoch ?? -1,
             HasLostVotes = options.Endpoints.Count > 0 && (copy?.HasLostVotes ?? isLost),
+            HasPeers = hasPeers,
+            MayBeShort = options.Endpoints.Count > 0 && mayBeShort && hasPeers,
         };
         isElectionOutdated = isLost || Current.Election != (stored ?? ElectionState.Initial);
     }
@@ -54,9 +63,19 @@ internal sealed class PromiseStore : IDisposable
     /// <summary>Gets the damage that the start has found.</summary>
     public IReadOnlyList<Flaw> Flaws => flaws;
 
+    /// <summary>Deletes the promises in a directory durably, because its log is about to be replaced by that of another quorum.</summary>
+    public static void Delete(IFileSystem files, string directory)
+    {
+        MarkerFile.Promised.RemoveDurably(files, directory);
+        AtomicFile.Remove(files, directory, PromiseFile.Name);
+    }
+
     /// <summary>Returns what a replica with this log has lost.</summary>
     public ReplicaLoss LossOf(OffsetAndEpoch logEnd) =>
-        new(logEnd.CompareTo(Current.Acknowledged) < 0 ? Current.Acknowledged : null, Current.HasLostVotes);
+        new(logEnd.CompareTo(Current.Acknowledged) < 0 ? Current.Acknowledged : null, Current.HasLostVotes)
+        {
+            MayBeShort = Current.MayBeShort,
+        };
 
     /// <summary>Stores the promises of a core that is about to start, and restores <c>quorum-state</c> if necessary.</summary>
     public void Open(RaftCore core)
@@ -79,6 +98,9 @@ internal sealed class PromiseStore : IDisposable
     /// <summary>Stores another end of the acknowledged records.</summary>
     public void Save(OffsetAndEpoch acknowledged, bool hasPeers) => Save(Current with { Acknowledged = acknowledged, HasPeers = hasPeers });
 
+    /// <summary>Stores that the operator has given up whatever the log lacks.</summary>
+    public void GiveUp() => Save(Current with { MayBeShort = false });
+
     /// <summary>Stores the election state. The copy comes first: a later epoch in <c>quorum-state</c> shows another writer.</summary>
     public void Save(PersistElection persist)
     {
@@ -87,9 +109,10 @@ internal sealed class PromiseStore : IDisposable
         Current = Current with { StoredEpoch = persist.State.Epoch };
     }
 
-    /// <summary>Writes both files again.</summary>
+    /// <summary>Writes the files again.</summary>
     public void Rewrite(VoterHistory voters)
     {
+        isMarked = MarkerFile.Promised.Exists(files, directory);
         file.Dispose();
         Save(new PersistElection(Current.Election, voters.KRaftVersion, voters.Current) { HasLostVotes = Current.HasLostVotes });
     }
@@ -104,6 +127,8 @@ internal sealed class PromiseStore : IDisposable
             && (copy is null || copy.Value with { StoredEpoch = Current.StoredEpoch } != Current)
         )
             found.Add(Flaw.OfFile(files, file.Path));
+        if (isMarked && !MarkerFile.Promised.Exists(files, directory))
+            found.Add(Flaw.OfFile(files, Path.Join(directory, MarkerFile.Promised.Name)));
         ElectionState? stored = ReadElection(out _);
         bool isSame =
             stored is { } state
@@ -142,13 +167,18 @@ internal sealed class PromiseStore : IDisposable
         {
             Acknowledged = core.Acknowledged,
             Committed = core.Committed,
-            HasPeers = core.Loss.LogEnd is null ? !core.IsOnlyVoter : Current.HasPeers,
+            HasPeers = core.Loss.HasAllRecords ? !core.IsOnlyVoter : Current.HasPeers,
+            MayBeShort = core.Loss.MayBeShort,
         };
 
     private void Save(Promises promises)
     {
         file.Write(promises);
-        Current = promises;
+        if (promises.HasPeers && !isMarked)
+            MarkerFile.Promised.WriteDurably(files, directory);
+        else if (!promises.HasPeers && isMarked)
+            MarkerFile.Promised.RemoveDurably(files, directory);
+        (Current, isMarked) = (promises, promises.HasPeers);
     }
 
     private Promises? ReadCopy(List<Flaw> found)
@@ -166,7 +196,7 @@ internal sealed class PromiseStore : IDisposable
         {
             return files.FileExists(electionPath) ? election.Read() : null;
         }
-        catch (IOException damaged) when (damaged is MetadataLogCorruptException or Storage.Checkpoints.CheckpointException)
+        catch (IOException damaged) when (damaged is MetadataLogCorruptException or CheckpointException)
         {
             isDamaged = true;
             return null;
