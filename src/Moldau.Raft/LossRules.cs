@@ -12,13 +12,8 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
     private const int RefusedElectionsMax = 2;
 
     private readonly SortedSet<int> answered = [];
-
-    // Where the log ended when each voter last had nothing to continue it with.
-    private readonly Dictionary<int, OffsetAndEpoch> exhaustedAt = [];
+    private readonly Dictionary<int, OffsetAndEpoch> toldEnds = [];
     private int refusedElections;
-
-    // A log that may be short had no record of a later epoch than this one.
-    private int doubtedEpoch = int.MaxValue;
 
     /// <summary>Gets what is still lost.</summary>
     public ReplicaLoss Current { get; private set; } = loss;
@@ -47,6 +42,13 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
     private long OldElectionsEndMs =>
         quorum.StartedMs + 2L * quorum.CheckQuorumTimeoutMs + 2L * quorum.Options.ElectionTimeoutMs + quorum.Options.RequestTimeoutMs;
 
+    // A committed record was on another voter too. A log that names none has lost the records that added them.
+    private OffsetAndEpoch? EndOfOthers =>
+        quorum.Voters.Current.Nodes.Where(voter => voter.Id != quorum.Local.Id).ToList() is [_, ..] others
+        && others.TrueForAll(voter => toldEnds.ContainsKey(voter.Id))
+            ? toldEnds.Values.Max()
+            : null;
+
     /// <summary>Returns whether the losses allow a vote for a log.</summary>
     public bool AllowVoteFor(OffsetAndEpoch candidateEnd)
     {
@@ -54,8 +56,9 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
             return false;
         // Where every vote is needed, every other voter has all that was committed. A voter set in a damaged log may be outdated.
         bool isUnanimous = quorum.Voters.KRaftVersion == 0 && quorum.Voters.Current.Majority == quorum.Voters.Current.Count;
+        bool isRecovered = candidateEnd.Epoch - quorum.Log.LastEpoch > ReplicaLoss.RecoveryEpochJump / 2;
         return isUnanimous
-            || (candidateEnd.CompareTo(Current.LogEnd ?? default) >= 0 && (!Current.MayBeShort || candidateEnd.Epoch > doubtedEpoch));
+            || (Reaches(candidateEnd, Current.LogEnd ?? default) && (!Current.MayBeShort || isRecovered || Reaches(candidateEnd, EndOfOthers)));
     }
 
     /// <summary>Called before the log of a running replica is discarded.</summary>
@@ -68,8 +71,8 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
             answered.Add(nodeId);
     }
 
-    /// <summary>Called when another voter has no record that follows an end of this log.</summary>
-    public void Exhausted(int voterId, OffsetAndEpoch end) => exhaustedAt[voterId] = end;
+    /// <summary>Called when another node has told how far its records reach.</summary>
+    public void Told(int nodeId, OffsetAndEpoch end) => toldEnds[nodeId] = end;
 
     /// <summary>Called when a pre-vote has failed, and a voter has refused it.</summary>
     public void ElectionRefused() => refusedElections = Math.Min(refusedElections + 1, RefusedElectionsMax);
@@ -91,11 +94,9 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
     {
         if (quorum.Role is LeaderRole)
             refusedElections = 0;
-        if (Current.LogEnd is { } reached && quorum.Log.FlushedEnd.CompareTo(reached) >= 0)
+        if (Reaches(quorum.Log.FlushedEnd, Current.LogEnd))
             Current = Current with { LogEnd = null };
-        if (Current.MayBeShort && !Current.Votes)
-            doubtedEpoch = Math.Min(doubtedEpoch, quorum.Epoch);
-        if (Current.MayBeShort && (quorum.Log.FlushedEnd.Epoch > doubtedEpoch || HasAllThatVotersHave()))
+        if (Current.MayBeShort && Reaches(quorum.Log.FlushedEnd, EndOfOthers))
             Current = Current with { MayBeShort = false };
         // A candidate stores its epoch before it asks for votes, so the other voters together know every epoch with a lost vote.
         bool knowsVoters = quorum.IsVoter && (Current.HasAllRecords || quorum.Voters.KRaftVersion == 0);
@@ -103,13 +104,7 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
             ResumeVoting();
     }
 
-    // A committed record was on another voter too. A log that names none has lost the records that added them.
-    private bool HasAllThatVotersHave() =>
-        quorum.IsVoter
-        && quorum.Voters.Current.Count > 1
-        && quorum.Voters.Current.Nodes.All(voter =>
-            voter.Is(quorum.Local) || (exhaustedAt.TryGetValue(voter.Id, out OffsetAndEpoch end) && end == quorum.Log.FlushedEnd)
-        );
+    private static bool Reaches(OffsetAndEpoch end, OffsetAndEpoch? bound) => bound is { } known && end.CompareTo(known) >= 0;
 
     // The current epoch may have a lost vote too: the replica gives it to the leader, or leaves the epoch.
     private void ResumeVoting()

@@ -314,10 +314,10 @@ public sealed class RaftCore
         return isTaken;
     }
 
-    /// <summary>Called on a replica that <see cref="NeedsHealing"/>, when a voter has no record after an end of this log.</summary>
-    public void Exhausted(long nowMs, int voterId, OffsetAndEpoch end)
+    /// <summary>Called on a replica that <see cref="NeedsHealing"/>, when another node has told how far its records reach.</summary>
+    public void Told(long nowMs, int nodeId, OffsetAndEpoch end)
     {
-        quorum.Losses.Exhausted(voterId, end);
+        quorum.Losses.Told(nodeId, end);
         Step(nowMs);
     }
 

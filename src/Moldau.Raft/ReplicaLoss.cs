@@ -8,6 +8,9 @@ public readonly record struct ReplicaLoss(OffsetAndEpoch? LogEnd, bool Votes)
     /// <summary>The offset of <see cref="LogEnd"/> if only its epoch has a bound.</summary>
     public const long UnknownOffset = long.MaxValue;
 
+    /// <summary>By how many epochs an operator's recovery raises a log, which takes it beyond those that any other has reached.</summary>
+    public const int RecoveryEpochJump = 1 << 20;
+
     /// <summary>Gets whether the record of how far the log reached is lost, so that nothing would show the loss of its end.</summary>
     public bool MayBeShort { get; init; }
 

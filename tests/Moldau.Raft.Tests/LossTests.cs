@@ -56,22 +56,33 @@ public sealed class LossTests
     }
 
     [Theory]
-    [InlineData(1000, 1, false)]
-    [InlineData(11, 2, true)]
-    public void A_voter_whose_log_may_be_short_votes_only_for_a_log_of_a_later_epoch(long logEnd, int lastEpoch, bool isGranted) =>
-        Assert.Equal(isGranted, Damaged(Promises).Ask<RaftVoteResponse>(Vote(2, 4, logEnd, lastEpoch)).Granted);
+    [InlineData(1000, 2, false)]
+    [InlineData(11, ReplicaLoss.RecoveryEpochJump, true)]
+    public void A_voter_whose_log_may_be_short_votes_at_first_only_for_a_recovered_log(long logEnd, int lastEpoch, bool isGranted) =>
+        Assert.Equal(isGranted, Damaged(Promises).Ask<RaftVoteResponse>(Vote(2, lastEpoch + 1, logEnd, lastEpoch)).Granted);
 
-    [Fact]
-    public void A_log_is_not_short_if_no_other_voter_continues_its_present_end()
+    [Theory]
+    [InlineData(30, 1, false)]
+    [InlineData(15, 2, true)]
+    public void A_voter_whose_log_may_be_short_votes_as_if_it_had_the_latest_log_of_the_others(long logEnd, int lastEpoch, bool isGranted)
     {
         Script script = Damaged(Promises);
-        script.Core.Exhausted(script.NowMs, 2, new OffsetAndEpoch(10, 1));
+        script.Core.Told(script.NowMs, 2, new OffsetAndEpoch(30, 1));
+        script.Core.Told(script.NowMs, 3, new OffsetAndEpoch(15, 2));
+        Assert.Equal(isGranted, script.Ask<RaftVoteResponse>(Vote(2, 4, logEnd, lastEpoch)).Granted);
+    }
+
+    [Fact]
+    public void A_log_is_not_short_when_it_is_durable_as_far_as_those_of_all_other_voters()
+    {
+        Script script = Damaged(Promises);
+        script.Core.Told(script.NowMs, 2, new OffsetAndEpoch(10, 1));
+        Assert.Equal(Promises, script.Core.Loss);
+        script.Core.Told(script.NowMs, 3, new OffsetAndEpoch(15, 1));
         Assert.True(script.Core.Heal(script.NowMs, new OffsetAndEpoch(10, 1), Records(10, 1, 5)));
         script.Take();
-        script.Flush();
-        script.Core.Exhausted(script.NowMs, 3, new OffsetAndEpoch(15, 1));
         Assert.Equal(Promises, script.Core.Loss);
-        script.Core.Exhausted(script.NowMs, 2, new OffsetAndEpoch(15, 1));
+        script.Flush();
         Assert.Equal(default, script.Core.Loss);
     }
 

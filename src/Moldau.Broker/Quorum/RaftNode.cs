@@ -343,6 +343,8 @@ public sealed class RaftNode
         replica.Ledger.Mended(promises.Flaws, loss.Votes ? "the node abstains until no earlier vote can matter" : "it is written again");
         if (loss.LogEnd is not null)
             replica.Ledger.Open(options.Folder, $"records from offset {log.EndOffset} on are lost");
+        if (loss.MayBeShort)
+            replica.Ledger.Open(Path.Join(options.MetadataDirectory, PromiseFile.Name), "the end of the acknowledged records is lost");
         promises.Open(core);
         Connect();
     }

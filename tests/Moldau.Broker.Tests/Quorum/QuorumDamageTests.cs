@@ -109,6 +109,23 @@ public sealed class QuorumDamageTests
     }
 
     [Fact]
+    public void Voters_without_promises_whose_logs_end_before_the_snapshot_of_the_third_elect_it()
+    {
+        using var cluster = new QuorumCluster(10);
+        int leader = cluster.Leader!.Id;
+        (int behind, int damaged) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+        cluster.Kill(behind);
+        cluster.Commit(0, 10);
+        cluster.TakeSnapshot(10);
+        cluster.Pass(TimeSpan.FromSeconds(1));
+        Array.ForEach([leader, damaged], cluster.Kill);
+        Files(cluster, damaged).Shorten(MetadataFiles.FirstSegment, 0);
+        Array.ForEach([behind, damaged], id => Files(cluster, id).Delete(MetadataFiles.Promises));
+        Array.ForEach(All, id => cluster.Start(id));
+        AssertHealed(cluster, 10);
+    }
+
+    [Fact]
     public void A_log_that_another_program_has_written_needs_no_promises_and_a_majority_elects()
     {
         using var cluster = new QuorumCluster(9);

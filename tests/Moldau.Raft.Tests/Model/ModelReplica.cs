@@ -100,7 +100,7 @@ internal sealed class ModelReplica(int id, VoterSet voters, ModelCluster cluster
     {
         OffsetAndEpoch end = Core.Log.End;
         if (end.Offset >= other.log.Count || (end.Offset > 0 && other.log[(int)end.Offset - 1].Epoch != end.Epoch))
-            Core.Exhausted(nowMs, other.Id, end);
+            Core.Told(nowMs, other.Id, other.Core.Log.End);
         else
             Core.Heal(nowMs, end, other.Read(end.Offset));
         Run();

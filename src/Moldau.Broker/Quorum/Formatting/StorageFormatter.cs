@@ -5,6 +5,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Raft;
 using Moldau.Storage;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Formatting;
@@ -132,6 +133,8 @@ public sealed class StorageFormatter(IFileSystem files, IScheduler scheduler)
     )
     {
         files.CreateDirectory(directory);
+        // What an earlier node has left behind does not bind the new one.
+        MarkerFile.Promised.RemoveDurably(files, directory);
         if (Path.GetDirectoryName(directory) is { Length: > 0 } parent)
             files.FlushDirectory(parent);
         FormattedKind kind = FormatRules.KindOf(directory, options);

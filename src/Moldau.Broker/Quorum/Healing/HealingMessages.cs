@@ -45,8 +45,8 @@ internal static partial class HealingMessages
     [LoggerMessage(
         826,
         LogLevel.Warning,
-        "This node has lost moldau.promises, so its metadata log may have reached beyond offset {EndOffset}. It takes no part in "
-            + "elections until it has caught up with a leader, or with all other voters. Start the voters that are down"
+        "This node has lost moldau.promises, so its metadata log may have reached beyond offset {EndOffset}. It helps to elect no "
+            + "leader until it has caught up with one, or has heard from all other voters. Start those that are down"
     )]
     public static partial void PromisesLost(this ILogger logger, long endOffset);
 }

@@ -43,7 +43,7 @@ internal sealed class LogHealing(
     public async Task StepAsync()
     {
         Announce();
-        if (core.Loss.LogEnd is null && replica.Salvage.Pieces.Count > 0)
+        if (core.Loss.HasAllRecords && replica.Salvage.Pieces.Count > 0)
             await disk.RunAsync(replica.Salvage.Clear);
         if (!IsDue)
             return;
@@ -54,7 +54,7 @@ internal sealed class LogHealing(
             Ask(end);
     }
 
-    /// <summary>Answers another replica with records that continue its log, or with none.</summary>
+    /// <summary>Answers another replica with records that continue its log, or else with how far the records of this one reach.</summary>
     /// <param name="request">The request.</param>
     /// <param name="readLog">Reads the log from an offset.</param>
     public RaftFetchResponse Serve(RaftFetchRequest request, Func<long, ReadOnlyMemory<byte>> readLog)
@@ -63,13 +63,15 @@ internal sealed class LogHealing(
         bool isInLog =
             end.Offset >= core.Log.StartOffset && end.Offset < core.Log.EndOffset && core.Log.Check(end.Offset, end.Epoch).IsValid;
         ReadOnlyMemory<byte> batches = isInLog ? readLog(end.Offset) : replica.Salvage.Read(end);
+        OffsetAndEpoch own = replica.Salvage.Pieces.Select(static piece => piece.End).Aggregate(core.Log.End, OffsetAndEpoch.Later);
+        // No leader's answer has both an error and a diverging epoch.
         return new RaftFetchResponse(
-            isInLog && batches.IsEmpty ? ErrorCode.KafkaStorageError : ErrorCode.None,
+            batches.IsEmpty ? ErrorCode.NotLeaderOrFollower : ErrorCode.None,
             core.LeaderId,
             core.Epoch,
             -1,
             core.Log.StartOffset,
-            FetchCheck.Valid,
+            new FetchCheck(batches.IsEmpty ? own : null, null),
             new FetchedRecords(batches, [])
         );
     }
@@ -90,22 +92,16 @@ internal sealed class LogHealing(
         messenger.Ask(other, request, response =>
         {
             isAsking = false;
-            if (response is RaftFetchResponse { Error: ErrorCode.None, Check.IsValid: true } answer && Take(other, end, answer))
+            if (response is RaftFetchResponse { Error: ErrorCode.NotLeaderOrFollower, Check.Diverging: { } told })
+                core.Told(clock.NowMs, other.Id, told);
+            if (
+                response is RaftFetchResponse { Error: ErrorCode.None, Check.IsValid: true, Records: { } records }
+                && core.Heal(clock.NowMs, end, records)
+            )
                 nextAskMs = clock.NowMs;
             else
                 asked = (asked + 1) % others.Length;
         });
-    }
-
-    // Returns whether records were appended.
-    private bool Take(VoterNode source, OffsetAndEpoch end, RaftFetchResponse answer)
-    {
-        if (answer.Records is { Bytes.IsEmpty: false } records)
-            return core.Heal(clock.NowMs, end, records);
-        // A log that begins later has the records in a snapshot.
-        if (answer.LogStartOffset <= end.Offset)
-            core.Exhausted(clock.NowMs, source.Id, end);
-        return false;
     }
 
     private void Announce()

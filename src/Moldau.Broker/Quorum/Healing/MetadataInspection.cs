@@ -63,7 +63,7 @@ internal sealed class MetadataInspection
             return;
         if (!files.DirectoryExists(options.Folder))
         {
-            if (!files.FileExists(Path.Join(directory.Path, PromiseFile.Name)))
+            if (!files.FileExists(Path.Join(directory.Path, PromiseFile.Name)) && !MarkerFile.Promised.Exists(files, directory.Path))
                 return;
             files.CreateDirectory(options.Folder);
             files.FlushDirectory(directory.Path);
@@ -71,9 +71,10 @@ internal sealed class MetadataInspection
 
         using var promises = new PromiseStore(files, options);
         var inspection = new MetadataInspection(files, options, directory, promises);
-        if (options.Recovery is { } consent && inspection.PlanRecovery() is var recovery && recovery.RunIfAgreed(consent))
+        if (options.Recovery is { } consent && inspection.PlanRecovery() is var recovery && recovery.IsAgreed(consent))
         {
             promises.GiveUp();
+            recovery.Run();
             inspection = new MetadataInspection(files, options, directory, promises);
         }
 

@@ -22,9 +22,6 @@ namespace Moldau.Broker.Quorum.Healing;
 internal sealed class MetadataRecovery
 {
     private const string Plan = "plan";
-
-    // Above the epochs that other nodes have reached meanwhile.
-    private const int EpochJump = 1 << 20;
     private const int NamesMax = 20;
 
     private readonly IFileSystem files;
@@ -105,9 +102,9 @@ internal sealed class MetadataRecovery
             + $"{MoldauKeys.MetadataRecover.Name}={Token}. That {string.Join("; ", steps)}";
     }
 
-    /// <summary>Writes the snapshot if the setting agrees to this plan. Returns false if it belongs to another one.</summary>
+    /// <summary>Returns whether the setting agrees to this plan, and does not belong to another one.</summary>
     /// <exception cref="MetadataLogCorruptException">The setting asks for the plan, or the plan is impossible.</exception>
-    public bool RunIfAgreed(string setting)
+    public bool IsAgreed(string setting)
     {
         if (options.Endpoints.Count == 0)
             throw new MetadataLogCorruptException(
@@ -117,20 +114,21 @@ internal sealed class MetadataRecovery
         if (setting == Plan || (setting == Token && directory.OfSameNode.Any(static each => each.IsOffline)))
             throw new MetadataLogCorruptException(options.Folder, $"{PlanSetting} is set, and nothing has been changed. {Describe()}");
         if (setting != Token)
-        {
             directory.Logger.RecoveryNotAgreed(MoldauKeys.MetadataRecover.Name, setting);
-            return false;
-        }
+        return setting == Token;
+    }
 
+    /// <summary>Writes the snapshot.</summary>
+    public void Run()
+    {
         long lost = reached.Offset == ReplicaLoss.UnknownOffset ? 0 : Math.Max(0, reached.Offset - end.Offset),
             nowMs = directory.NowMs;
-        var id = new OffsetAndEpoch(end.Offset + lost + ContinuedMetadata.OffsetJump, checked(reached.Epoch + EpochJump));
+        var id = new OffsetAndEpoch(end.Offset + lost + ContinuedMetadata.OffsetJump, checked(reached.Epoch + ReplicaLoss.RecoveryEpochJump));
         VoterSet? voters = hasDynamicVoters ? new VoterSet([options.Core.LocalVoter]) : null;
         using var writer = new SnapshotWriter(files, options.Folder, id, nowMs, (short)(hasDynamicVoters ? 1 : 0), voters, nowMs);
         foreach (MetadataRecord record in metadata.Records(id.Offset, lost, $"{Loss} were given up, and the log continues at {id.Offset}"))
             writer.Append(record);
         writer.Complete();
-        return true;
     }
 
     private string[] OlderDirectories()

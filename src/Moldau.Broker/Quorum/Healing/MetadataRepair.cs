@@ -38,7 +38,7 @@ internal sealed class MetadataRepair(
     /// <exception cref="IOException">The disk failed.</exception>
     public async Task StepAsync()
     {
-        if (!demand.IsOpen && core.Loss.LogEnd is null)
+        if (!demand.IsOpen && core.Loss.HasAllRecords)
             replica.Ledger.Repaired();
         if (suspicions.TakePromiseCheck())
             await TryRunAsync(CheckPromises);

@@ -4,6 +4,7 @@ using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Raft;
 using Moldau.Storage;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Verification;
@@ -35,13 +36,18 @@ internal static class PromisedMetadata
         )
             return null;
         using var promises = new PromiseFile(files, directory, new ReplicaKey(node.NodeId, node.DirectoryId ?? Uuid.Zero));
-        OffsetAndEpoch acknowledged = promises.Read(out _)?.Acknowledged ?? default,
+        Promises? known = promises.Read(out _);
+        if (known?.MayBeShort != false && MarkerFile.Promised.Exists(files, directory))
+            return Kept(promises.Path, "the end of the acknowledged metadata is lost");
+        OffsetAndEpoch acknowledged = known?.Acknowledged ?? default,
             end = files.DirectoryExists(folder) ? EndOf(files, folder, acknowledged) : default;
         if (acknowledged.Offset == 0 || end.CompareTo(acknowledged) >= 0)
             return null;
-        string problem = $"the folder is missing or an older copy: it lacks the acknowledged records from offset {end.Offset} on";
-        return new Finding(new FileDamage(folder, null, problem), IsDamage: true, StartOutcome.Kept, Recovery, LengthAfter: null);
+        return Kept(folder, $"the folder is missing or an older copy: it lacks the acknowledged records from offset {end.Offset} on");
     }
+
+    private static Finding Kept(string path, string problem) =>
+        new(new FileDamage(path, null, problem), IsDamage: true, StartOutcome.Kept, Recovery, LengthAfter: null);
 
     private static OffsetAndEpoch EndOf(IFileSystem files, string folder, OffsetAndEpoch acknowledged)
     {
