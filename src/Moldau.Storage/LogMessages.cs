@@ -105,6 +105,9 @@ internal static partial class LogMessages
     [LoggerMessage(174, LogLevel.Warning, "{Partition}: the manifest is outdated: {Evidence}. The segments are recorded as they are")]
     public static partial void ManifestOutdated(ILogger logger, TopicPartition partition, string evidence);
 
+    [LoggerMessage(176, LogLevel.Information, "Another program has written the checkpoints, so all segments are recorded as they are")]
+    public static partial void Adopting(ILogger logger);
+
     [LoggerMessage(175, LogLevel.Information, "{Partition}: deleted {Count} segments below offset {First}, which were removed before")]
     public static partial void RemovalCompleted(ILogger logger, TopicPartition partition, int count, long first);
 

@@ -36,6 +36,13 @@ public sealed class LogVerifyTests(MoldauCli cli)
         Assert.All([missing, putBack], static run => Assert.Equal(1, run.ExitCode));
         Assert.All([missing, putBack], static run => Assert.Contains("missing or an older copy", run.Output, StringComparison.Ordinal));
 
+        // As on a voter that is not the only one.
+        await File.WriteAllTextAsync(Path.Combine(setup.DataFolder, "moldau.promised"), "", TestContext.Current.CancellationToken);
+        File.Delete(Path.Combine(setup.DataFolder, "moldau.promises"));
+        Finished unknown = await cli.RunAsync("log", "verify", setup.DataFolder, "--json");
+        Assert.Equal(1, unknown.ExitCode);
+        Assert.Contains("the end of the acknowledged metadata is lost", unknown.Output, StringComparison.Ordinal);
+
         static async Task RunNodeAsync(NodeSetup setup)
         {
             var program = new MoldauProgram(MoldauCli.Executable);

@@ -24,6 +24,8 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     // Each holds a piece or a part of an upload in memory.
     private const int AtOnce = 4;
 
+    private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(3);
+
     private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning, burst: 5);
     private long failures,
         writtenBytes,
@@ -180,6 +182,25 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         }
     }
 
+    /// <summary>Runs blocking work on a file, and returns whether it has ended without a failure.</summary>
+    public Task<bool> TryOnDiskAsync(string directory, string name, Action work) =>
+        TryAsync($"Using {Path.Join(directory, name)}", () => scheduler.RunBlockingOn(directory, work), CancellationToken.None);
+
+    /// <summary>Asks the store for a node that starts. Returns null if it fails or is slow, which the first round meets too, and reports.</summary>
+    public async Task<T?> AskAtStartAsync<T>(Func<CancellationToken, Task<T>> ask)
+        where T : class
+    {
+        using var late = new CancellationTokenSource(AnswerTime, scheduler.Time);
+        try
+        {
+            return await ask(late.Token);
+        }
+        catch (Exception failure) when (failure is ObjectStoreException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Reports damage in the backup as an event.</summary>
     public void FoundDamage(string reason, string remedy) =>
         Events.Add(EventCatalog.BackupDamaged.Of($"{NodeId}").With(EventField.Reason, reason).With(EventField.Remedy, remedy));
@@ -196,7 +217,10 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         // Without the record, a description that its log contradicts is held until the operator decides.
         bool isIntact = content is not null && BackupCodec.IsIntact(content);
         if (content is not null && !isIntact)
-            FoundDamage($"the object {key} is damaged", "Delete it");
+            FoundDamage(
+                $"the object {key} is damaged",
+                "Delete it. If the doctor then reports backup-held for a topic that the restore has rewritten, run 'moldau topic accept-gap TOPIC --backup'"
+            );
         inheritance = new Inheritance(clusterId, isIntact ? BackupCodec.DecodeTakeOver(key, content!) : []);
         return state;
     }

@@ -17,11 +17,9 @@ internal sealed class EmptyLeaderGuard
     /// <summary>Returns whether the backup of a partition stays as it is.</summary>
     /// <param name="saved">Its description.</param>
     /// <param name="log">The log of its leader.</param>
-    public bool Holds(SavedLog saved, PartitionLog log)
-    {
-        var leader = new LeaderLog(log.LogStartOffset, log.LogEndOffset, TierView.EpochsOf(log.Epochs));
-        return SavePlan.HasLostAll(saved, leader) && !(givenUp.TryGetValue(saved.Key, out LogVersion version) && version == saved.Version);
-    }
+    public bool Holds(SavedLog saved, PartitionLog log) =>
+        SavePlan.HasLostAll(saved, TierView.LeaderLogOf(log))
+        && !(givenUp.TryGetValue(saved.Key, out LogVersion version) && version == saved.Version);
 
     /// <summary>Lets the leader replace a description, because the operator has accepted the loss.</summary>
     public void GiveUp(SavedLog saved) => givenUp[saved.Key] = saved.Version;

@@ -1,6 +1,5 @@
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
-using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
@@ -10,8 +9,7 @@ namespace Moldau.Broker.Backups;
 
 /// <summary>
 /// Keeps a cluster whose disks were formatted with its old id from replacing its backup. Offsets do not tell, since the new metadata log
-/// overtakes the old one. Topic ids do: a cluster continues a backup if it has, or has deleted, one of its topics. Used by one loop, except
-/// for <see cref="NoteDeleted"/>.
+/// overtakes the old one. Topic ids do: a cluster continues a backup if it has, or has deleted, one of its topics. Used by one loop.
 /// </summary>
 /// <param name="services">The services of the backup.</param>
 /// <param name="files">The file system.</param>
@@ -24,14 +22,11 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
     /// </summary>
     public const string FileName = "moldau-backup";
 
+    /// <summary>How long a broker that starts waits for metadata that it has found in the backup before it finds them in the log.</summary>
+    public static readonly TimeSpan LagTime = TimeSpan.FromSeconds(2);
+
     private const int FileBytesMax = 1024,
         DeletedMax = 100_000;
-
-    // The first round checks again if the store is slower.
-    private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(3);
-
-    // A broker that has just joined may find the first topic in the backup before it finds it in the metadata log.
-    private static readonly TimeSpan LagTime = TimeSpan.FromSeconds(2);
 
     private readonly HashSet<Uuid> deleted = [];
     private readonly long startedMs = services.NowMs;
@@ -52,18 +47,7 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
     public async Task<string?> StartAsync(string clusterId, MetadataCache metadata, CancellationToken cancellation)
     {
         await OnDiskAsync(() => remembered = AtomicFile.Read(files, directory, FileName, FileBytesMax));
-        using var late = new CancellationTokenSource(AnswerTime, services.Scheduler.Time);
-        BackupState state;
-        try
-        {
-            state = await services.Reader.ReadMetadataAsync(late.Token);
-        }
-        catch (Exception failure) when (failure is ObjectStoreException or OperationCanceledException)
-        {
-            // The first round meets the failure too, and reports it.
-            return null;
-        }
-
+        BackupState state = await services.AskAtStartAsync(services.Reader.ReadMetadataAsync) ?? BackupState.Empty;
         cancellation.ThrowIfCancellationRequested();
         if (state.Metadata?.ClusterId != clusterId || Continues(state, metadata.Image))
             return null;
@@ -91,15 +75,20 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
             remembered = text;
     }
 
+    /// <summary>Returns whether the cluster has a topic, or has deleted it. Thread-safe.</summary>
+    public bool Knows(SavedTopic topic, MetadataImage image)
+    {
+        lock (deleted)
+            return image.Topics.Find(topic.Id) is not null || deleted.Contains(topic.Id);
+    }
+
     private string TextOf(BackupState state) => $"{directoryId} {state.MetadataKey}";
 
-    private bool Continues(BackupState state, MetadataImage image)
-    {
-        if (state.Metadata is not { } saved || !saved.LiveTopics.Any() || remembered == TextOf(state))
-            return true;
-        lock (deleted)
-            return saved.Topics.Any(topic => image.Topics.Find(topic.Id) is not null || deleted.Contains(topic.Id));
-    }
+    private bool Continues(BackupState state, MetadataImage image) =>
+        state.Metadata is not { } saved
+        || !saved.LiveTopics.Any()
+        || remembered == TextOf(state)
+        || saved.Topics.Any(topic => Knows(topic, image));
 
     private string Objection(BackupState state) =>
         $"{services.Store.Address} has a backup of the cluster {state.Metadata!.ClusterId} "
@@ -113,17 +102,5 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
         + $"it with {services.RestoreCommand}. To begin without its data, use another object store or prefix";
 
     // The file matters only in a rare case, so a full disk must not stop the backup.
-    private async Task<bool> OnDiskAsync(Action work)
-    {
-        try
-        {
-            await services.Scheduler.RunBlockingOn(directory, work);
-            return true;
-        }
-        catch (IOException failure)
-        {
-            services.Failed($"Using {Path.Join(directory, FileName)}", failure);
-            return false;
-        }
-    }
+    private Task<bool> OnDiskAsync(Action work) => services.TryOnDiskAsync(directory, FileName, work);
 }

@@ -42,7 +42,7 @@ internal sealed class FailureLog(TimeProvider time)
         new("A dead letter queue", [260]) { IsLoss = true },
         new("The scrubber", [861, 863]),
         new("Tiered storage", [4553, 4554, 4555]) { IsLoss = true },
-        new("The backup", [4709, 4720, 9200]) { IsLoss = true },
+        new("The backup", [4706, 4709, 4720, 9200]) { IsLoss = true },
         new("A refill from the backup", [9206, 9209, 9210]) { IsLoss = true },
         new("Allocating memory", [9100]) { MustLast = true },
         new("Allocating memory", [9101, 9102, 9106]),

@@ -254,5 +254,8 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
     }
 
     private static TierException Missing(long offset) =>
-        new($"neither the disk nor tiered storage has offset {offset}. If its segment is lost, delete the records up to the next one");
+        new(
+            $"neither the disk nor tiered storage has offset {offset}. If its segment is lost, "
+                + "'moldau topic trim' beyond it lets consumers go on, and deletes all earlier records too"
+        );
 }

@@ -3,6 +3,7 @@ using Moldau.Protocol;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
 using Moldau.Tiering;
+using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Tiering;
 
@@ -39,6 +40,9 @@ internal sealed class TierView
     /// <summary>Returns the epochs of a log as the rules of the tier and the backup take them.</summary>
     public static ImmutableArray<SegmentEpoch> EpochsOf(IEnumerable<EpochStart> epochs) =>
         [.. epochs.Select(static each => new SegmentEpoch(each.Epoch.Value, each.StartOffset))];
+
+    /// <summary>Returns a log as the rules of the backup take it.</summary>
+    public static LeaderLog LeaderLogOf(PartitionLog log) => new(log.LogStartOffset, log.LogEndOffset, EpochsOf(log.Epochs));
 
     /// <summary>Returns the current view; the known one if nothing has changed.</summary>
     public static TierView Of(RemoteLog remote, PartitionLog log, ImmutableHashSet<Uuid> damaged, TierView? known) =>

@@ -5,7 +5,7 @@ using Moldau.Storage.Files;
 namespace Moldau.Storage.Checkpoints;
 
 /// <summary>
-/// Replaces small files atomically: the new content is written to a temporary file, flushed and renamed, and the folder is flushed. After a
+/// Replaces files atomically: the new content is written to a temporary file, flushed and renamed, and the folder is flushed. After a
 /// power cut either the old or the new file is there.
 /// </summary>
 public static class AtomicFile
@@ -16,22 +16,26 @@ public static class AtomicFile
     /// <summary>Replaces a file. Blocking: flushes.</summary>
     public static void Write(IFileSystem files, string directory, string name, string text)
     {
-        string path = Path.Join(directory, name);
-        string temporary = path + ".tmp";
-        int bytesMax = Encoding.UTF8.GetMaxByteCount(text.Length);
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(bytesMax);
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(Encoding.UTF8.GetMaxByteCount(text.Length));
         try
         {
-            int length = Encoding.UTF8.GetBytes(text, buffer);
-            using (IFile file = files.Open(temporary, FileOpen.CreateEmpty))
-            {
-                file.Write(0, buffer.AsSpan(0, length));
-                file.Flush();
-            }
+            Write(files, Path.Join(directory, name), file => file.Write(0, buffer.AsSpan(0, Encoding.UTF8.GetBytes(text, buffer))));
         }
         finally
         {
             ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    /// <summary>Replaces a file by what an action writes. Blocking: flushes.</summary>
+    public static void Write(IFileSystem files, string path, Action<IFile> fill)
+    {
+        string temporary = path + ".tmp",
+            directory = Path.GetDirectoryName(path)!;
+        using (IFile file = files.Open(temporary, FileOpen.CreateEmpty))
+        {
+            fill(file);
+            file.Flush();
         }
 
         files.Rename(temporary, path);

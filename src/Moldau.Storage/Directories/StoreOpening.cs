@@ -81,6 +81,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     {
         if (!work.Exists(static log => log.Checkpoints.IsForeign))
             return;
+        LogMessages.Adopting(store.Logger);
         Remove(
             static _ => true,
             (files, path) =>

@@ -86,6 +86,12 @@ public static class BackupKeys
     public static bool IsLaterRound(string key, RoundHeader than) =>
         key.EndsWith(Hex(than.Run), StringComparison.Ordinal) && string.CompareOrdinal(key, than.Key) > 0;
 
+    /// <summary>Returns whether a key is that of a round which a node has begun after a time.</summary>
+    public static bool IsLaterRound(string key, int nodeId, long thanMs) =>
+        key[Rounds.Length..].Split('-') is [var time, var node, _]
+        && node == $"{nodeId}"
+        && string.CompareOrdinal(time, Number(thanMs)) > 0;
+
     /// <summary>Returns the key of the mark for an outage.</summary>
     public static string Outage(long sinceMs) => Outages + Number(sinceMs);
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Node.Parts;
+using Moldau.Broker.Partitions;
 using Moldau.Broker.Recovery.Tails;
 using Moldau.Broker.Replication;
 using Moldau.Insight;
@@ -349,6 +350,21 @@ public sealed class TailRecoveryTests
                 Assert.Empty(await comparison.RunAsync([new LogTail(log, Registration(0), [2, 3])], CancellationToken.None));
                 Assert.Equal(["00", "01", "02"], ValuesOf(log));
             });
+        });
+
+    [Theory]
+    [InlineData(ErrorCode.OffsetMovedToTieredStorage, true)]
+    [InlineData(ErrorCode.CorruptMessage, true)]
+    [InlineData(ErrorCode.OffsetOutOfRange, false)]
+    public void Later_records_that_a_replica_cannot_send_count_as_committed_if_it_has_compared_the_epochs(ErrorCode error, bool counts) =>
+        Run(async () =>
+        {
+            await CreateAndWriteAsync(1, records: 3, 1, 2, 3);
+            var tail = new LogTail(cluster.Replica(1, "t")!.Log, Registration(0), [2]);
+
+            TailVerdict verdict = tail.Judge(2, new ReplicaRecords(error, LogStart: 5, HighWatermark: 9), hadRoom: true);
+
+            Assert.Equal((TailVerdict.Lacking, counts), (verdict, tail.LacksCommitted));
         });
 
     [Fact]

@@ -61,6 +61,10 @@ public sealed class SalvageTests
                 await restored.Nodes[0].RestartAsync();
                 await restored.PauseAsync(SavedCluster.Age);
 
+                if (isDamaged)
+                    await store.Inner.DeleteAsync([BackupKeys.TakeOver(restored.Report.ClusterId)], default);
+                await restored.Nodes[0].RestartAsync();
+                await restored.PauseAsync(SavedCluster.Age);
                 Assert.Equal(isDamaged ? ["__consumer_offsets"] : [], restored.Backup.Report().Held.Select(static each => each.Topic));
                 foreach (HeldBackup held in restored.Backup.Report().Held)
                     restored.Backup.GiveUp(new GapOrder(held.Topic, held.Partition, 0, long.MaxValue));

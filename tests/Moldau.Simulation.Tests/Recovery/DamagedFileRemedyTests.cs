@@ -1,12 +1,15 @@
+using Moldau.Broker.Node.Parts;
+using Moldau.Broker.Tiering;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Rewinds;
+using Moldau.Tiering;
 using static Moldau.Simulation.Tests.Recovery.Incident;
 
 namespace Moldau.Simulation.Tests.Recovery;
 
-/// <summary>Runs what docs/operations/disks.md and the doctor advise for the journal and for transaction indexes.</summary>
+/// <summary>Runs what docs/operations/disks.md and the doctor advise for the journal, transaction indexes and lost remote segments.</summary>
 [Trait("category", "full")]
 public sealed class DamagedFileRemedyTests
 {
@@ -61,6 +64,27 @@ public sealed class DamagedFileRemedyTests
 
             await AbortAsync(incident, -2);
             await incident.AssertGoesOnAsync(Numbers(0, count), count + 4);
+        });
+
+    [Fact]
+    public void A_trim_lets_consumers_pass_a_segment_that_tiered_storage_no_longer_knows() =>
+        Play(static async incident =>
+        {
+            incident.Cluster = await SavedCluster.StartAsync(incident.World, incident.Store, 1, "moldau.backup.enable=false");
+            await incident.Cluster.CreateAsync(Lines.Topic, 1, SavedCluster.Tiered);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 0, 60);
+            await incident.Cluster.UntilAsync(() => incident.LogOf(1).LocalStartOffset >= 40);
+            TieredPartition tiered = incident[1].Running!.Part<TieringPart>().Tier.Find(incident.LogOf(1).TopicId, 0)!;
+            RemoteSegment lost = tiered.View!.Chain.Spans[1].Segment;
+            await tiered.Services.Scheduler.Start("loss", () => tiered.Services.DeleteAsync(lost, 0, default));
+            Task reading = incident.Cluster.ReadAsync(Lines.Topic);
+            await incident.UntilLoggedAsync("'moldau topic trim'");
+
+            int next = (int)lost.EndOffset + 1;
+            await incident.Cluster.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [Lines] = next });
+
+            await reading;
+            await incident.AssertGoesOnAsync(Numbers(next, 60 - next), 60);
         });
 
     private static async Task AbortAsync(Incident incident, int number)

@@ -160,4 +160,16 @@ internal sealed class Incident(SimulatedWorld world, SimulatedObjectStore store)
         Assert.Equal(kept.Concat(Numbers(1000, 5)).Select(static each => $"{each}"), records.Select(static each => each.Value));
         Assert.Equal(nextOffset, records[^5].Offset);
     }
+
+    /// <summary>Checks that the topic goes on after its first numbers, and that a drill finds all of them in the backup.</summary>
+    public async Task AssertGoesOnAndIsSavedAsync(int records)
+    {
+        await AssertGoesOnAsync(Numbers(0, records), records);
+        await Cluster.SavedAsync();
+        SavedCluster drill = await SavedCluster.RestoreAsync(world, store, "drill", 1);
+        Assert.Equal([.. Numbers(0, records), .. Numbers(1000, 5)], await BackupChecks.NumbersAsync(drill));
+    }
+
+    public async Task DeleteObjectsAsync(string prefix) =>
+        await store.Inner.DeleteAsync([.. store.Memory.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))], default);
 }

@@ -18,11 +18,11 @@ public sealed class OtherHistoryRemedyTests
             incident.Cluster = await SavedCluster.FormatAsync(incident.World, incident.Store, "4L6g3nShT-eMCtK--X86sw");
             await incident.UntilLoggedAsync("delete the objects below moldau/");
 
-            await DeleteAsync(incident, "moldau/");
+            await incident.DeleteObjectsAsync("moldau/");
 
             await incident[1].ServingAsync();
             await incident.Cluster.CreateOnAsync(Lines.Topic, [1]);
-            await AssertGoesOnAndIsSavedAsync(incident, 0);
+            await incident.AssertGoesOnAndIsSavedAsync(0);
         });
 
     [Theory]
@@ -33,33 +33,52 @@ public sealed class OtherHistoryRemedyTests
         {
             int[] ids = Numbers(1, nodes);
             await incident.BeginAsync(nodes, ids, hasBackup: true);
-            Array.ForEach(ids, incident.Kill);
-            DiskCopy[] copies = [.. ids.Select(id => new DiskCopy(incident[id].Host.Disk))];
-            await incident.StartAsync(ids);
-            await incident.Cluster.ProduceAsync(Lines.Topic, 100, 20);
-            await incident.Cluster.SavedAsync();
-            Array.ForEach(ids, incident.Kill);
+            await PutBackAsync(incident, ids);
 
-            Array.ForEach(ids, id => incident.Delete(id));
-            Array.ForEach(copies, static copy => copy.PutBack(SavedCluster.Data));
-            await DeleteAsync(incident, BackupKeys.Root);
+            await incident.DeleteObjectsAsync(BackupKeys.Root);
             await incident.StartAsync(ids);
             await incident.Cluster.RestartClientAsync();
 
-            await AssertGoesOnAndIsSavedAsync(incident, 30);
+            await incident.AssertGoesOnAndIsSavedAsync(30);
         });
 
-    private static async Task DeleteAsync(Incident incident, string prefix) =>
-        await incident.Store.Inner.DeleteAsync(
-            [.. incident.Store.Memory.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))],
-            default
-        );
+    [Fact]
+    public void One_node_that_is_put_back_gets_its_records_from_the_others() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(3, [1, 2, 3], hasBackup: true);
+            await PutBackAsync(incident, 1);
 
-    private static async Task AssertGoesOnAndIsSavedAsync(Incident incident, int records)
+            await incident.StartAsync(1);
+
+            Assert.False(incident.HasLogged("the backup in"));
+            await incident.AssertGoesOnAndIsSavedAsync(50);
+        });
+
+    [Fact]
+    public void The_only_replica_that_is_put_back_refuses_until_the_loss_is_accepted() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(3, [1], hasBackup: true);
+            await PutBackAsync(incident, 1);
+            Task starting = incident.StartAsync(1);
+            await incident.UntilLoggedAsync("has later records of lines-0");
+
+            incident[1].Properties[OperatedCluster.Unclean] = "true";
+            await starting;
+
+            await incident.UntilLoggedAsync("The backup of lines-0 gives up records");
+            await incident.AssertGoesOnAndIsSavedAsync(30);
+        });
+
+    // Takes snapshots of running nodes, saves 20 more records, and kills the nodes.
+    private static async Task PutBackAsync(Incident incident, params int[] ids)
     {
-        await incident.AssertGoesOnAsync(Numbers(0, records), records);
+        DiskCopy[] copies = [.. ids.Select(id => new DiskCopy(incident[id].Host.Disk))];
+        await incident.Cluster.ProduceAsync(Lines.Topic, 30, 20);
         await incident.Cluster.SavedAsync();
-        SavedCluster drill = await SavedCluster.RestoreAsync(incident.World, incident.Store, "drill", 1);
-        Assert.Equal([.. Numbers(0, records), .. Numbers(1000, 5)], await BackupChecks.NumbersAsync(drill));
+        Array.ForEach(ids, incident.Kill);
+        Array.ForEach(ids, id => incident.Delete(id));
+        Array.ForEach(copies, static copy => copy.PutBack(SavedCluster.Data));
     }
 }

@@ -1,6 +1,8 @@
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Client.Admin;
 using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Recovery;
+using Moldau.Storage.Checkpoints;
 using static Moldau.Simulation.Tests.Rewinds.OperatedCluster;
 using static Moldau.Simulation.Tests.Rewinds.Remedies;
 
@@ -153,6 +155,52 @@ public sealed class MetadataRemedyTests
                 await cluster.ElectAsync();
             }
         );
+
+    [Fact]
+    public void A_broker_that_refuses_a_restored_controller_joins_it_once_its_directories_are_emptied() =>
+        Play(
+            [SimulatedCluster.Controller, SimulatedCluster.Broker, SimulatedCluster.Broker],
+            isDynamic: true,
+            static async (cluster, business) =>
+            {
+                await cluster.WholeAsync();
+                await cluster.KillAsync(3);
+                var snapshots = new[] { new DiskCopy(cluster[1].Host.Disk), new DiskCopy(cluster[2].Host.Disk) };
+                await cluster.StartAsync(3);
+                await cluster.WholeAsync();
+                await cluster.KillAsync(cluster.Ids);
+                Array.ForEach([1, 2], id => Array.ForEach([.. cluster[id].Directories], directory => snapshots[id - 1].PutBack(directory)));
+                await cluster.StartAsync(1, 2);
+                Assert.Contains("empty its log directories", await cluster.RefusalAsync(3), StringComparison.Ordinal);
+                cluster.Empty(3);
+                await cluster.FormatAsync(3);
+                await cluster.StartAsync(3);
+            }
+        );
+
+    [Fact]
+    public void A_former_voter_is_formatted_as_standalone_over_its_leftovers() =>
+        Incident.Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1]);
+            await incident.StopAsync(1);
+            string clusterId = incident.ClusterIdOf(1);
+            incident.Delete(1);
+            incident[1].Host.Disk.CreateDirectory(Data);
+            MarkerFile.Promised.WriteDurably(incident[1].Host.Disk, Data);
+            await incident.FormatAsync(1, clusterId, options =>
+                options with
+                {
+                    Quorum = InitialQuorum.Standalone,
+                    ControllerListener = "PLAINTEXT",
+                    ControllerAddress = (incident[1].Host.Name, Nodes.SimulatedNode.Port),
+                }
+            );
+            await incident.StartAsync(1);
+            await incident.Cluster.RestartClientAsync();
+            await incident.Cluster.CreateOnAsync(Incident.Lines.Topic, [1]);
+            await incident.AssertGoesOnAsync([], 0);
+        });
 
     [Fact]
     public void A_broker_that_runs_during_a_recovery_stops_and_keeps_the_logs_of_unknown_topics() =>

@@ -46,9 +46,11 @@ internal sealed class RewindScenario
 
     private bool IsAlone => cluster.Ids.Length == 1;
 
-    /// <summary>Plays a seed.</summary>
+    /// <summary>Plays a seed. Every eighth is one of <see cref="BackedUpRewindScenario"/>.</summary>
     public static RewindOutcome Play(ulong seed, Lie lie, Action<string>? lines = null)
     {
+        if (seed % 8 == 0 && lie == Lie.None)
+            return BackedUpRewindScenario.Play(seed, lines);
         using SimulatedWorld world = new(seed);
         world.Trace.Lines = lines;
         RewindScenario scenario = new(world, lie);

@@ -41,6 +41,16 @@ public sealed class RewindTests
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => Assert.NotEmpty(RewindScenario.Play(seed, Lie.None).Rounds);
 
     [Fact]
+    [Trait("category", "full")]
+    public void Each_remedy_works_for_nodes_that_have_gone_back_behind_their_backup()
+    {
+        HashSet<string> outcomes = [];
+        for (ulong seed = 8; outcomes.Count < 8 && seed < 800; seed += 8)
+            outcomes.UnionWith(BackedUpRewindScenario.Play(seed).Rounds);
+        Assert.Equal(8, outcomes.Count);
+    }
+
+    [Fact]
     public void The_same_seed_rewinds_in_the_same_way() =>
         Assert.Equal(RewindScenario.Play(1, Lie.None).Hash, RewindScenario.Play(1, Lie.None).Hash);
 

@@ -11,6 +11,7 @@ using Moldau.Storage.Repairs;
 using Moldau.Storage.Scrubbing;
 using Moldau.Storage.Segments;
 using Moldau.Storage.Tests.Cleaning;
+using Moldau.Storage.Tests.Facts;
 using Moldau.Storage.Tiers;
 using Moldau.Storage.Verification;
 
@@ -392,6 +393,46 @@ public sealed class ManifestTests
         Assert.Equal(cleanedTo, Recorded().CleanedTo);
         Assert.Equal((1, 0), (await store.Clean(), await store.Clean()));
         Assert.Equal(cleanedTo, Assert.Single(OffsetCheckpointFile.Read(disk, "/data", OffsetCheckpointFile.Cleaner)).Value);
+        log = new CompactedLog(store, store["t", 0]);
+        log.Write(("new", "1"));
+        Assert.Equal(40, log.Contents().Length);
+    }
+
+    [Fact]
+    public async Task An_emptied_first_segment_that_is_lost_with_the_manifest_in_a_crash_does_not_move_the_log_start()
+    {
+        (CompactedLog log, _) = await CompactAsync(2);
+        await log.Store.Close(clean: false);
+        disk.Open(First + ".timeindex", FileOpen.CreateEmpty).Dispose();
+        disk.DeleteFile(First + ".log");
+        disk.DeleteFile(ManifestFile.PathOf(Folder, new Uuid(1, 1)));
+
+        await using TestStore store = await TestStore.Open(disk, "/data", CompactedLog.Config);
+
+        Assert.Equal((0, DamageKind.Start), (store["t", 0].LogStartOffset.Value, Assert.Single(store["t", 0].Damage).Kind));
+    }
+
+    [Fact]
+    public async Task A_file_is_rebuilt_once_the_directory_in_its_place_is_moved_out()
+    {
+        using var folder = new TemporaryFolder();
+        var files = new PhysicalFileSystem();
+        string data = Path.Join(folder.Path, "data"),
+            epochs = Path.Join(data, "t-0", LeaderEpochCheckpointFile.Name);
+        TestStore first = await TestStore.Open(files, data, Plain);
+        new CompactedLog(first, first.Create("t", Plain)).Write(("old", "1"));
+        await first.Close();
+        File.Delete(epochs);
+        Directory.CreateDirectory(epochs);
+        await Assert.ThrowsAsync<IOException>(() => TestStore.Open(files, data, Plain));
+
+        Directory.Move(epochs, Path.Join(folder.Path, "moved"));
+
+        await using TestStore store = await TestStore.Open(files, data, Plain);
+        var log = new CompactedLog(store, store["t", 0]);
+        log.Write(("new", "1"));
+        Assert.Equal(2, log.Contents().Length);
+        Assert.NotEmpty(log.Log.Epochs);
     }
 
     [Fact]

@@ -118,18 +118,8 @@ internal sealed class MarkerSender(
             marker.TransactionResult = item.End.IsCommitted;
             marker.CoordinatorEpoch = item.End.CoordinatorEpoch;
             marker.TransactionVersion = (sbyte)item.End.Version;
-            foreach (
-                IGrouping<string, TopicPartition> topic in item.Partitions.GroupBy(
-                    static partition => partition.Topic,
-                    StringComparer.Ordinal
-                )
-            )
-            {
-                WriteTxnMarkersRequest.WritableTxnMarkerTopic entry = marker.Topics.Add();
-                entry.Name = topic.Key;
-                foreach (TopicPartition partition in topic)
-                    entry.PartitionIndexes.Add(partition.Partition);
-            }
+            foreach (IGrouping<string, int> topic in item.Partitions.GroupBy(static each => each.Topic, static each => each.Partition))
+                marker.Topics.Add(new() { Name = topic.Key, PartitionIndexes = [.. topic] });
         }
 
         return request;

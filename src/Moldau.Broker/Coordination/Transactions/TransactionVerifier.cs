@@ -143,18 +143,8 @@ internal sealed class TransactionVerifier(
             transaction.ProducerId = question.Claim.Producer;
             transaction.ProducerEpoch = question.Claim.Epoch;
             transaction.VerifyOnly = !question.Adds;
-            foreach (
-                IGrouping<string, TopicPartition> topic in question.Partitions.GroupBy(
-                    static partition => partition.Topic,
-                    StringComparer.Ordinal
-                )
-            )
-            {
-                AddPartitionsToTxnRequest.AddPartitionsToTxnTopic entry = transaction.Topics.Add();
-                entry.Name = topic.Key;
-                foreach (TopicPartition partition in topic)
-                    entry.Partitions.Add(partition.Partition);
-            }
+            foreach (IGrouping<string, int> topic in question.Partitions.GroupBy(static each => each.Topic, static each => each.Partition))
+                transaction.Topics.Add(new() { Name = topic.Key, Partitions = [.. topic] });
         }
 
         return request;

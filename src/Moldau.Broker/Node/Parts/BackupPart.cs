@@ -24,6 +24,8 @@ internal sealed class BackupPart(NodeContext node, BackupOptions options, Storag
 
     public HistoryGuard History { get; private set; } = null!;
 
+    public BackupWitness Witness { get; private set; } = null!;
+
     public TopicReturn Returns { get; private set; } = null!;
 
     public ReplicaBackup? Replicas { get; private set; }
@@ -79,10 +81,12 @@ internal sealed class BackupPart(NodeContext node, BackupOptions options, Storag
         {
             History = History,
         };
+        Witness = new BackupWitness(Services, node.Files, node.Options.MetadataLogDir, node.Metadata, metadata);
         var writer = new RoundWriter(Services, metadata, storage.Partitions, nodeId, node.IncarnationId)
         {
             Protections = NodeProtections.Of(node.Options),
             Leadership = node.Leadership,
+            Witness = Witness,
         };
         var member = new PointMember(Services, writer);
         return new NodeBackup(Services, writer, metadata, node.Session, nodeId)

@@ -16,6 +16,7 @@ internal sealed class RegistrationPart(
     QuorumPart quorum,
     ListenersPart listeners,
     ReplicationPart? replication,
+    BackupPart? backup,
     DelayMeter? delays
 ) : NodePart
 {
@@ -47,7 +48,8 @@ internal sealed class RegistrationPart(
                     storage.Store,
                     () => quorum.Raft.Status,
                     replication!.ConnectTo,
-                    listeners.ServeReplicaReads
+                    listeners.ServeReplicaReads,
+                    backup?.Witness
                 ),
                 Delays = delays,
                 QuorumRefusal = () => quorum.Raft.Refusal,

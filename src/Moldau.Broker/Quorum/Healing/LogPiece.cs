@@ -2,6 +2,7 @@ using System.Buffers;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Raft;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Healing;
@@ -93,7 +94,7 @@ internal sealed class LogPiece(string path, long position, long from)
 
     /// <summary>Writes the records of a chain from an offset on to a new file, which replaces another one atomically. Blocking.</summary>
     public static void Copy(IFileSystem files, IEnumerable<LogPiece> chain, long offset, string target) =>
-        WholeFile.Write(files, target, file =>
+        AtomicFile.Write(files, target, file =>
         {
             foreach (LogPiece piece in chain)
             {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Raft;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Healing;
@@ -78,7 +79,7 @@ internal sealed class PromiseFile(IFileSystem files, string folder, ReplicaKey o
         byte[] both = new byte[SlotDistance + SlotBytes];
         slot.CopyTo(both, 0);
         slot.CopyTo(both, SlotDistance);
-        WholeFile.Write(files, Path, created => created.Write(0, both));
+        AtomicFile.Write(files, Path, created => created.Write(0, both));
         file = files.Open(Path, FileOpen.ReadWrite);
     }
 

@@ -1,5 +1,6 @@
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Protocol.Batches;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Quorum.Healing;
@@ -29,7 +30,7 @@ internal static class SnapshotCheck
     }
 
     /// <summary>Replaces a snapshot by one with correct batch headers.</summary>
-    public static void Mend(IFileSystem files, string path) => WholeFile.Write(files, path, target =>
+    public static void Mend(IFileSystem files, string path) => AtomicFile.Write(files, path, target =>
         {
             using IFile file = files.Open(path, FileOpen.Read);
             using var scanner = new BatchScanner(file, 0, 0, file.Length);

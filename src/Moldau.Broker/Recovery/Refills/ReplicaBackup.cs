@@ -91,7 +91,7 @@ internal sealed class ReplicaBackup(BackupServices services, NodeBackup backup, 
 
     private bool HasGoneOnWithout(PartitionLog log, SavedLog saved)
     {
-        var own = new LeaderLog(log.LogStartOffset, log.LogEndOffset, TierView.EpochsOf(log.Epochs));
+        LeaderLog own = TierView.LeaderLogOf(log);
         if (services.Inheritance.Find(saved) is not null || !SavePlan.IsOutdated(saved, own))
             return false;
         services.Logger.ReturnedLogOutdated(saved.Partition);

@@ -168,15 +168,22 @@ internal sealed class LogTail
     private TailVerdict JudgeError(in ReplicaRecords answer) =>
         answer.Error switch
         {
-            ErrorCode.OffsetMovedToTieredStorage => TailVerdict.Lacking,
+            ErrorCode.OffsetMovedToTieredStorage => LacksUpTo(Log.LogEndOffset.Value + 1),
+            // Without the epochs of these offsets, the replica may as well be one that an unclean election has left behind.
             ErrorCode.OffsetOutOfRange => answer.LogStart > Log.LogEndOffset ? TailVerdict.Lacking : TailVerdict.Nothing,
-            ErrorCode.CorruptMessage => answer.HighWatermark > Log.LogEndOffset ? TailVerdict.Lacking : TailVerdict.Nothing,
+            ErrorCode.CorruptMessage => answer.HighWatermark > Log.LogEndOffset ? LacksUpTo(answer.HighWatermark) : TailVerdict.Nothing,
             ErrorCode.NotLeaderOrFollower
             or ErrorCode.UnknownTopicId
             or ErrorCode.UnknownTopicOrPartition
             or ErrorCode.InconsistentTopicId => TailVerdict.Nothing,
             _ => TailVerdict.Open,
         };
+
+    private TailVerdict LacksUpTo(long end)
+    {
+        committedEnd = Math.Max(committedEnd, end);
+        return TailVerdict.Lacking;
+    }
 
     private int RankOf(int broker) =>
         broker == Leader ? 0

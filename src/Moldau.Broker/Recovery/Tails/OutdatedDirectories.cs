@@ -33,6 +33,17 @@ internal sealed partial class OutdatedDirectories
             ReportReplaced(store, directory, last);
     }
 
+    /// <summary>Gets whether the broker's own file allows unclean elections. That counts even for the topics of coordinators.</summary>
+    public bool IsLossAccepted => node.Options.Values.Get(TopicDefaultKeys.UncleanLeaderElectionEnable);
+
+    /// <summary>Returns the logs with which the broker could be elected, and against which the cluster knows nothing.</summary>
+    public IEnumerable<PartitionLog> Trusted(LogStore store) =>
+        from log in store.Logs.Except(lacking)
+        let partition = TailRecovery.RegistrationOf(node.Metadata.Image, log)
+        where partition?.DirectoryOf(node.Options.NodeId) == log.Directory.Id && LogTail.IsElectable(partition!, node.Options.NodeId)
+        where !log.Directory.IsOutdated && store.Returned.Find(log.TopicId, log.Partition.Partition) is null
+        select log;
+
     /// <summary>Adds logs that lack committed records of another replica. Only that shows a copy from within the last run.</summary>
     public void AddLacking(IEnumerable<PartitionLog> logs) => lacking.AddRange(logs);
 
@@ -40,8 +51,7 @@ internal sealed partial class OutdatedDirectories
     /// <exception cref="NodeStartException">There is such a replica, and neither its topic nor the broker allows unclean elections.</exception>
     public void RefuseToLead()
     {
-        // The broker's own file counts even for the topics of coordinators, which forbid unclean elections.
-        if (node.Options.Values.Get(TopicDefaultKeys.UncleanLeaderElectionEnable))
+        if (IsLossAccepted)
             return;
         MetadataImage image = node.Metadata.Image;
         var settings = new TopicSettings(node.DynamicConfig);

@@ -1,3 +1,4 @@
+using Moldau.Broker.Backups;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Replication;
@@ -19,12 +20,14 @@ namespace Moldau.Broker.Recovery.Tails;
 /// <param name="quorum">Returns the state of the quorum.</param>
 /// <param name="connect">Creates a connection to another broker.</param>
 /// <param name="serveOthers">Begins to answer the same questions of other brokers, which would otherwise all wait for each other.</param>
+/// <param name="backup">The witness in the object store; null without a backup.</param>
 internal sealed class TailRecovery(
     TailServices node,
     LogStore store,
     Func<QuorumStatus> quorum,
     Func<BrokerId, LeaderConnection> connect,
-    Action serveOthers
+    Action serveOthers,
+    BackupWitness? backup
 )
 {
     // The quorum may learn what is committed after that was published.
@@ -49,14 +52,15 @@ internal sealed class TailRecovery(
         var outdated = new OutdatedDirectories(node, store);
         outdated.RefuseToLead();
         // Recovered metadata does not know which replicas are in sync.
-        if (store.WasClosedComplete && TopicSettings.RewindOf(node.Metadata.Image) is null)
-            return;
-        LogTail[] tails = await CompareAsync(cancellation);
+        bool isComplete = store.WasClosedComplete && TopicSettings.RewindOf(node.Metadata.Image) is null;
+        LogTail[] tails = isComplete ? [] : await CompareAsync(cancellation);
         // Without flushes, a crash may take committed records.
         if (node.Options.Durability == FlushPolicy.Fsync)
             outdated.AddLacking(tails.Where(static tail => tail.LacksCommitted).Select(static tail => tail.Log));
         outdated.RefuseToLead();
-        foreach (PartitionLog log in store.Logs)
+        if (backup is not null && !outdated.IsLossAccepted)
+            await backup.CheckAsync(outdated.Trusted(store), cancellation);
+        foreach (PartitionLog log in isComplete ? [] : store.Logs)
             log.ForgetBehindHole();
     }
 

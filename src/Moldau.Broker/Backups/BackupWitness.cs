@@ -1,0 +1,85 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using Moldau.Broker.Publishing;
+using Moldau.Broker.Tiering;
+using Moldau.Metadata.Image;
+using Moldau.Storage;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
+using Moldau.Tiering.Backups;
+
+namespace Moldau.Broker.Backups;
+
+/// <summary>
+/// Keeps a broker from going on with an older copy of its directories when only the backup knows better (docs/adr/0042). The broker notes
+/// the time of each round before it writes it, so a later round of its own in the store shows the copy.
+/// </summary>
+internal sealed class BackupWitness(
+    BackupServices services,
+    IFileSystem files,
+    string directory,
+    MetadataCache metadata,
+    MetadataSaver saver
+)
+{
+    private const string FileName = "moldau.backup-round";
+    private const int FileBytesMax = 128;
+
+    /// <summary>Notes a round. A full disk must not stop the backup, and an outdated note only causes a comparison.</summary>
+    public Task NoteAsync(RoundHeader round, SavedMetadata saved) =>
+        services.TryOnDiskAsync(directory, FileName, () =>
+            AtomicFile.Write(files, directory, FileName, $"{round.TimeMs} {SettingsOf(saved)}")
+        );
+
+    /// <summary>Checks a broker that has caught up with the metadata, unless the store does not answer in time.</summary>
+    /// <param name="logs">The logs with which it could lead.</param>
+    /// <param name="cancellation">Ends the check.</param>
+    /// <exception cref="NodeStartException">The directories are an older copy, and the backup has later records or metadata.</exception>
+    public async Task CheckAsync(IEnumerable<PartitionLog> logs, CancellationToken cancellation)
+    {
+        string? noted = null;
+        await services.TryOnDiskAsync(directory, FileName, () => noted = AtomicFile.Read(files, directory, FileName, FileBytesMax));
+        if (
+            noted?.Split(' ') is not [var time, var settings]
+            || !long.TryParse(time, CultureInfo.InvariantCulture, out long lastMs)
+            || await services.AskAtStartAsync(late => services.Reader.ListAsync(BackupKeys.Rounds, late)) is not { } rounds
+            || !rounds.Exists(key => BackupKeys.IsLaterRound(key, services.NodeId, lastMs))
+        )
+            return;
+        BackupState state = BackupState.Empty;
+        async Task ReadAsync() => state = await services.RefreshAsync(state, cancellation);
+        await services.TryAsync("Comparing the directories with the backup", ReadAsync, cancellation);
+        if (state.Metadata is not { } saved || services.IsForeign(state))
+            return;
+        if (logs.FirstOrDefault(log => IsOutdated(log, state)) is { } behind)
+            throw Refusal($"records of {behind.Partition}");
+        // Offsets do not tell, since a new metadata log overtakes the lost one. A cluster may be ahead of its backup, but not still as noted.
+        bool HasAll(MetadataImage image) =>
+            saved.LiveTopics.All(topic => saver.History.Knows(topic, image))
+            && !state.Logs.Any(each =>
+                image.Topics.Partition(each.Key.TopicId, each.Key.Partition)?.LeaderEpoch < each.Value.Log.Version.LeaderEpoch
+            )
+            && (SettingsOf(saved) == settings || SettingsOf(saver.DescribePoint(state, image)) != settings);
+        if (!await metadata.HoldsWithinAsync(HasAll, HistoryGuard.LagTime, services.Scheduler))
+            throw Refusal("metadata");
+    }
+
+    // Of topics, settings, ACLs and producer ids.
+    private static string SettingsOf(SavedMetadata saved)
+    {
+        var none = new SavedMetadata { ClusterId = "", Offset = 0 };
+        return Convert.ToHexString(SHA256.HashData(BackupCodec.Encode(none with { Topics = [.. saved.LiveTopics], Records = saved.Records })));
+    }
+
+    private bool IsOutdated(PartitionLog log, BackupState state) =>
+        state.Find(log.TopicId, log.Partition.Partition)?.Log is { } saved
+        && services.Inheritance.Find(saved) is null
+        && SavePlan.IsOutdated(saved, TierView.LeaderLogOf(log));
+
+    private NodeStartException Refusal(string what) =>
+        new(
+            $"{directory} has gone back in time: the backup in {services.Store.Address} has later {what}. Put the latest directories back, "
+                + $"or restore the cluster with {services.RestoreCommand}. To give up what is later, delete the objects below {BackupKeys.Root} "
+                + "if all nodes are copies, and otherwise start this one once with unclean.leader.election.enable=true"
+        );
+}

@@ -1,0 +1,134 @@
+using Moldau.Client.Admin;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Simulation.Tests.Backups;
+using Moldau.Simulation.Tests.Recovery;
+using Moldau.Tiering.Backups;
+using static Moldau.Simulation.Tests.Recovery.Incident;
+
+namespace Moldau.Simulation.Tests.Rewinds;
+
+/// <summary>
+/// One node or three with a backup, whose disks all go back to an earlier time, so that the backup is the only witness. If it has nothing
+/// later they go on. Otherwise they refuse again and again, and the operator takes one of the remedies.
+/// </summary>
+internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom random)
+{
+    private const int Copied = 30;
+
+    private readonly int[] ids = Numbers(1, random.Pick([1, 3]));
+    private int saved = Copied;
+
+    /// <summary>Plays a seed.</summary>
+    public static RewindOutcome Play(ulong seed, Action<string>? lines = null)
+    {
+        using SimulatedWorld world = new(seed);
+        world.Weather.PacketBytesMax = Math.Max(world.Weather.PacketBytesMax, 1460);
+        world.Trace.Lines = lines;
+        string outcome = "";
+        world.Run(
+            async () =>
+            {
+                var incident = new Incident(world, new SimulatedObjectStore(world.Driver.Scheduler));
+                outcome = await new BackedUpRewindScenario(incident, world.Random).RunAsync();
+            },
+            TimeSpan.FromMinutes(20)
+        );
+        return new(world.Trace.Hash, [outcome]);
+    }
+
+    private async Task<string> RunAsync()
+    {
+        await incident.BeginAsync(ids.Length, ids, hasBackup: true);
+        bool isCold = random.Chance(500),
+            hasLaterTopic = random.Chance(300),
+            hasLaterSetting = random.Chance(300);
+        if (isCold)
+            await incident.StopAsync(ids);
+        DiskCopy[] copies = Copy();
+        if (isCold)
+            await incident.StartAsync(ids);
+        if (hasLaterTopic)
+            await incident.Cluster.CreateAsync("later", 1);
+        if (hasLaterSetting)
+            await incident.Cluster.Client.Admin.Configs.AlterAsync(
+                new ConfigResource(ConfigResourceType.Topic, Lines.Topic),
+                [new("retention.ms", ConfigOperation.Set, "-1")]
+            );
+        int later = random.Pick([0, 1, 20]);
+        await incident.Cluster.ProduceAsync(Lines.Topic, Copied, later);
+        saved += later;
+        await incident.Cluster.SavedAsync();
+        bool stops = random.Chance(500);
+        if (stops)
+            await incident.StopAsync(ids);
+        await KillAsync();
+        DiskCopy[] latest = Copy();
+        PutBack(copies);
+        await incident.Cluster.RestartClientAsync();
+        bool hasRefused = await RefusesAsync();
+        // A start takes producer ids. A stop may raise the leader epochs, which a start may catch up with.
+        bool isLater = later > 0 || hasLaterTopic || hasLaterSetting || isCold;
+        if (hasRefused != isLater && (isLater || !stops))
+            throw new BrokenPromiseException(isLater ? "the nodes go on with copies from before their backup" : "the nodes refuse in vain");
+        if (!hasRefused)
+            await incident.AssertGoesOnAndIsSavedAsync(Copied);
+        return $"all disks with a backup on {ids.Length}: {(hasRefused ? await RemedyAsync(latest) : "whole")}";
+    }
+
+    private async Task<bool> RefusesAsync()
+    {
+        int refusals = 0;
+        foreach (int id in ids)
+            incident[id].Reports.Warned = line => refusals += line.Contains("the backup in", StringComparison.Ordinal) ? 1 : 0;
+        Task starting = incident.StartAsync(ids);
+        await incident.Cluster.UntilAsync(() => starting.IsCompleted || refusals >= 3 * ids.Length);
+        return !starting.IsCompleted && (saved == Copied || !incident.Cluster.Images.Any(HasLeader));
+    }
+
+    private async Task<string> RemedyAsync(DiskCopy[] latest)
+    {
+        await KillAsync();
+        switch (random.Below(3))
+        {
+            case 0:
+                PutBack(latest);
+                return await GoOnAsync(saved, "latest put back");
+            case 1:
+                await incident.DeleteObjectsAsync(BackupKeys.Root);
+                return await GoOnAsync(Copied, "given up");
+            default:
+                incident.Cluster = await SavedCluster.RestoreAsync(incident.World, incident.Store, "new", ids.Length, static options =>
+                    options with
+                    {
+                        TakesOver = true,
+                    }
+                );
+                await incident.AssertGoesOnAndIsSavedAsync(saved);
+                return "restored";
+        }
+    }
+
+    private bool HasLeader(MetadataImage image) => image.Topics.Find(Lines.Topic)!.Partition(0)!.Leader is > 0 and var leader && incident[leader].IsServing;
+
+    private async Task<string> GoOnAsync(int records, string outcome)
+    {
+        await incident.StartAsync(ids);
+        await incident.AssertGoesOnAndIsSavedAsync(records);
+        return outcome;
+    }
+
+    private Task KillAsync()
+    {
+        Array.ForEach(ids, incident.Kill);
+        return incident.Cluster.PauseAsync(SavedCluster.Age);
+    }
+
+    private DiskCopy[] Copy() => [.. ids.Select(id => new DiskCopy(incident[id].Host.Disk))];
+
+    private void PutBack(DiskCopy[] copies)
+    {
+        Array.ForEach(ids, id => incident.Delete(id));
+        Array.ForEach(copies, static copy => copy.PutBack(SavedCluster.Data));
+    }
+}
