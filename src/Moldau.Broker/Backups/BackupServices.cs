@@ -182,7 +182,7 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         }
     }
 
-    /// <summary>Runs blocking work on a file, and returns whether it has ended without a failure.</summary>
+    /// <summary>Runs blocking work on a file, and returns whether it has succeeded. A full disk must not stop the backup.</summary>
     public Task<bool> TryOnDiskAsync(string directory, string name, Action work) =>
         TryAsync($"Using {Path.Join(directory, name)}", () => scheduler.RunBlockingOn(directory, work), CancellationToken.None);
 

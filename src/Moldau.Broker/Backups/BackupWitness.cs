@@ -25,11 +25,15 @@ internal sealed class BackupWitness(
     private const string FileName = "moldau.backup-round";
     private const int FileBytesMax = 128;
 
-    /// <summary>Notes a round. A full disk must not stop the backup, and an outdated note only causes a comparison.</summary>
-    public Task NoteAsync(RoundHeader round, SavedMetadata saved) =>
-        services.TryOnDiskAsync(directory, FileName, () =>
-            AtomicFile.Write(files, directory, FileName, $"{round.TimeMs} {SettingsOf(saved)}")
+    /// <summary>Notes a round. If that fails, the next start only compares in vain.</summary>
+    public Task NoteAsync(RoundHeader round, BackupState state)
+    {
+        // The clock may have been set back.
+        long timeMs = state.LastRounds.Values.Where(each => each.NodeId == round.NodeId).Append(round).Max(static each => each.TimeMs);
+        return services.TryOnDiskAsync(directory, FileName, () =>
+            AtomicFile.Write(files, directory, FileName, $"{timeMs} {SettingsOf(state.Metadata!)}")
         );
+    }
 
     /// <summary>Checks a broker that has caught up with the metadata, unless the store does not answer in time.</summary>
     /// <param name="logs">The logs with which it could lead.</param>
@@ -48,7 +52,8 @@ internal sealed class BackupWitness(
             return;
         BackupState state = BackupState.Empty;
         async Task ReadAsync() => state = await services.RefreshAsync(state, cancellation);
-        await services.TryAsync("Comparing the directories with the backup", ReadAsync, cancellation);
+        if (!await services.TryAsync("Comparing the directories with the backup", ReadAsync, CancellationToken.None))
+            throw Refusal($"rounds of this broker. {services.LastFailure!.Message}");
         if (state.Metadata is not { } saved || services.IsForeign(state))
             return;
         if (logs.FirstOrDefault(log => IsOutdated(log, state)) is { } behind)
@@ -68,7 +73,9 @@ internal sealed class BackupWitness(
     private static string SettingsOf(SavedMetadata saved)
     {
         var none = new SavedMetadata { ClusterId = "", Offset = 0 };
-        return Convert.ToHexString(SHA256.HashData(BackupCodec.Encode(none with { Topics = [.. saved.LiveTopics], Records = saved.Records })));
+        return Convert.ToHexString(
+            SHA256.HashData(BackupCodec.Encode(none with { Topics = [.. saved.LiveTopics], Records = saved.Records }))
+        );
     }
 
     private bool IsOutdated(PartitionLog log, BackupState state) =>

@@ -46,7 +46,7 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
     /// <summary>Returns why a node that has registered must not start; null if it may, or the store does not tell.</summary>
     public async Task<string?> StartAsync(string clusterId, MetadataCache metadata, CancellationToken cancellation)
     {
-        await OnDiskAsync(() => remembered = AtomicFile.Read(files, directory, FileName, FileBytesMax));
+        await services.TryOnDiskAsync(directory, FileName, () => remembered = AtomicFile.Read(files, directory, FileName, FileBytesMax));
         BackupState state = await services.AskAtStartAsync(services.Reader.ReadMetadataAsync) ?? BackupState.Empty;
         cancellation.ThrowIfCancellationRequested();
         if (state.Metadata?.ClusterId != clusterId || Continues(state, metadata.Image))
@@ -71,7 +71,8 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
     public async Task RememberAsync(BackupState state, MetadataImage image)
     {
         string text = TextOf(state);
-        if (text != remembered && Continues(state, image) && await OnDiskAsync(() => AtomicFile.Write(files, directory, FileName, text)))
+        void Write() => AtomicFile.Write(files, directory, FileName, text);
+        if (text != remembered && Continues(state, image) && await services.TryOnDiskAsync(directory, FileName, Write))
             remembered = text;
     }
 
@@ -100,7 +101,4 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
         )
         + ". The backup has not been changed. Restore "
         + $"it with {services.RestoreCommand}. To begin without its data, use another object store or prefix";
-
-    // The file matters only in a rare case, so a full disk must not stop the backup.
-    private Task<bool> OnDiskAsync(Action work) => services.TryOnDiskAsync(directory, FileName, work);
 }

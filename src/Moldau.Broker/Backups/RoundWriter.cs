@@ -92,7 +92,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         lock (gate)
             ended = [.. finished];
         var round = new BackupRound(Completed(header), [.. Changes(cuts, ended, header).Values]);
-        await Witness.NoteAsync(header, state.Metadata!);
+        await Witness.NoteAsync(header, state);
         services.RequireRecent("a round", header.TimeMs);
         await services.PutAsync(header.Key, BackupCodec.Encode(round), cancellation);
         state = state.With(round);

@@ -248,12 +248,12 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
         return logs;
     }
 
-    // A partition may have been removed, or added again with another epoch, since the request was sent.
+    // A partition may have been removed, or added again with another epoch, since the request was sent. A repair may change its last epoch.
     private FollowedPartition? Find(ReplicaKey key) =>
         partitions.Find(key) is { } followed
         && session.PositionOf(key) is { } sent
         && sent.LeaderEpoch == followed.Epoch
-        && sent.LogEnd == followed.Partition.Log.LogEndOffset
+        && (sent.LogEnd, sent.LastEpoch) == (followed.Partition.Log.LogEndOffset, followed.Partition.Log.LatestEpoch)
             ? followed
             : null;
 

@@ -296,7 +296,10 @@ public sealed class SegmentValidator : IDisposable
         }
 
         bool isLong = end - position >= Limits.BlockBytes && indexed < 0 && !reader.TryRead(end, out _);
-        end = Math.Max(end, position + 1);
+        // Nothing tells whether the last batch or the one that it overlaps has the wrong offset.
+        bool isDisputed =
+            end > position && reader.TryRead(end, out PlacedBatch last) && last.End >= reader.Size && last.BaseOffset < lowest;
+        end = isDisputed ? reader.Size : Math.Max(end, position + 1);
         return isLong;
     }
 }

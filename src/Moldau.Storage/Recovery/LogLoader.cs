@@ -72,7 +72,8 @@ internal static class LogLoader
             StartOver(log, nowMs);
         log.Active.Reopen();
         EpochCheck.Open(log, damagedEpochs, hadEpochs: storedEpoch.Value >= 0);
-        log.Recovery.HasNewEpoch = log.Epochs.Latest.Value > storedEpoch.Value || MayBeUnjudged(log, checkpoints);
+        // The last start may have stored an epoch from a batch, and crashed before the metadata could judge it.
+        log.Recovery.HasNewEpoch = log.Epochs.Latest.Value > storedEpoch.Value || checkpoints is { Clean: false, IsForeign: false };
         log.TransactionChecksums.Open(checkpoints);
         SettleOffsets(log, checkpoints);
         damage.Finish(log);
@@ -83,12 +84,6 @@ internal static class LogLoader
         log.Active.UnloadIndexes();
         return log;
     }
-
-    // The last start may have stored an epoch from a batch, and crashed before the metadata could judge it. It has then committed nothing.
-    private static bool MayBeUnjudged(LogState log, in LogCheckpoints checkpoints) =>
-        checkpoints is { Clean: false, IsForeign: false }
-        && log.Epochs.Entries is [.., var latest]
-        && latest.StartOffset >= checkpoints.HighWatermark;
 
     private static void SettleOffsets(LogState log, in LogCheckpoints checkpoints)
     {

@@ -24,8 +24,8 @@ public sealed class BackupGarbage
         this.state = state;
         partitions = state.Metadata!.Topics.ToDictionary(static topic => topic.Id, static topic => topic.Partitions);
         needed.Add(state.MetadataKey!);
-        if (!state.Rounds.IsEmpty)
-            needed.Add(state.Rounds.Keys.Last());
+        // The last round of a broker shows it that its directories are an older copy.
+        needed.UnionWith(state.Rounds.GroupBy(static each => each.Value.NodeId, static (_, rounds) => rounds.Last().Key));
         foreach (PublishedLog published in Logs)
         {
             needed.Add(published.Round.Key);

@@ -59,6 +59,14 @@ public sealed class CorruptionTests
     [Trait("category", "long")]
     public void A_raised_epoch_in_the_only_batch_is_found_after_a_second_crash() => CorruptionScenario.Play(800092, Lie.None);
 
+    [Theory]
+    [Trait("category", "long")]
+    [InlineData(1000297)] // A first segment that compaction had emptied was lost with the manifest, and the log start rose.
+    [InlineData(1010327)] // A follower dropped the offsets of lost records, because the leader's high watermark was from before a crash.
+    [InlineData(1010435)] // The raised epoch of a committed batch was found, and believed after the next crash.
+    [InlineData(1011549)] // The last batch had a lowered base offset, and the intact one before it counted as damaged.
+    public void A_seed_that_has_found_a_fault_passes(ulong seed) => CorruptionScenario.Play(seed, Lie.None);
+
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
     [Trait("category", "full")]

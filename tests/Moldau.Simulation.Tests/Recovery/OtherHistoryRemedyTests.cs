@@ -71,6 +71,26 @@ public sealed class OtherHistoryRemedyTests
             await incident.AssertGoesOnAndIsSavedAsync(30);
         });
 
+    [Fact]
+    public void A_copy_does_not_start_because_its_later_round_is_damaged() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            await PutBackAsync(incident, 1);
+            string round = incident
+                .Store.Memory.Keys.Where(static key => key.StartsWith(BackupKeys.Rounds, StringComparison.Ordinal))
+                .Max(StringComparer.Ordinal)!;
+            await incident.Store.Inner.PutAsync(round, "damaged"u8.ToArray(), default);
+            Task starting = incident.StartAsync(1);
+            await incident.UntilLoggedAsync("has later rounds of this broker");
+
+            await incident.DeleteObjectsAsync(BackupKeys.Root);
+            await starting;
+
+            await incident.Cluster.RestartClientAsync();
+            await incident.AssertGoesOnAndIsSavedAsync(30);
+        });
+
     // Takes snapshots of running nodes, saves 20 more records, and kills the nodes.
     private static async Task PutBackAsync(Incident incident, params int[] ids)
     {

@@ -109,7 +109,8 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
         }
     }
 
-    private bool HasLeader(MetadataImage image) => image.Topics.Find(Lines.Topic)!.Partition(0)!.Leader is > 0 and var leader && incident[leader].IsServing;
+    private bool HasLeader(MetadataImage image) =>
+        image.Topics.Find(Lines.Topic)!.Partition(0)!.Leader is > 0 and var leader && incident[leader].IsServing;
 
     private async Task<string> GoOnAsync(int records, string outcome)
     {

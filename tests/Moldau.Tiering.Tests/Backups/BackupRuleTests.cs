@@ -152,6 +152,14 @@ public sealed class BackupRuleTests
     }
 
     [Fact]
+    public void The_last_round_of_a_broker_stays_when_others_have_saved_its_partitions()
+    {
+        BackupRound later = Round(RunB, 100, Log(2, 5));
+        BackupState state = WithMetadata.With(Round(RunA, 90, Log(1, 0))).With(later with { Header = new RoundHeader(2, RunB, 100) });
+        Assert.Empty(new BackupGarbage(state).Rounds);
+    }
+
+    [Fact]
     public void Garbage_is_only_what_the_backup_has_written_and_no_later_state_can_need()
     {
         SavedSegment kept = Own(0, 10, new LogVersion(2, 1));

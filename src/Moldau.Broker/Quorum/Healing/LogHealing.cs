@@ -54,7 +54,7 @@ internal sealed class LogHealing(
             Ask(end);
     }
 
-    /// <summary>Answers another replica with records that continue its log, or else with how far the records of this one reach.</summary>
+    /// <summary>Answers another replica with records that continue its log, or else with how far the records of this one have reached.</summary>
     /// <param name="request">The request.</param>
     /// <param name="readLog">Reads the log from an offset.</param>
     public RaftFetchResponse Serve(RaftFetchRequest request, Func<long, ReadOnlyMemory<byte>> readLog)
@@ -63,7 +63,10 @@ internal sealed class LogHealing(
         bool isInLog =
             end.Offset >= core.Log.StartOffset && end.Offset < core.Log.EndOffset && core.Log.Check(end.Offset, end.Epoch).IsValid;
         ReadOnlyMemory<byte> batches = isInLog ? readLog(end.Offset) : replica.Salvage.Read(end);
-        OffsetAndEpoch own = replica.Salvage.Pieces.Select(static piece => piece.End).Aggregate(core.Log.End, OffsetAndEpoch.Later);
+        OffsetAndEpoch own = replica
+            .Salvage.Pieces.Select(static piece => piece.End)
+            .Append(core.Acknowledged)
+            .Aggregate(core.Log.End, OffsetAndEpoch.Later);
         // No leader's answer has both an error and a diverging epoch.
         return new RaftFetchResponse(
             batches.IsEmpty ? ErrorCode.NotLeaderOrFollower : ErrorCode.None,

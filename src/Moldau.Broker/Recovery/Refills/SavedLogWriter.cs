@@ -196,7 +196,7 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
     // the abort markers in the gaps.
     private async Task<bool> SalvageAsync(SavedSegment saved, string problem, SegmentObjects objects, CancellationToken cancellation)
     {
-        await using ScratchFile scratch = await scheduler.OnDiskOfAsync(replicas[0], CreateScratch);
+        await using ScratchFile scratch = await scheduler.ComputeOn(replicas[0].Directory.Path, CreateScratch);
         var staged = new StagedSegment(saved.Segment, objects, scratch);
         if (
             await FindDamageAsync(() => staged.DownloadAsync(cancellation)) is not null

@@ -256,5 +256,5 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             partition.Damage.WantsOtherLeader = false;
     }
 
-    private Task<T> OnDiskAsync<T>(Func<T> work) => services.Scheduler.OnDiskOfAsync(Log, work);
+    private Task<T> OnDiskAsync<T>(Func<T> work) => services.Scheduler.ComputeOn(Log.Directory.Path, work);
 }

@@ -42,6 +42,9 @@ internal sealed class ReplicaTarget(
     /// <inheritdoc/>
     public async Task<RepairRead> OfferAsync(long offset, RepairRead read)
     {
+        // Its high watermark may be from before a crash, and it has what this replica knows to be committed.
+        if (read.IsInSync)
+            read = read with { CommittedEnd = Math.Max(read.CommittedEnd, partition.HighWatermark) };
         CopyStanding standing =
             !read.IsInSync ? CopyStanding.Unknown
             : IsLeader ? CopyStanding.Undisputed
@@ -110,5 +113,5 @@ internal sealed class ReplicaTarget(
                 Batches = read.Batches,
             };
 
-    private Task<T> OnDiskAsync<T>(Func<T> work) => scheduler.OnDiskOfAsync(Log, work);
+    private Task<T> OnDiskAsync<T>(Func<T> work) => scheduler.ComputeOn(Log.Directory.Path, work);
 }

@@ -181,7 +181,9 @@ internal sealed class LogTail
 
     private TailVerdict LacksUpTo(long end)
     {
-        committedEnd = Math.Max(committedEnd, end);
+        // An epoch without records proves that the log has ended here before, as after an unclean election.
+        if (Log.LatestEpoch == LastEpoch)
+            committedEnd = Math.Max(committedEnd, end);
         return TailVerdict.Lacking;
     }
 

@@ -40,7 +40,9 @@ internal sealed partial class OutdatedDirectories
     public IEnumerable<PartitionLog> Trusted(LogStore store) =>
         from log in store.Logs.Except(lacking)
         let partition = TailRecovery.RegistrationOf(node.Metadata.Image, log)
-        where partition?.DirectoryOf(node.Options.NodeId) == log.Directory.Id && LogTail.IsElectable(partition!, node.Options.NodeId)
+        where partition is not null && LogTail.IsElectable(partition, node.Options.NodeId)
+        let id = partition.DirectoryOf(node.Options.NodeId)
+        where id == log.Directory.Id || id == Uuid.MigratingDirectory || id == Uuid.UnassignedDirectory
         where !log.Directory.IsOutdated && store.Returned.Find(log.TopicId, log.Partition.Partition) is null
         select log;
 
