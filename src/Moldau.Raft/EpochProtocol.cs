@@ -12,6 +12,7 @@ internal sealed class EpochProtocol(Quorum quorum, LeaderDiscovery discovery)
     {
         if (VoterChangeRefusal(request.LeaderId, request.Epoch) is { } error)
             return BeginAnswer(error);
+        discovery.CheckSecondLeader(request.LeaderId, request.Epoch);
         if (!discovery.TryFollow(request.LeaderId, request.Epoch, request.LeaderEndpoints))
             return BeginAnswer(ErrorCode.InvalidRequest);
         if (!discovery.IsMeantForLocal(request.Voter))

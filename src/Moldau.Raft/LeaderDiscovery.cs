@@ -25,6 +25,26 @@ internal sealed class LeaderDiscovery(Quorum quorum)
         && !voters.Knows(voter);
 
     /// <summary>
+    /// Handles a voter that leads the epoch of another leader, which only a voter that has forgotten its vote can have elected. Two logs
+    /// with that epoch would seem to match, so a replica with such records refuses, and any other asks for a new epoch.
+    /// </summary>
+    public void CheckSecondLeader(int leaderId, int epoch)
+    {
+        if (
+            epoch != quorum.Epoch
+            || quorum.Role is not (FollowerRole or UnattachedRole or ProspectiveRole)
+            || quorum.Role.LeaderId < 0
+            || quorum.Role.LeaderId == leaderId
+            || quorum.Voters.Current.Find(leaderId) is null
+        )
+            return;
+        if (quorum.Log.LastEpoch == epoch)
+            quorum.Effects.Add(new RefuseLeader(leaderId, quorum.Log.EndOfEpoch(epoch - 1).Offset));
+        else
+            quorum.BecomeUnattached(epoch + 1);
+    }
+
+    /// <summary>
     /// Adopts a higher epoch, or the leader of the current epoch if it was unknown. Returns false if the message has a different leader for
     /// the current epoch.
     /// </summary>

@@ -189,7 +189,7 @@ public sealed class ElectionTests
     {
         Script script = Script.Following();
         RaftBeginEpochResponse answer = script.Ask<RaftBeginEpochResponse>(new RaftBeginEpochRequest(Script.Key(1), 3, 1, []));
-        Assert.Equal((ErrorCode.InvalidRequest, 2), (answer.Error, answer.LeaderId));
+        Assert.Equal((2, -1), (answer.Epoch, answer.LeaderId));
     }
 
     [Fact]

@@ -192,6 +192,16 @@ public sealed class LossTests
         Assert.Equal((RaftRole.Leader, 3), (script.Core.Role, script.Core.Epoch));
     }
 
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void A_second_leader_of_an_epoch_is_refused_by_a_voter_with_records_of_it_and_replaced_by_any_other(int epoch, bool refuses)
+    {
+        Script script = Damaged(default, new ElectionState(epoch, 2, null));
+        IReadOnlyList<RaftEffect> effects = script.Receive(new RaftBeginEpochRequest(Key(1), 3, epoch, []));
+        Assert.Equal((refuses, refuses ? epoch : epoch + 1), (effects.Contains(new RefuseLeader(3, 0)), script.Core.Epoch));
+    }
+
     /// <summary>Starts replica 1 with ten records of epoch 1.</summary>
     private static Script Damaged(ReplicaLoss loss, ElectionState? election = null, int voters = 3)
     {

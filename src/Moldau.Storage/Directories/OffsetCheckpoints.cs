@@ -58,7 +58,7 @@ internal static class OffsetCheckpoints
         WriteRecoveryPointFile(directory, store);
     }
 
-    /// <summary>Writes the start offsets of tiered logs, and of those that do not start with their first segment.</summary>
+    /// <summary>Writes the start offsets of tiered logs, and of those that have been trimmed.</summary>
     public static void WriteLogStarts(LogDirectory directory, LogStore store) => Write(directory, store, OffsetCheckpointFile.LogStart);
 
     public static void WriteHighWatermarks(LogDirectory directory, LogStore store) =>
@@ -202,6 +202,8 @@ internal static class OffsetCheckpoints
             OffsetCheckpointFile.Cleaner => log.FirstDirty >= 0 ? log.FirstDirty : null,
             _ when log.Config.IsTiered => log.LogStartOffset,
             // While a power cut can still bring back removed segments, the start offset is needed to keep their records deleted.
-            _ => log.LogStartOffset > log.Segments[0].BaseOffset || log.Flush.HasNewRemovals ? log.LogStartOffset : null,
+            _ when log.LogStartOffset > log.Segments[0].BaseOffset || log.Flush.HasNewRemovals => log.LogStartOffset,
+            // So it is if the folder is put back from before a trim.
+            _ => log.LogStartOffset > 0 && log.Directory.Checkpointed[name].Contains(log.Partition) ? log.LogStartOffset : null,
         };
 }

@@ -38,6 +38,9 @@ public sealed class RewindTests
     [InlineData(700111)]
     [InlineData(800099)] // A snapshot of the last leader led although it could not copy the committed records of a compacted log.
     [InlineData(900054)] // A leader's folder was from before a trim, and it reported the deleted records as lost.
+    [InlineData(1020102)] // A voter that had forgotten its vote elected a second leader for an epoch, and the third voter waited for good.
+    [InlineData(1020212)] // The last leader had a snapshot of one directory, and gave up on brokers that were about to answer.
+    [InlineData(1020524)] // A leader's folder was from before a trim to the start of a segment, and the deleted records were back.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => Assert.NotEmpty(RewindScenario.Play(seed, Lie.None).Rounds);
 
     [Fact]

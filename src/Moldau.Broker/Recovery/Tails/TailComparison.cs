@@ -16,6 +16,7 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100),
         SilentWait = TimeSpan.FromMilliseconds(500);
 
+    private readonly long beganAt = node.Metadata.Image.Provenance.LastContainedOffset;
     private readonly DirectoryThreads threads = new(node.Scheduler);
     private readonly ConcurrentQueue<(LogTail Tail, BrokerProblem Problem)> leftOut = [];
     private volatile TaskCompletionSource nextRound = NewSignal(),
@@ -39,7 +40,10 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
             TailSource[] awaited = [.. sources.Where(source => Array.Exists(open, tail => tail.Open.Contains(source.Broker)))];
             foreach (TailSource source in awaited.Where(static each => !each.HasAnswered))
                 source.Probe(() => wake.TrySetResult());
-            if (Array.TrueForAll(open, tail => tail.HasMajority(HasAnswered)))
+            // A broker that has just registered is about to answer.
+            if (Array.Exists(awaited, each => !each.HasAnswered && node.Metadata.Image.Cluster.Broker(each.Broker)?.Epoch > beganAt))
+                limits.WaitLong();
+            else if (Array.TrueForAll(open, tail => tail.HasMajority(HasAnswered)))
                 limits.MajorityHasAnswered();
             Report(open, awaited);
             Interlocked.Exchange(ref nextRound, NewSignal()).SetResult();
@@ -90,11 +94,8 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
         List<(LogTail Tail, BrokerProblem Problem)> left = [];
         while (leftOut.TryDequeue(out (LogTail, BrokerProblem) each))
             left.Add(each);
-        if (left.Count > 0)
-            node.Logger.TailsNotCompared(
-                left.DistinctBy(static each => each.Tail).Count(),
-                Describe(left.Select(static each => each.Problem))
-            );
+        if (left.DistinctBy(static each => each.Tail).Count() is > 0 and var tails)
+            node.Logger.TailsNotCompared(tails, Describe(left.Select(static each => each.Problem)));
         if (hasReportedWait || limits.Elapsed < SilentWait || limits.IsWaitOver)
             return;
         if (awaited.Select(static each => each.Problem).OfType<BrokerProblem>().ToArray() is [_, ..] late)

@@ -83,7 +83,9 @@ internal sealed class TailRecovery(
         bool isDamaged =
             store.MayHaveLostRecords
             || (node.Options.Durability == FlushPolicy.Fsync && store.PreviousBrokerEpoch < 0 && store.UnansweredRuns.Count == 0)
-            || Array.Exists(tails, static tail => tail.Log.Damage.Count > 0);
+            || Array.Exists(tails, static tail => tail.Log.Damage.Count > 0)
+            // A stop marks all directories, so one without the mark may be a snapshot of the running node.
+            || store.Directories.Where(static each => each.RecordedBrokerEpoch >= 0).DistinctBy(static each => each.WasClean).Count() > 1;
         try
         {
             if (node.Options.Durability == FlushPolicy.Fsync)
@@ -122,11 +124,8 @@ internal sealed class TailRecovery(
         );
         if (lacking.Count == 0)
             return;
-        node.Logger.TailsIncomplete(
-            lacking.DistinctBy(static each => each.Log).Count(),
-            lacking[0].Log.Partition.ToString(),
-            lacking[0].Reason
-        );
+        int logs = lacking.DistinctBy(static each => each.Log).Count();
+        node.Logger.TailsIncomplete(logs, lacking[0].Log.Partition.ToString(), lacking[0].Reason);
         store.AdmitLoss();
     }
 }
