@@ -395,7 +395,7 @@ public sealed class PartitionLog
         {
             log.Directory.SaveLogStarts();
             RemoveFirst(_ => log.Retention.CountBelowStart());
-            Locked(static _ => true, beforehand: log.Manifest.Update);
+            ChangeFiles(log.Manifest.Update);
             return ErrorCode.None;
         }
         catch (LogUnavailableException)
@@ -502,7 +502,7 @@ public sealed class PartitionLog
         using HeldLog held = HoldSegments();
         LogState state = held.State;
         int removed = Locked(count);
-        Locked(static _ => true, beforehand: () => state.Retention.Remove(removed));
+        ChangeFiles(() => state.Retention.Remove(removed));
         return removed;
     }
 
@@ -612,6 +612,9 @@ public sealed class PartitionLog
             work();
             return true;
         });
+
+    /// <summary>Runs an action that may block, without the lock, and handles its failure as <see cref="Locked"/> does.</summary>
+    internal void ChangeFiles(Action change) => Locked(static _ => true, beforehand: change);
 
     /// <summary>Runs a change with the lock held, after an action that may block.</summary>
     /// <exception cref="LogUnavailableException">The log is closed or its directory is offline, maybe because the change

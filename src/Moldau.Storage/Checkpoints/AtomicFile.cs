@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text;
 using Moldau.Storage.Files;
 
@@ -14,18 +13,8 @@ public static class AtomicFile
     private const int SmallBytes = 2048;
 
     /// <summary>Replaces a file. Blocking: flushes.</summary>
-    public static void Write(IFileSystem files, string directory, string name, string text)
-    {
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(Encoding.UTF8.GetMaxByteCount(text.Length));
-        try
-        {
-            Write(files, Path.Join(directory, name), file => file.Write(0, buffer.AsSpan(0, Encoding.UTF8.GetBytes(text, buffer))));
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
-    }
+    public static void Write(IFileSystem files, string directory, string name, string text) =>
+        Write(files, Path.Join(directory, name), file => file.Write(0, Encoding.UTF8.GetBytes(text)));
 
     /// <summary>Replaces a file by what an action writes. Blocking: flushes.</summary>
     public static void Write(IFileSystem files, string path, Action<IFile> fill)

@@ -18,49 +18,32 @@ internal static class GuardedTruncation
     {
         using HeldLog unswapped = log.HoldSegments();
         LogState state = unswapped.State;
-        bool isWatermarkAbove = offset < state.HighWatermark;
-        ErrorCode error = Cut(log, state, offset, leaderEpoch, cut, argument);
-        // Recovery would take the records below the stored high watermark for lost.
-        if (isWatermarkAbove)
-            log.Locked(static _ => true, beforehand: state.Directory.WriteHighWatermarks);
-        log.Locked(_ => state.Damage.Truncated());
-        return error;
-    }
-
-    private static ErrorCode Cut(
-        PartitionLog log,
-        LogState state,
-        long offset,
-        int leaderEpoch,
-        Action<LogState, long, long> cut,
-        long argument
-    )
-    {
+        ErrorCode error;
         // No flush may finish in between and raise the flushed offset again.
         lock (state.Flush.Gate)
         {
-            log.Locked(static _ => true, beforehand: () => state.Directory.Journal.Leave(state));
+            log.ChangeFiles(() => state.Directory.Journal.Leave(state));
             // Unknown damage would fail the truncation and take the directory offline, or move the cut.
-            log.Locked(static _ => true, beforehand: () => LogReader.Prepare(state, offset));
+            log.ChangeFiles(() => LogReader.Prepare(state, offset));
 
-            bool isRecoveryPointAbove = log.Locked(_ => leaderEpoch >= state.Fence && LogTruncation.LowerFlushed(state, offset));
-            if (isRecoveryPointAbove)
-                log.Locked(static _ => true, beforehand: state.Directory.WriteRecoveryPoints);
-            bool isStartAbove = log.Locked(_ => leaderEpoch >= state.Fence && LogTruncation.LowerStart(state, argument));
-            if (isStartAbove)
-                log.Locked(static _ => true, beforehand: state.Directory.SaveLogStarts);
+            if (log.Locked(_ => leaderEpoch >= state.Fence && LogTruncation.LowerFlushed(state, offset)))
+                log.ChangeFiles(state.Directory.WriteRecoveryPoints);
+            if (log.Locked(_ => leaderEpoch >= state.Fence && LogTruncation.LowerHighWatermark(state, offset)))
+                log.ChangeFiles(state.Directory.WriteHighWatermarks);
+            if (log.Locked(_ => leaderEpoch >= state.Fence && LogTruncation.LowerStart(state, argument)))
+                log.ChangeFiles(state.Directory.SaveLogStarts);
             // Records that are written after the truncation are dirty again.
             if (leaderEpoch >= state.Fence && state.CleanedTo > offset)
             {
                 state.CleanedTo = offset;
-                log.Locked(static _ => true, beforehand: state.Directory.WriteCleanedOffsets);
+                log.ChangeFiles(state.Directory.WriteCleanedOffsets);
             }
 
             // No flush can write the manifest again before the lock is released.
             if (leaderEpoch >= state.Fence)
-                log.Locked(static _ => true, beforehand: () => state.Manifest.EndAt(offset));
+                log.ChangeFiles(() => state.Manifest.EndAt(offset));
             bool isStartToSave = false;
-            ErrorCode error = log.Locked(now =>
+            error = log.Locked(now =>
             {
                 if (leaderEpoch < state.Fence)
                     return ErrorCode.FencedLeaderEpoch;
@@ -73,13 +56,15 @@ internal static class GuardedTruncation
                 return ErrorCode.None;
             });
             if (isStartToSave)
-                log.Locked(static _ => true, beforehand: state.Directory.SaveLogStarts);
+                log.ChangeFiles(state.Directory.SaveLogStarts);
             // Without the lock, so that nothing else waits for the disk.
             if (error == ErrorCode.None)
                 log.Locked(_ => state.Flush.IsCut = false, beforehand: () => CutFlush.Run(state));
-            log.Locked(static _ => true, beforehand: state.TransactionChecksums.Save);
-            log.Locked(static _ => true, beforehand: state.Manifest.Update);
-            return error;
+            log.ChangeFiles(state.TransactionChecksums.Save);
+            log.ChangeFiles(state.Manifest.Update);
         }
+
+        log.Locked(_ => state.Damage.Truncated());
+        return error;
     }
 }

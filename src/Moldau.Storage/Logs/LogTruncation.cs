@@ -30,6 +30,15 @@ internal static class LogTruncation
         return offset < HighestRecoveryPoint(log);
     }
 
+    /// <summary>Lowers the high watermark. Returns true if it has to be stored: recovery would miss the records below the old one.</summary>
+    public static bool LowerHighWatermark(LogState log, long offset)
+    {
+        bool isAbove = log.HighWatermark > offset;
+        if (isAbove)
+            log.SetHighWatermark(offset);
+        return isAbove;
+    }
+
     /// <summary>
     /// Lowers the log start if a truncation ends before it. Returns true if the checkpoint file has to be written: after a restart it would
     /// hide the records that follow the truncation.

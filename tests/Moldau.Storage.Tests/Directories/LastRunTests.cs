@@ -89,6 +89,23 @@ public sealed class LastRunTests
         Assert.Equal(9, await RestartAsync());
     }
 
+    [Fact]
+    public async Task Committed_records_are_not_missed_after_a_kill_at_any_step_of_their_truncation()
+    {
+        await CrashAsync(5, 6, 7);
+        await using TestStore store = await TestStore.Open(disk, "/a,/b");
+        List<SimulatedDisk> images = [];
+        disk.BeforeOperation += _ => images.Add(disk.Clone(1));
+        store["ta", 0].TruncateTo((Offset)1);
+        foreach (SimulatedDisk image in images.ToArray())
+        {
+            image.Kill();
+            await using TestStore again = await TestStore.Open(image, "/a,/b");
+            Assert.Empty(again["ta", 0].Damage);
+            Assert.Equal(7, again.Logs.PreviousBrokerEpoch);
+        }
+    }
+
     /// <summary>A follower fetches ahead of its flushes below the high watermark, and does not acknowledge these records.</summary>
     [Fact]
     public async Task Committed_records_that_a_follower_has_not_flushed_are_not_missed()
