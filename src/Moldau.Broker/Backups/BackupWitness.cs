@@ -36,10 +36,11 @@ internal sealed class BackupWitness(
     }
 
     /// <summary>Checks a broker that has caught up with the metadata, unless the store does not answer in time.</summary>
-    /// <param name="logs">The logs with which it could lead.</param>
+    /// <param name="logs">Returns the logs with which it could lead now.</param>
+    /// <param name="isDurable">Whether no crash takes records from these, so that the later rounds of other brokers count too.</param>
     /// <param name="cancellation">Ends the check.</param>
     /// <exception cref="NodeStartException">The directories are an older copy, and the backup has later records or metadata.</exception>
-    public async Task CheckAsync(IEnumerable<PartitionLog> logs, CancellationToken cancellation)
+    public async Task CheckAsync(Func<IEnumerable<PartitionLog>> logs, bool isDurable, CancellationToken cancellation)
     {
         string? noted = null;
         await services.TryOnDiskAsync(directory, FileName, () => noted = AtomicFile.Read(files, directory, FileName, FileBytesMax));
@@ -47,16 +48,23 @@ internal sealed class BackupWitness(
             noted?.Split(' ') is not [var time, var settings]
             || !long.TryParse(time, CultureInfo.InvariantCulture, out long lastMs)
             || await services.AskAtStartAsync(late => services.Reader.ListAsync(BackupKeys.Rounds, late)) is not { } rounds
-            || !rounds.Exists(key => BackupKeys.IsLaterRound(key, services.NodeId, lastMs))
         )
             return;
+        bool isCopy = rounds.Exists(key => BackupKeys.IsLaterRound(key, lastMs, services.NodeId));
+        if (!isCopy && !(isDurable && logs().Any() && rounds.Exists(key => BackupKeys.IsLaterRound(key, lastMs))))
+            return;
         BackupState state = BackupState.Empty;
-        async Task ReadAsync() => state = await services.RefreshAsync(state, cancellation);
-        if (!await services.TryAsync("Comparing the directories with the backup", ReadAsync, CancellationToken.None))
+        Task<BackupState> RefreshAsync(CancellationToken token) => services.RefreshAsync(BackupState.Empty, token);
+        async Task ReadAsync() => state = isCopy ? await RefreshAsync(cancellation) : await services.AskAtStartAsync(RefreshAsync) ?? state;
+        if (!await services.TryAsync("Comparing the directories with the backup", ReadAsync, CancellationToken.None) && isCopy)
             throw Refusal($"rounds of this broker. {services.LastFailure!.Message}");
         if (state.Metadata is not { } saved || services.IsForeign(state))
             return;
-        if (logs.FirstOrDefault(log => IsOutdated(log, state)) is { } behind)
+        PartitionLog? Behind() => logs().FirstOrDefault(log => IsOutdated(log, state, lastMs));
+        // The metadata may not show yet that the other replicas have gone on without a log.
+        if (Behind() is not null)
+            await services.Scheduler.Delay(HistoryGuard.LagTime, cancellation);
+        if (Behind() is { } behind)
             throw Refusal($"records of {behind.Partition}");
         // Offsets do not tell, since a new metadata log overtakes the lost one. A cluster may be ahead of its backup, but not still as noted.
         bool HasAll(MetadataImage image) =>
@@ -65,7 +73,7 @@ internal sealed class BackupWitness(
                 image.Topics.Partition(each.Key.TopicId, each.Key.Partition)?.LeaderEpoch < each.Value.Log.Version.LeaderEpoch
             )
             && (SettingsOf(saved) == settings || SettingsOf(saver.DescribePoint(state, image)) != settings);
-        if (!await metadata.HoldsWithinAsync(HasAll, HistoryGuard.LagTime, services.Scheduler))
+        if (isCopy && !await metadata.HoldsWithinAsync(HasAll, HistoryGuard.LagTime, services.Scheduler))
             throw Refusal("metadata");
     }
 
@@ -78,8 +86,9 @@ internal sealed class BackupWitness(
         );
     }
 
-    private bool IsOutdated(PartitionLog log, BackupState state) =>
-        state.Find(log.TopicId, log.Partition.Partition)?.Log is { } saved
+    private bool IsOutdated(PartitionLog log, BackupState state, long lastMs) =>
+        state.Find(log.TopicId, log.Partition.Partition) is var (saved, round)
+        && round.TimeMs > lastMs
         && services.Inheritance.Find(saved) is null
         && SavePlan.IsOutdated(saved, TierView.LeaderLogOf(log));
 

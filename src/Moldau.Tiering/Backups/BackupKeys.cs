@@ -86,10 +86,10 @@ public static class BackupKeys
     public static bool IsLaterRound(string key, RoundHeader than) =>
         key.EndsWith(Hex(than.Run), StringComparison.Ordinal) && string.CompareOrdinal(key, than.Key) > 0;
 
-    /// <summary>Returns whether a key is that of a round which a node has begun after a time.</summary>
-    public static bool IsLaterRound(string key, int nodeId, long thanMs) =>
+    /// <summary>Returns whether a key is that of a round that has begun after a time, on one node or on any.</summary>
+    public static bool IsLaterRound(string key, long thanMs, int? nodeId = null) =>
         key[Rounds.Length..].Split('-') is [var time, var node, _]
-        && node == $"{nodeId}"
+        && (nodeId is null || node == $"{nodeId}")
         && string.CompareOrdinal(time, Number(thanMs)) > 0;
 
     /// <summary>Returns the key of the mark for an outage.</summary>

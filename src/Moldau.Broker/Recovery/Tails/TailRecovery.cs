@@ -38,6 +38,8 @@ internal sealed class TailRecovery(
         store.Directories.Any(static directory => directory.RecordedBrokerEpoch >= 0)
         || store.Logs.Any(static log => log.Partition.Topic != TopicNames.ClusterMetadata);
 
+    private bool IsDurable => node.Options.Durability == FlushPolicy.Fsync;
+
     /// <summary>Waits until the node knows the replicas and their addresses.</summary>
     public async Task WaitForMetadataAsync(CancellationToken cancellation)
     {
@@ -55,11 +57,11 @@ internal sealed class TailRecovery(
         bool isComplete = store.WasClosedComplete && TopicSettings.RewindOf(node.Metadata.Image) is null;
         LogTail[] tails = isComplete ? [] : await CompareAsync(cancellation);
         // Without flushes, a crash may take committed records.
-        if (node.Options.Durability == FlushPolicy.Fsync)
+        if (IsDurable)
             outdated.AddLacking(tails.Where(static tail => tail.LacksCommitted).Select(static tail => tail.Log));
         outdated.RefuseToLead();
         if (backup is not null && !outdated.IsLossAccepted)
-            await backup.CheckAsync(outdated.Trusted(store), cancellation);
+            await backup.CheckAsync(() => outdated.Trusted(store), IsDurable, cancellation);
         foreach (PartitionLog log in isComplete ? [] : store.Logs)
             log.ForgetBehindHole();
     }
@@ -82,13 +84,13 @@ internal sealed class TailRecovery(
         // An earlier start may have found the damage, and ended before it registered.
         bool isDamaged =
             store.MayHaveLostRecords
-            || (node.Options.Durability == FlushPolicy.Fsync && store.PreviousBrokerEpoch < 0 && store.UnansweredRuns.Count == 0)
+            || (IsDurable && store.PreviousBrokerEpoch < 0 && store.UnansweredRuns.Count == 0)
             || Array.Exists(tails, static tail => tail.Log.Damage.Count > 0)
             // A stop marks all directories, so one without the mark may be a snapshot of the running node.
             || store.Directories.Where(static each => each.RecordedBrokerEpoch >= 0).DistinctBy(static each => each.WasClean).Count() > 1;
         try
         {
-            if (node.Options.Durability == FlushPolicy.Fsync)
+            if (IsDurable)
                 await new LastReplicaWait(node, Array.FindAll(tails, static tail => tail.IsEndUnknown), sources).RunAsync(cancellation);
             AdmitLosses(await new TailComparison(node, sources, new TailLimits(node, isDamaged)).RunAsync(tails, cancellation));
         }
