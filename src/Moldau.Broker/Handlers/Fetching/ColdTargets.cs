@@ -64,7 +64,7 @@ internal static class ColdTargets
         if (read.Error == ErrorCode.None)
             (target.Result.Records, target.Result.Aborted) = (read.Records, read.Aborted);
         else
-            target.Result = FetchResult.Failed(read.Error) with { Source = target.Result.Source };
+            target.Result = FetchResult.Empty(read.Error) with { Source = target.Result.Source };
     }
 
     /// <summary>Abandons the reads whose results were not taken.</summary>

@@ -128,7 +128,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             if (isLatest && isRoleKnown && !partition.IsGone)
                 continue;
             bool knowsLeader = isLatest || partition.IsGone || partition.Leadership.Epoch != target.Result.EndEpoch;
-            target.Result = FetchResult.Failed(ErrorCode.NotLeaderOrFollower);
+            target.Result = FetchResult.Empty(ErrorCode.NotLeaderOrFollower);
             if (knowsLeader)
                 AddLeader(target, byId);
         }
@@ -149,7 +149,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
                 : partition!.CheckLeader(target.CurrentLeaderEpoch, origin.LeaderOnly);
         if (error == ErrorCode.None)
             return partition;
-        target.Result = FetchResult.Failed(error);
+        target.Result = FetchResult.Empty(error);
         if (error is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch)
             AddLeader(target, byId);
         return null;
@@ -178,7 +178,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         if (ErrorOf(target, origin, begun, isCold ? ErrorCode.None : read.Error) is not ErrorCode.None and var error)
         {
             read.Release();
-            target.Result = FetchResult.Failed(error);
+            target.Result = FetchResult.Empty(error);
             target.Result.Source = partition;
             // The follower rebuilds its log from the tier, from this start on (KIP-405). Kafka sends the error in every version.
             if (error == ErrorCode.OffsetMovedToTieredStorage)
@@ -270,7 +270,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         }
 
         target.DropRecords();
-        target.Result = FetchResult.Failed(error);
+        target.Result = FetchResult.Empty(error);
         target.Result.Source = partition;
     }
 
@@ -295,7 +295,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             || target.FetchOffset < partition.LogStartOffset
         )
         {
-            target.Result = FetchResult.Failed(ErrorCode.OffsetOutOfRange);
+            target.Result = FetchResult.Empty(ErrorCode.OffsetOutOfRange);
             return true;
         }
 
@@ -304,7 +304,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         long common = Math.Min(end.StartOffset, target.FetchOffset);
         if (partition.AwaitsEpochAt(common - 1) || (diverges && partition.AwaitsRepairAt(common)))
         {
-            target.Result = FetchResult.Failed(ErrorCode.KafkaStorageError);
+            target.Result = FetchResult.Empty(ErrorCode.KafkaStorageError);
             return true;
         }
 
@@ -317,19 +317,13 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     }
 
     private static FetchResult Succeeded(IPartition partition, long readableEnd) =>
-        new()
+        FetchResult.Empty(ErrorCode.None) with
         {
             Source = partition,
             HighWatermark = partition.HighWatermark,
             LastStableOffset = partition.LastStableOffset,
             LogStart = partition.LogStartOffset,
             CountedTo = readableEnd,
-            Records = RecordBytes.Empty,
-            DivergingEpoch = -1,
-            DivergingEndOffset = -1,
-            PreferredReplica = -1,
-            LeaderId = -1,
-            LeaderEpoch = -1,
         };
 
     // A client with outdated metadata gets the current leader (KIP-951).

@@ -136,7 +136,7 @@ internal struct FetchResult
     /// <summary>Gets whether there is something besides records that the client must learn now.</summary>
     public readonly bool IsUrgent => Error != ErrorCode.None || DivergingEndOffset >= 0 || PreferredReplica >= 0;
 
-    public static FetchResult Failed(ErrorCode error) =>
+    public static FetchResult Empty(ErrorCode error) =>
         new()
         {
             Error = error,

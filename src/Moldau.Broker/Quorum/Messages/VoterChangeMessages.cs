@@ -78,13 +78,7 @@ internal static class VoterChangeMessages
         new(
             new VoterNode(
                 new ReplicaKey(request.VoterId, request.VoterDirectoryId),
-                [
-                    .. request.Listeners.Select(listener => new VoterEndpoint(
-                        listener.Name.ToUpperInvariant(),
-                        listener.Host,
-                        listener.Port
-                    )),
-                ],
+                [.. request.Listeners.Select(static each => new VoterEndpoint(each.Name.ToUpperInvariant(), each.Host, each.Port))],
                 0,
                 0
             ),
@@ -100,13 +94,7 @@ internal static class VoterChangeMessages
         new(
             new VoterNode(
                 new ReplicaKey(request.VoterId, request.VoterDirectoryId),
-                [
-                    .. request.Listeners.Select(listener => new VoterEndpoint(
-                        listener.Name.ToUpperInvariant(),
-                        listener.Host,
-                        listener.Port
-                    )),
-                ],
+                [.. request.Listeners.Select(static each => new VoterEndpoint(each.Name.ToUpperInvariant(), each.Host, each.Port))],
                 request.KRaftVersionFeature.MinSupportedVersion,
                 request.KRaftVersionFeature.MaxSupportedVersion
             ),

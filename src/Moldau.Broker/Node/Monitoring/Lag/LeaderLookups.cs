@@ -76,14 +76,11 @@ internal sealed class LeaderLookups(Func<BrokerId, LeaderConnection> connect, IS
     private void Begin(IReadOnlyList<Place> places)
     {
         scrape++;
-        var known = searches.ToDictionary(static search => KeyOf(search.Key), static search => search.Value);
-        searches = places.ToDictionary(static place => place, place => known.GetValueOrDefault(KeyOf(place)) ?? new RecordSearch());
+        var known = searches.ToDictionary(static search => search.Key.Key, static search => search.Value);
+        searches = places.ToDictionary(static place => place, place => known.GetValueOrDefault(place.Key) ?? new RecordSearch());
         foreach ((Place place, RecordSearch search) in searches)
             search.Begin(place.Offset);
     }
-
-    private static (string Group, Uuid TopicId, int Partition) KeyOf(Place place) =>
-        (place.Group, place.TopicId, place.Partition.Partition);
 
     private async Task<List<(Place, Following)>> AskAsync(LeaderConnection leader, Place[] places)
     {

@@ -18,6 +18,8 @@ internal sealed class Place(string group, Uuid topicId, TopicPartition partition
 
     public TopicPartition Partition => partition;
 
+    public (string Group, Uuid TopicId, int Partition) Key => (group, topicId, partition.Partition);
+
     /// <summary>Gets the partition in the metadata.</summary>
     public PartitionRegistration Registration => registration;
 

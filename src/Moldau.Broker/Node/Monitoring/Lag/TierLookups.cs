@@ -31,8 +31,8 @@ internal sealed class TierLookups(IScheduler scheduler)
         scrape++;
         // Forgets the searches of groups that have left the tier.
         searches = places.ToDictionary(
-            static each => KeyOf(each.Place),
-            each => searches.GetValueOrDefault(KeyOf(each.Place)) ?? new RecordSearch()
+            static each => each.Place.Key,
+            each => searches.GetValueOrDefault(each.Place.Key) ?? new RecordSearch()
         );
         foreach ((Place place, IPartition partition) in places)
             SearchOf(place).Begin(Math.Max(place.Offset, partition.LogStartOffset));
@@ -60,10 +60,7 @@ internal sealed class TierLookups(IScheduler scheduler)
             found[place] = SearchOf(place).Until(partition.HighWatermark);
     }
 
-    private static (string Group, Uuid TopicId, int Partition) KeyOf(Place place) =>
-        (place.Group, place.TopicId, place.Partition.Partition);
-
-    private RecordSearch SearchOf(Place place) => searches[KeyOf(place)];
+    private RecordSearch SearchOf(Place place) => searches[place.Key];
 
     private async Task<ReadOnlyMemory<byte>> ReadAsync(IPartition partition, long offset, CancellationToken cancellation)
     {
