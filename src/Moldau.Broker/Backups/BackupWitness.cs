@@ -37,10 +37,10 @@ internal sealed class BackupWitness(
 
     /// <summary>Checks a broker that has caught up with the metadata, unless the store does not answer in time.</summary>
     /// <param name="logs">Returns the logs with which it could lead now.</param>
-    /// <param name="isDurable">Whether no crash takes records from these, so that the later rounds of other brokers count too.</param>
+    /// <param name="isWhole">Whether it will register as having lost nothing, so that the rounds of other brokers count too.</param>
     /// <param name="cancellation">Ends the check.</param>
     /// <exception cref="NodeStartException">The directories are an older copy, and the backup has later records or metadata.</exception>
-    public async Task CheckAsync(Func<IEnumerable<PartitionLog>> logs, bool isDurable, CancellationToken cancellation)
+    public async Task CheckAsync(Func<IEnumerable<PartitionLog>> logs, bool isWhole, CancellationToken cancellation)
     {
         string? noted = null;
         await services.TryOnDiskAsync(directory, FileName, () => noted = AtomicFile.Read(files, directory, FileName, FileBytesMax));
@@ -51,7 +51,7 @@ internal sealed class BackupWitness(
         )
             return;
         bool isCopy = rounds.Exists(key => BackupKeys.IsLaterRound(key, lastMs, services.NodeId));
-        if (!isCopy && !(isDurable && logs().Any() && rounds.Exists(key => BackupKeys.IsLaterRound(key, lastMs))))
+        if (!isCopy && !(isWhole && logs().Any() && rounds.Exists(key => BackupKeys.IsLaterRound(key, lastMs))))
             return;
         BackupState state = BackupState.Empty;
         Task<BackupState> RefreshAsync(CancellationToken token) => services.RefreshAsync(BackupState.Empty, token);
@@ -60,7 +60,7 @@ internal sealed class BackupWitness(
             throw Refusal($"rounds of this broker. {services.LastFailure!.Message}");
         if (state.Metadata is not { } saved || services.IsForeign(state))
             return;
-        PartitionLog? Behind() => logs().FirstOrDefault(log => IsOutdated(log, state, lastMs));
+        PartitionLog? Behind() => logs().FirstOrDefault(log => IsOutdated(log, state, lastMs, isCopy));
         // The metadata may not show yet that the other replicas have gone on without a log.
         if (Behind() is not null)
             await services.Scheduler.Delay(HistoryGuard.LagTime, cancellation);
@@ -86,11 +86,12 @@ internal sealed class BackupWitness(
         );
     }
 
-    private bool IsOutdated(PartitionLog log, BackupState state, long lastMs) =>
+    // Another leader may well have deleted records while this broker was down.
+    private bool IsOutdated(PartitionLog log, BackupState state, long lastMs, bool isCopy) =>
         state.Find(log.TopicId, log.Partition.Partition) is var (saved, round)
         && round.TimeMs > lastMs
         && services.Inheritance.Find(saved) is null
-        && SavePlan.IsOutdated(saved, TierView.LeaderLogOf(log));
+        && (isCopy ? SavePlan.IsOutdated(saved, TierView.LeaderLogOf(log)) : SavePlan.LacksRecords(saved, TierView.LeaderLogOf(log)));
 
     private NodeStartException Refusal(string what) =>
         new(

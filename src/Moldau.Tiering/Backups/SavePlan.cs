@@ -161,11 +161,8 @@ public sealed record SavePlan(
             && (log.LogEndOffset <= start || EpochAt(log.Epochs, start).Epoch > EpochAt(saved.Epochs, start).Epoch);
     }
 
-    /// <summary>
-    /// Returns whether the partition has gone on without a log: the backup has records that the log lacks, or a later leader has deleted
-    /// some that it has. The log of a later leader than the saved one is never outdated.
-    /// </summary>
-    public static bool IsOutdated(SavedLog saved, LeaderLog log)
+    /// <summary>Returns whether the backup has records that a log lacks. The log of a later leader than the saved one lacks none.</summary>
+    public static bool LacksRecords(SavedLog saved, LeaderLog log)
     {
         int latest = EpochAt(log.Epochs, log.LogEndOffset).Epoch;
         return saved.Version.LeaderEpoch >= latest
@@ -173,9 +170,13 @@ public sealed record SavePlan(
                 CommonEnd(saved, log, Math.Max(saved.StartOffset, log.StartOffset)) < saved.EndOffset
                 // These may lie below the start of the log, where no epochs can be compared.
                 || EpochAt(saved.Epochs, saved.EndOffset).Epoch > latest
-                || (saved.Version.LeaderEpoch > latest && saved.StartOffset > log.StartOffset)
             );
     }
+
+    /// <summary>Returns whether the partition has gone on without a log: that lacks records, or a later leader has deleted some.</summary>
+    public static bool IsOutdated(SavedLog saved, LeaderLog log) =>
+        LacksRecords(saved, log)
+        || (saved.Version.LeaderEpoch > EpochAt(log.Epochs, log.LogEndOffset).Epoch && saved.StartOffset > log.StartOffset);
 
     /// <summary>Returns whether a later description goes on from the end of an earlier one, and not from another history.</summary>
     public static bool IsPrefix(SavedLog earlier, SavedLog later) =>

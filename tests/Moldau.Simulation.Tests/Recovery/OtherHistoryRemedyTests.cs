@@ -1,4 +1,6 @@
+using Moldau.Protocol;
 using Moldau.Simulation.Tests.Backups;
+using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Rewinds;
 using Moldau.Tiering.Backups;
 using static Moldau.Simulation.Tests.Recovery.Incident;
@@ -53,6 +55,26 @@ public sealed class OtherHistoryRemedyTests
 
             Assert.False(incident.HasLogged("the backup in"));
             await incident.AssertGoesOnAndIsSavedAsync(50);
+        });
+
+    [Fact]
+    public void An_eligible_replica_starts_although_the_next_leader_has_saved_a_later_log_start() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(3, [1, 2], hasBackup: true);
+            await incident.Cluster.CreateOnAsync("pair", [1, 2], "min.insync.replicas=2");
+            await incident.Cluster.ProduceAsync("pair", 0, 30);
+            await incident.Cluster.SavedAsync();
+            await incident.StopAsync(1);
+            await incident.Cluster.UntilAsync(() => incident.Image.Topics.Find("pair")!.Partition(0)!.Elr is [1]);
+            Dictionary<TopicPartition, long> before = new() { [new("pair", 0)] = 10 };
+            await ManagedClient.AskAsync(incident.World.Driver, () => incident.Cluster.Client.Admin.Partitions.DeleteRecordsAsync(before));
+            await incident.Cluster.PauseAsync(3 * SavedCluster.Age);
+
+            await incident.StartAsync(1);
+
+            Assert.False(incident.HasLogged("the backup in"));
+            await incident.AssertGoesOnAndIsSavedAsync(30);
         });
 
     [Fact]

@@ -89,11 +89,14 @@ public sealed class LastRunTests
         Assert.Equal(9, await RestartAsync());
     }
 
-    [Fact]
-    public async Task Committed_records_are_not_missed_after_a_kill_at_any_step_of_their_truncation()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public async Task Committed_records_are_not_missed_after_a_kill_at_any_step_of_their_truncation(long start)
     {
         await CrashAsync(5, 6, 7);
         await using TestStore store = await TestStore.Open(disk, "/a,/b");
+        Assert.Equal(ErrorCode.None, store["ta", 0].DeleteRecords((Offset)start));
         List<SimulatedDisk> images = [];
         disk.BeforeOperation += _ => images.Add(disk.Clone(1));
         store["ta", 0].TruncateTo((Offset)1);

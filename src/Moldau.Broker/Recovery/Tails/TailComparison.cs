@@ -42,7 +42,7 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
                 source.Probe(() => wake.TrySetResult());
             // A broker that has just registered is about to answer.
             if (Array.Exists(awaited, each => !each.HasAnswered && node.Metadata.Image.Cluster.Broker(each.Broker)?.Epoch > beganAt))
-                limits.WaitLong();
+                limits.WaitLonger();
             else if (Array.TrueForAll(open, tail => tail.HasMajority(HasAnswered)))
                 limits.MajorityHasAnswered();
             Report(open, awaited);

@@ -47,8 +47,8 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
             Volatile.Write(ref waitTicks, Math.Min(waitTicks, (Elapsed + ShortWait).Ticks));
     }
 
-    /// <summary>Extends the wait to the longest one. Called by one loop.</summary>
-    public void WaitLong() => Volatile.Write(ref waitTicks, LongWait.Ticks);
+    /// <summary>Extends the wait a little, up to the longest one. Called by one loop.</summary>
+    public void WaitLonger() => Volatile.Write(ref waitTicks, Math.Clamp((Elapsed + ShortWait).Ticks, waitTicks, LongWait.Ticks));
 
     /// <summary>Counts bytes that are to be copied. Returns false if no more may be.</summary>
     public bool TryCopy(int bytes)

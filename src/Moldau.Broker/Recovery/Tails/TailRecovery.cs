@@ -61,7 +61,7 @@ internal sealed class TailRecovery(
             outdated.AddLacking(tails.Where(static tail => tail.LacksCommitted).Select(static tail => tail.Log));
         outdated.RefuseToLead();
         if (backup is not null && !outdated.IsLossAccepted)
-            await backup.CheckAsync(() => outdated.Trusted(store), IsDurable, cancellation);
+            await backup.CheckAsync(() => outdated.Trusted(store), isWhole: store.PreviousBrokerEpoch >= 0, cancellation);
         foreach (PartitionLog log in isComplete ? [] : store.Logs)
             log.ForgetBehindHole();
     }
@@ -86,7 +86,7 @@ internal sealed class TailRecovery(
             store.MayHaveLostRecords
             || (IsDurable && store.PreviousBrokerEpoch < 0 && store.UnansweredRuns.Count == 0)
             || Array.Exists(tails, static tail => tail.Log.Damage.Count > 0)
-            // A stop marks all directories, so one without the mark may be a snapshot of the running node.
+            // A stop normally marks all directories, so one without the mark may be a snapshot of the running node.
             || store.Directories.Where(static each => each.RecordedBrokerEpoch >= 0).DistinctBy(static each => each.WasClean).Count() > 1;
         try
         {
