@@ -23,6 +23,7 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
             return false;
 
         quorum.LeaderCommitted(response.HighWatermark);
+        follower.IsMatched = response.Check.IsValid;
         if (response.Check.Diverging is { } end)
         {
             if (!TryTruncate(end))
@@ -180,7 +181,10 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
         OffsetAndEpoch localEnd = quorum.Log.EndOfEpoch(leaderEnd.Epoch);
         long endOffset = localEnd.Epoch == leaderEnd.Epoch ? Math.Min(localEnd.Offset, leaderEnd.Offset) : localEnd.Offset;
         endOffset = Math.Min(endOffset, quorum.Log.EndOffset);
-        if (!MayEndAt(endOffset) || endOffset < quorum.Log.StartOffset)
+        // This replica's snapshot has records that the leader lacks.
+        if (endOffset < quorum.Log.StartOffset || (endOffset > 0 && localEnd.Epoch > leaderEnd.Epoch))
+            return Refuse(Math.Min(endOffset, leaderEnd.Offset));
+        if (!MayEndAt(endOffset))
             return false;
         quorum.Log.TruncateTo(endOffset);
         quorum.Voters.TruncateTo(endOffset);
@@ -192,10 +196,11 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
 
     // Committed records are in the log of every leader, unless most voters have gone back in time. While records are lost, the log may be
     // an older one, whose end was never committed.
-    private bool MayEndAt(long offset)
+    private bool MayEndAt(long offset) =>
+        (offset >= quorum.HighWatermark && (offset >= quorum.Committed || quorum.Losses.Current.LogEnd is not null)) || Refuse(offset);
+
+    private bool Refuse(long offset)
     {
-        if (offset >= quorum.HighWatermark && (offset >= quorum.Committed || quorum.Losses.Current.LogEnd is not null))
-            return true;
         quorum.Effects.Add(new RefuseLeader(quorum.Role.LeaderId, offset));
         return false;
     }

@@ -26,7 +26,7 @@ internal sealed class LeaderDiscovery(Quorum quorum)
 
     /// <summary>
     /// Handles a voter that leads the epoch of another leader, which only a voter that has forgotten its vote can have elected. Two logs
-    /// with that epoch would seem to match, so a replica with such records refuses, and any other asks for a new epoch.
+    /// with that epoch would seem to match to Apache Kafka, so a replica with such records refuses, and any other asks for a new epoch.
     /// </summary>
     public void CheckSecondLeader(int leaderId, int epoch)
     {

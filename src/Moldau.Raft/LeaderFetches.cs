@@ -110,7 +110,7 @@ internal sealed class LeaderFetches(Quorum quorum)
     private FetchCheck Check(RaftFetchRequest request) =>
         request.FetchOffset == 0 && quorum.Log.LatestSnapshot is { } snapshot && snapshot != OffsetAndEpoch.Bootstrap
             ? FetchCheck.NeedsSnapshot(snapshot)
-            : quorum.Log.Check(request.FetchOffset, request.LastFetchedEpoch);
+            : quorum.Log.Check(request);
 
     private bool Park(LeaderRole leader, long token, RaftFetchRequest request) =>
         leader.Parked.TryAdd(new ParkedFetch(token, request, quorum.NowMs + request.MaxWaitMs));

@@ -73,6 +73,9 @@ public sealed class RaftCore
     /// <inheritdoc cref="Quorum.CommittedAtStart"/>
     public long CommittedAtStart => quorum.CommittedAtStart;
 
+    /// <summary>Gets whether the replica follows a leader that has accepted its log as a prefix of its own.</summary>
+    internal bool MatchesLeader => quorum.Role is FollowerRole { IsMatched: true };
+
     /// <inheritdoc cref="Quorum.Committed"/>
     public long Committed => quorum.Committed;
 

@@ -202,6 +202,39 @@ public sealed class LossTests
         Assert.Equal((refuses, refuses ? epoch : epoch + 1), (effects.Contains(new RefuseLeader(3, 0)), script.Core.Epoch));
     }
 
+    [Theory]
+    [InlineData(7u, 7u, true)]
+    [InlineData(7u, 8u, false)]
+    [InlineData(7u, null, true)]
+    [InlineData(null, 8u, true)]
+    public void A_log_with_another_last_batch_diverges_where_its_epoch_begins(uint? last, uint? own, bool matches)
+    {
+        RaftCore core = Damaged(default).Core;
+        RaftRequest sent = new HistoryCheck(core, _ => last).Outgoing(new RaftFetchRequest(Key(2), 1, 8, 1, 0, 0));
+        RaftFetchRequest arrived = new HistoryCheck(core, _ => own).Incoming((RaftFetchRequest)sent);
+        Assert.Equal(matches ? null : new OffsetAndEpoch(0, 0), core.Log.Check(arrived).Diverging);
+    }
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(8)]
+    public void A_replica_whose_snapshot_is_of_another_history_refuses(long leaderStart)
+    {
+        var leader = new LogState();
+        leader.StartAfter(new OffsetAndEpoch(leaderStart, 1));
+        leader.Append(leaderStart, 20, 1);
+        Script script = Of(3, new ElectionState(1, 2, null), static (log, history) =>
+        {
+            history.Reset(6, Voters(3), 1);
+            log.StartAfter(new OffsetAndEpoch(6, 1));
+            log.Append(6, 9, 1);
+            log.Flushed(10);
+        });
+        script.Start();
+        FetchCheck check = leader.Check(new RaftFetchRequest(Key(1), 1, 10, 1, 0, 0) { IsOtherHistory = true });
+        Assert.Single(script.Answer(2, new RaftFetchResponse(ErrorCode.None, 2, 1, -1, leaderStart, check, null)).OfType<RefuseLeader>());
+    }
+
     /// <summary>Starts replica 1 with ten records of epoch 1.</summary>
     private static Script Damaged(ReplicaLoss loss, ElectionState? election = null, int voters = 3)
     {

@@ -3,6 +3,7 @@ using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Network;
 using Moldau.Broker.Quorum.Snapshots;
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 using Moldau.Raft;
 
 namespace Moldau.Broker.Quorum;
@@ -77,6 +78,12 @@ internal sealed class RaftEffectExecutor(
         }
     }
 
+    /// <summary>Returns the checksum of the batch before an offset; null if it cannot be read.</summary>
+    public uint? ChecksumBefore(long offset) =>
+        BatchAt(offset - 1) is { IsEmpty: false } batch ? new RecordBatchHeader(batch.Span).Crc : null;
+
+    private ReadOnlyMemory<byte> BatchAt(long offset) => offset >= log.StartOffset && offset < log.EndOffset ? ReadLog(offset, 1) : default;
+
     private async ValueTask<bool> RunBlockingAsync(RaftEffect effect)
     {
         switch (effect)
@@ -132,6 +139,10 @@ internal sealed class RaftEffectExecutor(
             case AppendFetched fetched:
                 log.Append(fetched.Records.Bytes);
                 break;
+            // Only the log of another history ends within a batch.
+            case TruncateLog(var end) when BatchAt(end) is { IsEmpty: false } batch && new RecordBatchHeader(batch.Span).BaseOffset < end:
+                Run(new RefuseLeader(core.LeaderId, end));
+                break;
             case TruncateLog truncate:
                 log.TruncateTo(truncate.EndOffset);
                 break;
@@ -152,7 +163,7 @@ internal sealed class RaftEffectExecutor(
                         + "--no-initial-controllers, start them, and replace their voters with 'moldau cluster voters remove' and 'add'"
                 );
             case SendRequest sent:
-                messenger.Send(sent);
+                messenger.Send(sent with { Request = messenger.History.Outgoing(sent.Request) });
                 break;
             case SendResponse sent:
                 messenger.Respond(sent.Token, sent.Response);

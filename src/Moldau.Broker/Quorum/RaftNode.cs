@@ -366,7 +366,11 @@ public sealed class RaftNode
 
     private void Connect()
     {
-        messenger = new RaftMessenger(core, voters, commands, scheduler, clock) { ReportsRefusalsOf = options.MayReplaceEarly };
+        messenger = new RaftMessenger(core, voters, commands, scheduler, clock)
+        {
+            ReportsRefusalsOf = options.MayReplaceEarly,
+            History = new HistoryCheck(core, offset => effects.ChecksumBefore(offset)),
+        };
         effects = new RaftEffectExecutor(
             core,
             log,

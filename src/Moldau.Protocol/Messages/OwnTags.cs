@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 
 namespace Moldau.Protocol.Messages;
@@ -8,6 +9,18 @@ public readonly record struct OwnField(int Number)
 {
     /// <summary>Returns the field with its data.</summary>
     public UnknownTag With(byte[] data) => new(Number, data);
+
+    /// <summary>Returns the field with a number as its data.</summary>
+    public UnknownTag WithUInt32(uint value)
+    {
+        byte[] data = new byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32BigEndian(data, value);
+        return With(data);
+    }
+
+    /// <summary>Returns the number in the field among those of a message; null if it is absent or has another size.</summary>
+    public uint? UInt32In(List<UnknownTag>? tags) =>
+        In(tags) is { Length: sizeof(uint) } data ? BinaryPrimitives.ReadUInt32BigEndian(data) : null;
 
     /// <summary>Returns the data of the field among those of a message; null if it is absent.</summary>
     public byte[]? In(List<UnknownTag>? tags)
@@ -62,6 +75,13 @@ public static class OwnTags
         /// The broker decides for its audit log (docs/adr/0015).
         /// </summary>
         public static readonly OwnField Audit = new(0x4D60);
+    }
+
+    /// <summary>The fields of Fetch.</summary>
+    public static class Fetch
+    {
+        /// <summary>For the metadata log, the CRC of the batch before the fetch offset (uint32, docs/adr/0042).</summary>
+        public static readonly OwnField LastChecksum = new(0x4D4F);
     }
 
     /// <summary>The fields of OffsetFetch and DescribeShareGroupOffsets.</summary>

@@ -121,6 +121,17 @@ public sealed class LogState
         return EarliestSnapshot is { } snapshot && end.Offset == snapshot.Offset && end.Epoch == epoch ? snapshot : end;
     }
 
+    /// <summary>Checks the log of a fetch. One of another history has nothing of its last epoch in common with this log.</summary>
+    public FetchCheck Check(RaftFetchRequest fetch)
+    {
+        FetchCheck check = Check(fetch.FetchOffset, fetch.LastFetchedEpoch);
+        if (!check.IsValid || !fetch.IsOtherHistory)
+            return check;
+        // A snapshot from within the epoch is no common point either.
+        OffsetAndEpoch before = EndOfEpoch(fetch.LastFetchedEpoch - 1);
+        return FetchCheck.DivergesAfter(new(before.Offset, Math.Min(before.Epoch, fetch.LastFetchedEpoch - 1)));
+    }
+
     /// <summary>
     /// Returns whether a follower's log that ends at this offset and epoch is a prefix of this log, and otherwise how the follower can
     /// continue.

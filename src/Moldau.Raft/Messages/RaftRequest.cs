@@ -58,6 +58,15 @@ public sealed record RaftFetchRequest(
     /// <summary>Gets the maximum size of the records in the response, unless the first batch is larger.</summary>
     public int MaxBytes { get; init; } = Limits.FetchBytes;
 
+    /// <summary>Gets the checksum of the sender's last batch, if <see cref="HistoryCheck"/> has added it.</summary>
+    public uint? LastChecksum { get; init; }
+
+    /// <summary>
+    /// Gets whether the receiver has another batch there. Offset and epoch do not show that after voters have gone back in time,
+    /// because they then use an epoch again.
+    /// </summary>
+    public bool IsOtherHistory { get; init; }
+
     /// <summary>
     /// Returns a request for the read index: the leader answers with its high watermark once a majority has confirmed its epoch. For Apache
     /// Kafka and earlier releases it is a fetch beyond the end of the log, which they answer with the high watermark at once.

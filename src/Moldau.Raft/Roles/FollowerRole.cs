@@ -13,6 +13,9 @@ internal sealed class FollowerRole(int epoch, VoterNode leader, ReplicaKey? vote
     /// <summary>Gets whether a fetch was successful in this epoch, which shows that the leader is alive.</summary>
     public bool HasFetched { get; private set; }
 
+    /// <summary>Gets or sets whether the leader has accepted the log as a prefix of its own.</summary>
+    public bool IsMatched { get; set; }
+
     /// <summary>Gets or sets the snapshot being fetched and the number of bytes received.</summary>
     public (OffsetAndEpoch Id, long Position)? Snapshot { get; set; }
 

@@ -1,4 +1,5 @@
 using Moldau.Broker.Quorum.Formatting;
+using Moldau.Client.Admin;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Storage.Checkpoints;
 using static Moldau.Simulation.Tests.Rewinds.OperatedCluster;
@@ -148,6 +149,38 @@ public sealed class VoterRemedyTests
                 await cluster.KillAsync(2, 3);
             }
 
+            await RecoverFromFirstAsync(cluster);
+        });
+
+    /// <summary>Both histories have the epoch after the copies, and the new one is the longer.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Two_voters_that_are_put_back_never_run_beside_the_third_which_recovers_the_cluster(bool isDynamic) =>
+        Play(Three, isDynamic, static async (cluster, business) =>
+        {
+            await cluster.KillAsync(cluster.Ids);
+            DiskCopy[] copies = [new(cluster[2].Host.Disk), new(cluster[3].Host.Disk)];
+            await cluster.StartAsync(2, 3);
+            await cluster.StartAsync(1);
+            await business.AddStreamAsync("later");
+            await business.WorkAsync();
+            QuorumDescription lost = await cluster.QuorumAsync();
+            await cluster.KillAsync(1);
+            do
+            {
+                await cluster.KillAsync(2, 3);
+                cluster.Empty(2, 3);
+                Array.ForEach([2, 3], id => Array.ForEach([.. cluster[id].Directories], directory => copies[id - 2].PutBack(directory)));
+                await cluster.StartAsync(2, 3);
+            } while ((await cluster.QuorumAsync()).LeaderEpoch != lost.LeaderEpoch);
+            await cluster.UntilAsync(() => cluster.Image.Provenance.LastContainedOffset > lost.HighWatermark + 10 ? null : "it is shorter");
+            await cluster.StopAsync(2, 3);
+            await cluster.StartAsync(2, 3);
+
+            Assert.Contains("the quorum has gone back in time", await cluster.RefusalAsync(1), StringComparison.Ordinal);
+
+            await cluster.KillAsync(2, 3);
             await RecoverFromFirstAsync(cluster);
         });
 

@@ -60,9 +60,11 @@ internal sealed class LogHealing(
     public RaftFetchResponse Serve(RaftFetchRequest request, Func<long, ReadOnlyMemory<byte>> readLog)
     {
         var end = new OffsetAndEpoch(request.FetchOffset, request.LastFetchedEpoch);
-        bool isInLog =
-            end.Offset >= core.Log.StartOffset && end.Offset < core.Log.EndOffset && core.Log.Check(end.Offset, end.Epoch).IsValid;
-        ReadOnlyMemory<byte> batches = isInLog ? readLog(end.Offset) : replica.Salvage.Read(end);
+        bool isInLog = end.Offset >= core.Log.StartOffset && end.Offset < core.Log.EndOffset && core.Log.Check(request).IsValid;
+        ReadOnlyMemory<byte> batches =
+            messenger.History.Incoming(request).IsOtherHistory ? default
+            : isInLog ? readLog(end.Offset)
+            : replica.Salvage.Read(end);
         OffsetAndEpoch own = replica
             .Salvage.Pieces.Select(static piece => piece.End)
             .Append(core.Acknowledged)
@@ -92,7 +94,7 @@ internal sealed class LogHealing(
             MaxBytes = options.FetchMaxBytes,
         };
         VoterNode other = others[asked % others.Length];
-        messenger.Ask(other, request, response =>
+        messenger.Ask(other, messenger.History.Outgoing(request), response =>
         {
             isAsking = false;
             if (response is RaftFetchResponse { Error: ErrorCode.NotLeaderOrFollower, Check.Diverging: { } told })

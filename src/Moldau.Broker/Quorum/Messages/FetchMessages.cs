@@ -20,6 +20,7 @@ internal static class FetchMessages
             LastFetchedEpoch = fetch.LastFetchedEpoch,
             ReplicaDirectoryId = fetch.Replica.DirectoryId,
             HighWatermark = fetch.HighWatermark,
+            UnknownTags = fetch.LastChecksum is { } crc ? [OwnTags.Fetch.LastChecksum.WithUInt32(crc)] : null,
         };
         var request = new FetchRequest
         {
@@ -58,6 +59,7 @@ internal static class FetchMessages
         )
         {
             MaxBytes = request.MaxBytes,
+            LastChecksum = OwnTags.Fetch.LastChecksum.UInt32In(partition.UnknownTags),
         };
     }
 

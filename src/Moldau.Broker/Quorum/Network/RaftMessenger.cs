@@ -13,6 +13,9 @@ internal sealed class RaftMessenger(RaftCore core, VoterConnections voters, Comm
     /// <summary>Gets a function that returns whether the core is told that the host of a node has refused a connection.</summary>
     public required Func<int, bool> ReportsRefusalsOf { get; init; }
 
+    /// <summary>Gets what completes the requests. Used on the raft loop.</summary>
+    public required HistoryCheck History { get; init; }
+
     /// <summary>Sends a request of the core, and passes the result to the core later.</summary>
     public void Send(SendRequest sent) => _ = scheduler.Start("raft request", () => ExchangeAsync(sent));
 
@@ -22,7 +25,8 @@ internal sealed class RaftMessenger(RaftCore core, VoterConnections voters, Comm
     /// <summary>
     /// Passes a request of another replica to the core. Returns its response; null if this replica is stopping or has too much to do.
     /// </summary>
-    public Task<RaftResponse?> ReceiveAsync(RaftRequest request) => PostAsync(token => core.Receive(clock.NowMs, token, request));
+    public Task<RaftResponse?> ReceiveAsync(RaftRequest request) =>
+        PostAsync(token => core.Receive(clock.NowMs, token, History.Incoming(request)));
 
     /// <summary>Answers another replica on the raft loop, without the core. Returns null like <see cref="ReceiveAsync"/>.</summary>
     public Task<RaftResponse?> AnswerAsync(Func<RaftResponse> answer) => PostAsync(token => Respond(token, answer()));
