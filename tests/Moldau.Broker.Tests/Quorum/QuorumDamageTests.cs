@@ -49,7 +49,7 @@ public sealed class QuorumDamageTests
     [InlineData(false, "missing")]
     [InlineData(true, "missing")]
     [InlineData(false, "emptied")]
-    [InlineData(false, "later slot")]
+    [InlineData(false, "one slot")]
     public void A_voter_that_has_lost_committed_records_and_its_promises_elects_no_leader_without_them(
         bool hasStaticVoters,
         string promises
@@ -61,7 +61,6 @@ public sealed class QuorumDamageTests
         (int behind, int damaged) = (leader % 3 + 1, (leader + 1) % 3 + 1);
         cluster.Kill(behind);
         MetadataFiles files = Files(cluster, damaged);
-        byte[] before = files.Read(MetadataFiles.Promises);
         cluster.Commit(5, 1);
         cluster.Kill(leader);
         cluster.Kill(damaged);
@@ -71,7 +70,7 @@ public sealed class QuorumDamageTests
         else if (promises == "emptied")
             files.Shorten(MetadataFiles.Promises, 0);
         else
-            files.Flip(MetadataFiles.Promises, files.Read(MetadataFiles.Promises).AsSpan().CommonPrefixLength(before));
+            files.Flip(MetadataFiles.Promises, 10);
 
         cluster.Start(behind);
         for (int start = 0; start < 2; start++)
@@ -86,6 +85,21 @@ public sealed class QuorumDamageTests
         cluster.Start(damaged);
         cluster.Start(leader);
         AssertHealed(cluster, 6);
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(4096 + 10)]
+    public void A_torn_slot_of_the_promises_is_no_damage(int position)
+    {
+        using var cluster = new QuorumCluster(1);
+        cluster.Commit(0, 5);
+        Array.ForEach(All, cluster.Kill);
+        Files(cluster, 1).Flip(MetadataFiles.Promises, position);
+        QuorumVoter voter = cluster.Start(1);
+        cluster.Start(2);
+        cluster.WaitFor(() => cluster.Leader is not null);
+        Assert.Empty(voter.Damage);
     }
 
     [Theory]

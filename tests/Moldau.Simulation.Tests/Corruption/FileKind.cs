@@ -77,7 +77,7 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("scrub progress", @"/moldau\.scrub"),
         new("tier cache", @"\.cold\.tmp", Weight: 2),
         new("quarantine", @"/moldau\.quarantine\.[^/]*"),
-        new("marker", @"/\.lock|/move-complete|/moldau\.failed-flush|/moldau\.lost-journal|/moldau\.unused|/moldau\.promised"),
+        new("marker", @"/\.lock|/move-complete|/moldau\.(failed-flush|lost-journal|unused|promised|returned\.[^/]*)"),
         new("leftover", @"\.(deleted|cleaned|tmp|part)"),
     ];
 

@@ -29,8 +29,8 @@ internal readonly record struct Promises(
 }
 
 /// <summary>
-/// Reads and writes <c>moldau.promises</c>. The file has two slots with checksums in different blocks, which are overwritten in turn: a
-/// write costs one flush and no descriptor, and a torn one leaves the other slot. Methods block.
+/// Reads and writes <c>moldau.promises</c>. The file has two slots with checksums in different blocks, which are overwritten together: a
+/// write costs one flush and no descriptor, and a torn or damaged slot leaves the other. Methods block.
 /// </summary>
 internal sealed class PromiseFile(IFileSystem files, string folder, ReplicaKey owner) : IDisposable
 {
@@ -42,6 +42,7 @@ internal sealed class PromiseFile(IFileSystem files, string folder, ReplicaKey o
         SlotDistance = 4096;
     private const byte Version = 2;
 
+    private readonly byte[] both = new byte[SlotDistance + SlotBytes];
     private IFile? file;
     private long sequence;
 
@@ -58,27 +59,22 @@ internal sealed class PromiseFile(IFileSystem files, string folder, ReplicaKey o
         SlotContent[] slots = [.. new[] { Read(stored, 0), Read(stored, SlotDistance) }.OfType<SlotContent>()];
         isDamaged = slots.Length == 0;
         // An operator may have copied the file from another node, or formatted the directory again.
-        if (slots.MaxBy(static slot => slot.Sequence) is not { } latest || latest.Owner != owner)
-            return null;
-        // The other slot may have been the later one.
-        bool hasBoth = slots.Count(slot => slot.Owner == owner && slot.Sequence >= latest.Sequence - 1) == 2;
-        return hasBoth ? latest.Promises : latest.Promises with { MayBeShort = true };
+        return slots.MaxBy(static slot => slot.Sequence) is { } latest && latest.Owner == owner ? latest.Promises : null;
     }
 
     /// <summary>Stores promises durably. The first write after <see cref="Dispose"/> replaces the whole file.</summary>
     public void Write(in Promises promises)
     {
         byte[] slot = Encode(promises, ++sequence);
+        slot.CopyTo(both, 0);
+        slot.CopyTo(both, SlotDistance);
         if (file is not null)
         {
-            file.Write(sequence % 2 * SlotDistance, slot);
+            file.Write(0, both);
             file.Flush();
             return;
         }
 
-        byte[] both = new byte[SlotDistance + SlotBytes];
-        slot.CopyTo(both, 0);
-        slot.CopyTo(both, SlotDistance);
         AtomicFile.Write(files, Path, created => created.Write(0, both));
         file = files.Open(Path, FileOpen.ReadWrite);
     }
