@@ -25,9 +25,7 @@ internal sealed class IncrementalAlterConfigsHandler(ControllerRoutes controller
         ResourceChanges[] asked = ConfigMessages.ChangesOf(request);
         ApiError?[] results = await local.ApplyAsync(asked, supportsLoggers: true, request.ValidateOnly, context);
         var forwarded = new IncrementalAlterConfigsRequest { ValidateOnly = request.ValidateOnly };
-        for (int i = 0; i < asked.Length; i++)
-            if (results[i] is null)
-                forwarded.Resources.Add(request.Resources[i]);
+        forwarded.Resources = [.. request.Resources.Where((_, i) => results[i] is null)];
         ControllerAnswer<IncrementalAlterConfigsResponse> answer =
             forwarded.Resources.Count > 0 ? await controller.SendAsync(context, forwarded) : default;
         ApiError[] merged = ConfigMessages.Merge(
