@@ -15,6 +15,16 @@ public sealed class OwnTagsTests
     }
 
     [Fact]
+    public void The_candidates_of_an_election_are_read_back_unless_they_are_cut_off()
+    {
+        (TopicPartition, int)[] candidates = [(new("a", 0), 1), (new("b", 7), 2)];
+        UnknownTag whole = ElectionCandidates.Write(candidates);
+        Assert.Equal(candidates, ElectionCandidates.Read(new() { UnknownTags = [whole] })!);
+        Assert.Null(ElectionCandidates.Read(new() { UnknownTags = [new(whole.Tag, whole.Data[..^1])] }));
+        Assert.Empty(ElectionCandidates.Read(new())!);
+    }
+
+    [Fact]
     public void A_field_is_found_among_others()
     {
         OwnField own = OwnTags.DescribeCluster.Refill;

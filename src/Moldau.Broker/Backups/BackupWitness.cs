@@ -95,8 +95,9 @@ internal sealed class BackupWitness(
 
     private NodeStartException Refusal(string what) =>
         new(
-            $"{directory} has gone back in time: the backup in {services.Store.Address} has later {what}. Put the latest directories back, "
-                + $"or restore the cluster with {services.RestoreCommand}. To give up what is later, delete the objects below {BackupKeys.Root} "
+            $"{directory} has gone back in time: the backup in {services.Store.Address} has later {what}. Put the latest directories back. "
+                + "Or empty them if the other nodes are no copies, so that the replicas and the backup fill them. "
+                + $"Or restore the cluster with {services.RestoreCommand}. To give up what is later, delete the objects below {BackupKeys.Root} "
                 + "if all nodes are copies, and otherwise start this one once with unclean.leader.election.enable=true"
         );
 }

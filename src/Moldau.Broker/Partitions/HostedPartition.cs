@@ -383,6 +383,9 @@ internal sealed class HostedPartition : IPartition
 
     public bool AwaitsRepairAt(long offset) => Damage.AwaitsRepairAt(offset);
 
+    public LeaderEpoch EpochBefore(long offset) =>
+        offset == 0 ? LeaderEpoch.None : Log.EpochForOffset((Offset)Math.Max(offset - 1, LogStartOffset));
+
     public EpochStart? EndOffsetForEpoch(LeaderEpoch epoch) => Log.EndOffsetForEpoch(epoch);
 
     public ValueTask<FoundOffset> FindOffsetAsync(long timestamp, DirectoryThreads threads, CancellationToken cancellation) =>

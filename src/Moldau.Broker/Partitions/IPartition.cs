@@ -155,6 +155,9 @@ internal interface IPartition
     /// <summary>Returns whether the record at an offset is damaged, and a copy of it may still be found.</summary>
     bool AwaitsRepairAt(long offset);
 
+    /// <summary>Returns the leader epoch of the record before an offset, or the first epoch if that is deleted; -1 if there never was one.</summary>
+    LeaderEpoch EpochBefore(long offset);
+
     /// <inheritdoc cref="PartitionLog.EndOffsetForEpoch"/>
     EpochStart? EndOffsetForEpoch(LeaderEpoch epoch);
 

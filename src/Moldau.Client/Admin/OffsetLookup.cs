@@ -97,20 +97,26 @@ internal static class OffsetLookup
         int broker,
         IReadOnlyCollection<TopicPartition> replicas,
         CancellationToken cancellation
+    ) => Read(await AskLogEndsAsync(requests, broker, replicas, cancellation));
+
+    /// <summary>Returns the response for <see cref="LogEndsAsync"/>.</summary>
+    public static Task<ListOffsetsResponse> AskLogEndsAsync(
+        AdminRequests requests,
+        int broker,
+        IReadOnlyCollection<TopicPartition> replicas,
+        CancellationToken cancellation
     )
     {
         Dictionary<TopicPartition, OffsetSpec> specs = replicas.ToDictionary(static replica => replica, static _ => OffsetSpec.Latest);
         ListOffsetsRequest request = Request([.. specs.Keys], specs, IsolationLevel.ReadUncommitted, DebuggingReplica);
         request.TimeoutMs = requests.TimeoutMs;
-        return Read(
-            await requests.BrokerAsync(
-                $"log end offsets of broker {broker}",
-                broker,
-                ApiKey.ListOffsets,
-                _ => request,
-                static _ => ErrorCode.None,
-                cancellation
-            )
+        return requests.BrokerAsync(
+            $"log end offsets of broker {broker}",
+            broker,
+            ApiKey.ListOffsets,
+            _ => request,
+            static _ => ErrorCode.None,
+            cancellation
         );
     }
 

@@ -9,7 +9,7 @@ public enum ElectionType : sbyte
     /// <summary>Elects the preferred leader, which is the first replica, if it is in sync.</summary>
     Preferred = 0,
 
-    /// <summary>Elects any replica that is alive, for partitions without a leader. Records may be lost.</summary>
+    /// <summary>Elects a replica that is alive, for partitions without a leader: on Moldau the longest. Records may be lost.</summary>
     Unclean = 1,
 }
 
@@ -194,10 +194,16 @@ public sealed class ReplicaAdmin
         CancellationToken cancellation
     )
     {
+        ElectLeadersRequest request = ElectionRequest(type, partitions);
+        if (
+            type == ElectionType.Unclean
+            && await new LongestReplicas(requests, topics).FindAsync(partitions, cancellation) is [_, ..] longest
+        )
+            request.UnknownTags = [ElectionCandidates.Write(longest)];
         ElectLeadersResponse response = await requests.AnyAsync(
             "leader election",
             ApiKey.ElectLeaders,
-            _ => ElectionRequest(type, partitions),
+            _ => request,
             static response => (ErrorCode)response.ErrorCode,
             cancellation
         );

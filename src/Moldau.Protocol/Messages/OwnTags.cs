@@ -11,16 +11,16 @@ public readonly record struct OwnField(int Number)
     public UnknownTag With(byte[] data) => new(Number, data);
 
     /// <summary>Returns the field with a number as its data.</summary>
-    public UnknownTag WithUInt32(uint value)
+    public UnknownTag WithInt32(int value)
     {
-        byte[] data = new byte[sizeof(uint)];
-        BinaryPrimitives.WriteUInt32BigEndian(data, value);
+        byte[] data = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32BigEndian(data, value);
         return With(data);
     }
 
     /// <summary>Returns the number in the field among those of a message; null if it is absent or has another size.</summary>
-    public uint? UInt32In(List<UnknownTag>? tags) =>
-        In(tags) is { Length: sizeof(uint) } data ? BinaryPrimitives.ReadUInt32BigEndian(data) : null;
+    public int? Int32In(List<UnknownTag>? tags) =>
+        In(tags) is { Length: sizeof(int) } data ? BinaryPrimitives.ReadInt32BigEndian(data) : null;
 
     /// <summary>Returns the data of the field among those of a message; null if it is absent.</summary>
     public byte[]? In(List<UnknownTag>? tags)
@@ -80,8 +80,22 @@ public static class OwnTags
     /// <summary>The fields of Fetch.</summary>
     public static class Fetch
     {
-        /// <summary>For the metadata log, the CRC of the batch before the fetch offset (uint32, docs/adr/0042).</summary>
+        /// <summary>For the metadata log, the CRC of the batch before the fetch offset (int32, docs/adr/0042).</summary>
         public static readonly OwnField LastChecksum = new(0x4D4F);
+    }
+
+    /// <summary>The fields of ListOffsets.</summary>
+    public static class ListOffsets
+    {
+        /// <summary>Beside the log end offset for a debugging replica, the leader epoch of the record before it (int32).</summary>
+        public static readonly OwnField LastEpoch = new(0x4D4F);
+    }
+
+    /// <summary>The fields of ElectLeaders.</summary>
+    public static class ElectLeaders
+    {
+        /// <summary>The replicas that an unclean election prefers, see <see cref="ElectionCandidates"/>.</summary>
+        public static readonly OwnField Candidates = new(0x4D4F);
     }
 
     /// <summary>The fields of OffsetFetch and DescribeShareGroupOffsets.</summary>

@@ -94,6 +94,22 @@ public sealed class OtherHistoryRemedyTests
         });
 
     [Fact]
+    public void The_only_replica_that_is_put_back_is_filled_from_the_backup_once_it_is_emptied() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(3, [1], hasBackup: true);
+            await PutBackAsync(incident, 1);
+            Task starting = incident.StartAsync(1);
+            await incident.UntilLoggedAsync("has later records of lines-0");
+            await incident.Cluster.UntilAsync(() => incident[1].Running is null);
+
+            incident.Delete(1);
+            await starting;
+
+            await incident.AssertGoesOnAndIsSavedAsync(50);
+        });
+
+    [Fact]
     public void A_copy_does_not_start_because_its_later_round_is_damaged() =>
         Play(static async incident =>
         {

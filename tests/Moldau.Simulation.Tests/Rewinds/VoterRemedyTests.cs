@@ -154,10 +154,11 @@ public sealed class VoterRemedyTests
 
     /// <summary>Both histories have the epoch after the copies, and the new one is the longer.</summary>
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Two_voters_that_are_put_back_never_run_beside_the_third_which_recovers_the_cluster(bool isDynamic) =>
-        Play(Three, isDynamic, static async (cluster, business) =>
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void Two_voters_that_are_put_back_never_run_beside_the_third_which_recovers_the_cluster(bool isDynamic, bool areEmptied) =>
+        Play(Three, isDynamic, async (cluster, business) =>
         {
             await cluster.KillAsync(cluster.Ids);
             DiskCopy[] copies = [new(cluster[2].Host.Disk), new(cluster[3].Host.Disk)];
@@ -181,7 +182,20 @@ public sealed class VoterRemedyTests
             Assert.Contains("the quorum has gone back in time", await cluster.RefusalAsync(1), StringComparison.Ordinal);
 
             await cluster.KillAsync(2, 3);
-            await RecoverFromFirstAsync(cluster);
+            if (areEmptied)
+            {
+                await RecoverFromFirstAsync(cluster);
+                return;
+            }
+
+            // Only node 1 has the later topic, and it starts last.
+            DiskCopy.Remove(cluster[2].Host.Disk, MetadataFolder);
+            new DiskCopy(cluster[1].Host.Disk).PutBack(MetadataFolder, cluster[2].Host.Disk);
+            cluster.Agree(2, await cluster.PlanAsync(2));
+            await cluster.StartAsync(2, 3);
+            await cluster.StartAsync(1);
+            await cluster.ElectAsync();
+            await cluster.ResumeAsync();
         });
 
     [Fact]

@@ -157,6 +157,8 @@ internal sealed class ListOffsetsHandler(
         answer.Offset = timestamp == Latest ? end : found.Offset;
         if (context.Version >= FirstVersionWithEpoch)
             answer.LeaderEpoch = found.LeaderEpoch;
+        if (timestamp == Latest && context.Request.ReplicaId == DebuggingReplica)
+            answer.UnknownTags = [OwnTags.ListOffsets.LastEpoch.WithInt32(hosted.EpochBefore(end))];
     }
 
     private static long EndFor(IPartition hosted, ListOffsetsRequest request) =>

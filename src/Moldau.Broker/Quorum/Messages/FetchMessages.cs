@@ -20,7 +20,7 @@ internal static class FetchMessages
             LastFetchedEpoch = fetch.LastFetchedEpoch,
             ReplicaDirectoryId = fetch.Replica.DirectoryId,
             HighWatermark = fetch.HighWatermark,
-            UnknownTags = fetch.LastChecksum is { } crc ? [OwnTags.Fetch.LastChecksum.WithUInt32(crc)] : null,
+            UnknownTags = fetch.LastChecksum is { } crc ? [OwnTags.Fetch.LastChecksum.WithInt32((int)crc)] : null,
         };
         var request = new FetchRequest
         {
@@ -59,7 +59,7 @@ internal static class FetchMessages
         )
         {
             MaxBytes = request.MaxBytes,
-            LastChecksum = OwnTags.Fetch.LastChecksum.UInt32In(partition.UnknownTags),
+            LastChecksum = (uint?)OwnTags.Fetch.LastChecksum.Int32In(partition.UnknownTags),
         };
     }
 

@@ -23,7 +23,8 @@ internal static class TopicElectCommand
     };
     private static readonly Option<bool> Unclean = new("--unclean")
     {
-        Description = "Unclean leader election: for offline partitions, elect any live replica, even one out of sync. Records may be lost.",
+        Description =
+            "Unclean leader election: for offline partitions, elect the longest live replica, even out of sync. Records may be lost.",
     };
 
     public static Command Create() =>
