@@ -396,7 +396,10 @@ public sealed class BackupTests
                         Salvages = true,
                     }
                 );
-                await BackupChecks.AssertWritableAsync(restored, Enumerable.Range(0, (int)log.Tail[0].StartOffset));
+                await BackupChecks.AssertWritableAsync(
+                    restored,
+                    Enumerable.Range(0, 42).Where(each => each < log.Tail[0].StartOffset || each >= log.Tail[0].EndOffset)
+                );
             }
         );
 
