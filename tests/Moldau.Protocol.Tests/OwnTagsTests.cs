@@ -15,13 +15,13 @@ public sealed class OwnTagsTests
     }
 
     [Fact]
-    public void The_candidates_of_an_election_are_read_back_unless_they_are_cut_off()
+    public void The_hint_for_an_election_is_read_back_unless_it_is_cut_off()
     {
-        (TopicPartition, int)[] candidates = [(new("a", 0), 1), (new("b", 7), 2)];
-        UnknownTag whole = ElectionCandidates.Write(candidates);
-        Assert.Equal(candidates, ElectionCandidates.Read(new() { UnknownTags = [whole] })!);
-        Assert.Null(ElectionCandidates.Read(new() { UnknownTags = [new(whole.Tag, whole.Data[..^1])] }));
-        Assert.Empty(ElectionCandidates.Read(new())!);
+        (TopicPartition, int)[] shorter = [(new("a", 0), 1), (new("b", 7), 2)];
+        UnknownTag whole = ElectionHint.Write(shorter);
+        Assert.Equal(shorter, ElectionHint.Read(new() { UnknownTags = [whole] })!);
+        Assert.Null(ElectionHint.Read(new() { UnknownTags = [new(whole.Tag, whole.Data[..^1])] }));
+        Assert.Empty(ElectionHint.Read(new())!);
     }
 
     [Fact]

@@ -64,15 +64,23 @@ public sealed class ReplicaAdmin
     /// <param name="partitions">The partitions; null for all.</param>
     /// <param name="cancellation">Stops waiting.</param>
     /// <exception cref="KafkaException">A request has failed as a whole. Earlier ones have been carried out.</exception>
-    public async Task<IReadOnlyList<PartitionResult>> ElectLeadersAsync(
+    public Task<IReadOnlyList<PartitionResult>> ElectLeadersAsync(
         ElectionType type,
         IReadOnlyCollection<TopicPartition>? partitions = null,
         CancellationToken cancellation = default
+    ) => ElectAsync(type, partitions, null, cancellation);
+
+    /// <summary>Elects leaders for a caller that knows how far a backup would fill the empty replicas.</summary>
+    internal async Task<IReadOnlyList<PartitionResult>> ElectAsync(
+        ElectionType type,
+        IReadOnlyCollection<TopicPartition>? partitions,
+        ILookup<TopicPartition, long>? savedEnds,
+        CancellationToken cancellation
     )
     {
         try
         {
-            return await ElectOnceAsync(type, partitions, cancellation);
+            return await ElectOnceAsync(type, partitions, savedEnds, cancellation);
         }
         catch (KafkaException e) when (IsTooLarge(e, partitions?.Count))
         {
@@ -80,7 +88,9 @@ public sealed class ReplicaAdmin
                 ?? (await topics.ListAsync(cancellation)).SelectMany(static topic =>
                     topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Number))
                 );
-            IReadOnlyList<PartitionResult> results = await InPortionsAsync(all, portion => ElectOnceAsync(type, portion, cancellation));
+            IReadOnlyList<PartitionResult> results = await InPortionsAsync(all, portion =>
+                ElectOnceAsync(type, portion, savedEnds, cancellation)
+            );
             return partitions is null ? [.. results.Where(static result => result.Error != ErrorCode.ElectionNotNeeded)] : results;
         }
     }
@@ -191,15 +201,16 @@ public sealed class ReplicaAdmin
     private async Task<IReadOnlyList<PartitionResult>> ElectOnceAsync(
         ElectionType type,
         IReadOnlyCollection<TopicPartition>? partitions,
+        ILookup<TopicPartition, long>? savedEnds,
         CancellationToken cancellation
     )
     {
         ElectLeadersRequest request = ElectionRequest(type, partitions);
         if (
             type == ElectionType.Unclean
-            && await new LongestReplicas(requests, topics).FindAsync(partitions, cancellation) is [_, ..] longest
+            && await new ShorterReplicas(requests, topics).FindAsync(partitions, savedEnds, cancellation) is [_, ..] shorter
         )
-            request.UnknownTags = [ElectionCandidates.Write(longest)];
+            request.UnknownTags = [ElectionHint.Write(shorter)];
         ElectLeadersResponse response = await requests.AnyAsync(
             "leader election",
             ApiKey.ElectLeaders,

@@ -16,19 +16,19 @@ internal sealed class ElectionControl(ControllerState state, PartitionControl pa
     /// Handles ElectLeaders (key 43, KIP-183, KIP-460), which elects preferred or unclean leaders for some partitions or for all.
     /// </summary>
     /// <remarks>
-    /// Errors: INVALID_REQUEST (election type, candidates); by partition: UNKNOWN_TOPIC_OR_PARTITION, ELECTION_NOT_NEEDED,
+    /// Errors: INVALID_REQUEST (election type, shorter replicas); by partition: UNKNOWN_TOPIC_OR_PARTITION, ELECTION_NOT_NEEDED,
     /// PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE. In a request for all partitions, those that need no election are
     /// left out of the response.
     /// </remarks>
     internal ControllerResult<ElectLeadersResponse> Elect(ElectLeadersRequest request)
     {
         var response = new ElectLeadersResponse();
-        HashSet<(TopicPartition, int)>? longest = ElectionCandidates.Read(request);
-        if (request.ElectionType is not (Preferred or Unclean) || longest is null)
+        HashSet<(TopicPartition, int)>? shorter = ElectionHint.Read(request);
+        if (request.ElectionType is not (Preferred or Unclean) || shorter is null)
         {
             var unknown = new ApiError(
                 ErrorCode.InvalidRequest,
-                longest is null ? "The list of candidates is malformed" : $"Unknown election type {request.ElectionType}"
+                shorter is null ? "The list of shorter replicas is malformed" : $"Unknown election type {request.ElectionType}"
             );
             response.ErrorCode = (short)unknown.Code;
             foreach (ElectLeadersRequest.TopicPartitionsEntry topic in request.TopicPartitions ?? [])
@@ -50,7 +50,7 @@ internal sealed class ElectionControl(ControllerState state, PartitionControl pa
                 var result = new ElectLeadersResponse.ReplicaElectionResult { Topic = topic.Topic };
                 response.ReplicaElectionResults.Add(result);
                 foreach (int partition in topic.Partitions)
-                    Add(result, partition, Elect(topic.Topic, partition, request.ElectionType == Unclean, longest, records));
+                    Add(result, partition, Elect(topic.Topic, partition, request.ElectionType == Unclean, shorter, records));
             }
         }
         else
@@ -61,7 +61,7 @@ internal sealed class ElectionControl(ControllerState state, PartitionControl pa
                 response.ReplicaElectionResults.Add(result);
                 foreach (int partition in topic.Partitions.Keys)
                 {
-                    ApiError error = Elect(topic.Name, partition, request.ElectionType == Unclean, longest, records);
+                    ApiError error = Elect(topic.Name, partition, request.ElectionType == Unclean, shorter, records);
                     if (error.Code != ErrorCode.ElectionNotNeeded)
                         Add(result, partition, error);
                 }
@@ -114,7 +114,7 @@ internal sealed class ElectionControl(ControllerState state, PartitionControl pa
         recovering.Reset();
     }
 
-    private ApiError Elect(string topicName, int number, bool unclean, HashSet<(TopicPartition, int)> longest, List<MetadataRecord> records)
+    private ApiError Elect(string topicName, int number, bool unclean, HashSet<(TopicPartition, int)> shorter, List<MetadataRecord> records)
     {
         if (state.Topics.Find(topicName) is not { } topic)
             return new ApiError(ErrorCode.UnknownTopicOrPartition, $"No such topic as {topicName}");
@@ -126,7 +126,7 @@ internal sealed class ElectionControl(ControllerState state, PartitionControl pa
         }
 
         PartitionChangeBuilder builder = partitions.BuilderFor(topic, number, partition, unclean ? Election.Unclean : Election.Preferred);
-        builder.IsLongest = broker => longest.Contains((new TopicPartition(topicName, number), broker));
+        builder.IsShorter = broker => shorter.Contains((new TopicPartition(topicName, number), broker));
         if (builder.Build() is not { } record)
         {
             return unclean

@@ -72,8 +72,8 @@ internal sealed class PartitionChangeBuilder(
     /// <summary>Gets a replica that has lost its whole log; -1 if there is none.</summary>
     internal int EmptyReplica { get; init; } = -1;
 
-    /// <summary>Gets or sets the function that returns whether an unclean election prefers a replica, because its log is the longest.</summary>
-    internal Func<int, bool> IsLongest { get; set; } = static _ => false;
+    /// <summary>Gets or sets the function that returns whether an unclean election takes a replica last, because another is longer.</summary>
+    internal Func<int, bool> IsShorter { get; set; } = static _ => false;
 
     /// <summary>Gets a replica with its new directory.</summary>
     internal (int Replica, Uuid Directory)? Directory { get; init; }
@@ -235,7 +235,7 @@ internal sealed class PartitionChangeBuilder(
             return (last, true);
         if (Election != Election.Unclean)
             return (PartitionRegistration.NoLeader, false);
-        foreach (int replica in partition.LastKnownElr.Concat(AllReplicas).OrderByDescending(IsLongest))
+        foreach (int replica in partition.LastKnownElr.Concat(AllReplicas).OrderBy(IsShorter))
         {
             if (AllReplicas.Contains(replica) && MayLead(replica) && !WouldDeleteRecords(replica))
                 return (replica, true);

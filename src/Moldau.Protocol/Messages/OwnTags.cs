@@ -94,8 +94,8 @@ public static class OwnTags
     /// <summary>The fields of ElectLeaders.</summary>
     public static class ElectLeaders
     {
-        /// <summary>The replicas that an unclean election prefers, see <see cref="ElectionCandidates"/>.</summary>
-        public static readonly OwnField Candidates = new(0x4D4F);
+        /// <summary>The replicas that an unclean election takes last because another is longer, see <see cref="ElectionHint"/>.</summary>
+        public static readonly OwnField Shorter = new(0x4D4F);
     }
 
     /// <summary>The fields of OffsetFetch and DescribeShareGroupOffsets.</summary>

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Moldau.Broker.Recovery.Refills;
+using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Operations;
 using Moldau.Operations.Permissions;
@@ -54,12 +56,18 @@ internal static class TopicElectCommand
             topic is null ? null
             : numbers.Length > 0 && !DryRun.IsRequested(session) ? [.. numbers.Select(number => new TopicPartition(topic, number))]
             : await PartitionArguments.ResolveAsync(session, [numbers.Length > 0 ? $"{topic}:{string.Join(',', numbers)}" : topic]);
-        Dictionary<TopicPartition, string> losses = isUnclean ? ElectionLoss.Of(await RefillReports.ReadAsync(session, Uuid.Zero)) : [];
+        SortedDictionary<int, RefillReport?> reports = isUnclean ? await RefillReports.ReadAsync(session, Uuid.Zero) : [];
+        Dictionary<TopicPartition, string> losses = ElectionLoss.Of(reports);
+        ILookup<TopicPartition, long> savedEnds = reports
+            .Values.SelectMany(static each => each?.Leaderless ?? [])
+            .ToLookup(static each => each.Name, static each => each.SavedTo);
+        if (isUnclean && topic is null && !DryRun.IsRequested(session))
+            await WarnOfHiddenTopicsAsync(session);
         var report = new ResultReport(session.Json, DryRun.Verb(session, "elected", "elect"));
         ElectionType type = isUnclean ? ElectionType.Unclean : ElectionType.Preferred;
         IEnumerable<PartitionResult> results = DryRun.IsRequested(session)
             ? await FindOfflineAsync(session, partitions)
-            : await session.Admin.Replicas.ElectLeadersAsync(type, partitions, session.Cancellation);
+            : await session.Admin.Replicas.ElectAsync(type, partitions, savedEnds, session.Cancellation);
         foreach (PartitionResult result in results)
         {
             string? loss = result.Error == ErrorCode.None ? losses.GetValueOrDefault(result.Partition) : null;
@@ -72,6 +80,18 @@ internal static class TopicElectCommand
         }
 
         return report.Complete();
+    }
+
+    private static async Task WarnOfHiddenTopicsAsync(Session session)
+    {
+        try
+        {
+            await Visibility.RequireTopicsAsync(session);
+        }
+        catch (KafkaException e)
+        {
+            Console.Error.WriteLine(Terminal.Printable($"A replica that is not the longest may be elected: {e.Message}"));
+        }
     }
 
     private static async Task<IEnumerable<PartitionResult>> FindOfflineAsync(Session session, IReadOnlyCollection<TopicPartition>? named)

@@ -1,0 +1,69 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+
+namespace Moldau.Client.Admin;
+
+/// <summary>
+/// Finds the replicas with which an unclean election would lose more than with another, as KIP-966 ranks them: by the epoch of the last
+/// record, then by the log end offset. The controller does not know the logs.
+/// </summary>
+internal sealed class ShorterReplicas(AdminRequests requests, TopicAdmin topics)
+{
+    /// <summary>Returns those of the partitions without a leader. A replica that does not tell, as on Apache Kafka, is not judged.</summary>
+    /// <param name="partitions">The partitions; null for all.</param>
+    /// <param name="savedEnds">How far a backup would fill an empty replica of each partition.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    public async Task<List<(TopicPartition Partition, int Broker)>> FindAsync(
+        IReadOnlyCollection<TopicPartition>? partitions,
+        ILookup<TopicPartition, long>? savedEnds,
+        CancellationToken cancellation
+    )
+    {
+        HashSet<TopicPartition>? wanted = partitions?.ToHashSet();
+        IEnumerable<IGrouping<int, TopicPartition>> hosted =
+            from topic in await topics.ListAsync(cancellation)
+            from each in topic.Partitions
+            let name = new TopicPartition(topic.Name, each.Number)
+            let online = each.Replicas.Except(each.Offline).ToList()
+            where each.LeaderId < 0 && online.Count > 1 && wanted?.Contains(name) != false
+            from broker in online
+            group name by broker;
+        Replica[][] answers = await Task.WhenAll(hosted.Select(each => AskAsync(each.Key, [.. each], cancellation)));
+        return [.. Among(answers.SelectMany(static each => each), savedEnds)];
+    }
+
+    /// <summary>Returns those among the replicas that have told their ends.</summary>
+    public static IEnumerable<(TopicPartition Partition, int Broker)> Among(
+        IEnumerable<Replica> told,
+        ILookup<TopicPartition, long>? savedEnds
+    ) =>
+        from replicas in told.GroupBy(static each => each.Partition)
+        let longest = replicas.Max(static each => each.End)
+        let isSavedFurther = savedEnds?[replicas.Key].Any(end => end > longest.Offset) == true
+        from replica in replicas
+        where replica.End != longest && !(replica.End.Offset == 0 && isSavedFurther)
+        select (replica.Partition, replica.Broker);
+
+    private async Task<Replica[]> AskAsync(int broker, TopicPartition[] partitions, CancellationToken cancellation)
+    {
+        try
+        {
+            return
+            [
+                .. from topic in (await OffsetLookup.AskLogEndsAsync(requests, broker, partitions, cancellation)).Topics
+                from each in topic.Partitions
+                let epoch = OwnTags.ListOffsets.LastEpoch.Int32In(each.UnknownTags)
+                where epoch >= 0 || (epoch is not null && each.Offset == 0)
+                select new Replica(new TopicPartition(topic.Name, each.PartitionIndex), broker, (epoch!.Value, each.Offset)),
+            ];
+        }
+        catch (KafkaException)
+        {
+            // It may have gone down. The election must not depend on it.
+            return [];
+        }
+    }
+
+    /// <summary>Represents the end of a replica's log.</summary>
+    public sealed record Replica(TopicPartition Partition, int Broker, (int Epoch, long Offset) End);
+}
