@@ -58,7 +58,10 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
         bool isUnanimous = quorum.Voters.KRaftVersion == 0 && quorum.Voters.Current.Majority == quorum.Voters.Current.Count;
         bool isRecovered = candidateEnd.Epoch - quorum.Log.LastEpoch > ReplicaLoss.RecoveryEpochJump / 2;
         return isUnanimous
-            || (Reaches(candidateEnd, Current.LogEnd ?? default) && (!Current.MayBeShort || isRecovered || Reaches(candidateEnd, EndOfOthers)));
+            || (
+                Reaches(candidateEnd, Current.LogEnd ?? default)
+                && (!Current.MayBeShort || isRecovered || Reaches(candidateEnd, EndOfOthers))
+            );
     }
 
     /// <summary>Called before the log of a running replica is discarded.</summary>

@@ -123,7 +123,8 @@ internal sealed class MetadataRecovery
     {
         long lost = reached.Offset == ReplicaLoss.UnknownOffset ? 0 : Math.Max(0, reached.Offset - end.Offset),
             nowMs = directory.NowMs;
-        var id = new OffsetAndEpoch(end.Offset + lost + ContinuedMetadata.OffsetJump, checked(reached.Epoch + ReplicaLoss.RecoveryEpochJump));
+        int epoch = checked(reached.Epoch + ReplicaLoss.RecoveryEpochJump);
+        var id = new OffsetAndEpoch(end.Offset + lost + ContinuedMetadata.OffsetJump, epoch);
         VoterSet? voters = hasDynamicVoters ? new VoterSet([options.Core.LocalVoter]) : null;
         using var writer = new SnapshotWriter(files, options.Folder, id, nowMs, (short)(hasDynamicVoters ? 1 : 0), voters, nowMs);
         foreach (MetadataRecord record in metadata.Records(id.Offset, lost, $"{Loss} were given up, and the log continues at {id.Offset}"))
