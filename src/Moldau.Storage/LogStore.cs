@@ -84,6 +84,8 @@ public sealed class LogStore
     /// <summary>Gets whether the start has found corruption that may have cost acknowledged records.</summary>
     public bool MayHaveLostRecords => directories.Exists(static directory => directory.MayHaveLostRecords);
 
+    internal long NowMs => Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
     // -1 unless all directories were closed cleanly.
     private long CleanBrokerEpoch => Directories.Count == 0 ? -1 : Directories.Min(static directory => directory.PreviousBrokerEpoch);
 
@@ -388,7 +390,7 @@ public sealed class LogStore
             found.Directory.ThrowIfFailed();
             // Opening deletes its mark.
             found.Directory.Journal.Forget(partition);
-            return StoreOpening.Open(this, found, config, Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            return StoreOpening.Open(this, found, config, NowMs);
         }
         catch (IOException broken)
         {

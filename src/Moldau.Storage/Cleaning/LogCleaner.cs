@@ -73,7 +73,7 @@ internal sealed class LogCleaner(LogStore store)
         if (!dirty.MayHaveWork())
             return false;
         (PartitionLog Log, LogState State, DirtySection Section)? found = null;
-        await worker.RunBlocking(() => found = dirty.Take(Now()));
+        await worker.RunBlocking(() => found = dirty.Take(store.NowMs));
         if (found is not { } work)
             return false;
         try
@@ -198,15 +198,13 @@ internal sealed class LogCleaner(LogStore store)
         foreach (PartitionLog log in store.LogsWhere(MayRetain))
         {
             if (!log.Directory.IsOffline)
-                log.Directory.Attempt(() => Directories.Housekeeping.Retain(log, store.Logger, Now()));
+                log.Directory.Attempt(() => Directories.Housekeeping.Retain(log, store.Logger, store.NowMs));
         }
     }
 
     // Without the delete policy only segments below the log start are removed.
     private static bool MayRetain(PartitionLog log) =>
         log.Config.Compact && (log.Config.Delete || (log.SegmentCount > 1 && log.State.Segments[1].BaseOffset <= log.LogStartOffset));
-
-    private long Now() => store.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     private sealed class Loop(LogCleaner cleaner, CleanerWorker worker, string name)
         : BackgroundLoop(worker.Scheduler, name, cleaner.memory)

@@ -147,7 +147,7 @@ public sealed class LogDirectory
     internal long ProducerExpirationMs => store.ProducerExpirationMs;
 
     /// <summary>Gets the time of day, for timestamps and ages. It may be set back.</summary>
-    public long NowMs => store.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    public long NowMs => store.NowMs;
 
     /// <summary>Gets the milliseconds of a clock that only runs forward, for delays and intervals.</summary>
     internal long UptimeMs => store.Scheduler.Time.GetTimestamp() / (store.Scheduler.Time.TimestampFrequency / 1000);

@@ -30,7 +30,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     /// <exception cref="DuplicateLogException">A partition is in two of the directories.</exception>
     public async Task RunAsync()
     {
-        long began = Now();
+        long began = store.NowMs;
         foreach (string path in store.Options.Directories)
         {
             LogDirectory directory = Prepare(path);
@@ -69,7 +69,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                 store.Logger,
                 directory.Path,
                 work.Count(item => item.Directory == directory),
-                Now() - began,
+                store.NowMs - began,
                 directory.WasClean ? "after a clean stop"
                     : directory.IsNew ? "in a new directory"
                     : "after an unclean stop"
@@ -255,7 +255,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     private Task OpenAsync(LogDirectory directory, FoundLog[] own, int usefulThreads) =>
         directory.RunBlocking(own, store.Options.ThreadsPerDirectory ?? usefulThreads, log =>
         {
-            log.Directory.RunOrFail(() => Open(store, log, ConfigOf(log.Partition), Now()));
+            log.Directory.RunOrFail(() => Open(store, log, ConfigOf(log.Partition), store.NowMs));
             store.Memory.State.Producers.Loaded(1);
             progress?.Report(new RecoveryProgress(Interlocked.Increment(ref opened), work.Count, log.Partition));
         });
@@ -434,6 +434,4 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     private LogConfig ConfigOf(TopicPartition partition) =>
         store.Options.ConfigOf?.Invoke(partition)
         ?? (partition == WellKnown.ClusterMetadata ? LogConfig.Metadata : store.Options.DefaultConfig);
-
-    private long Now() => store.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
 }
