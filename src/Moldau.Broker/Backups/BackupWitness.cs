@@ -37,7 +37,7 @@ internal sealed class BackupWitness(
 
     /// <summary>Checks a broker that has caught up with the metadata, unless the store does not answer in time.</summary>
     /// <param name="logs">Returns the logs with which it could lead now.</param>
-    /// <param name="isWhole">Whether it will register as having lost nothing, so that the rounds of other brokers count too.</param>
+    /// <param name="isWhole">Whether it will register as having lost nothing, so that the records of other brokers' rounds count.</param>
     /// <param name="cancellation">Ends the check.</param>
     /// <exception cref="NodeStartException">The directories are an older copy, and the backup has later records or metadata.</exception>
     public async Task CheckAsync(Func<IEnumerable<PartitionLog>> logs, bool isWhole, CancellationToken cancellation)
@@ -48,11 +48,10 @@ internal sealed class BackupWitness(
             noted?.Split(' ') is not [var time, var settings]
             || !long.TryParse(time, CultureInfo.InvariantCulture, out long lastMs)
             || await services.AskAtStartAsync(late => services.Reader.ListAsync(BackupKeys.Rounds, late)) is not { } rounds
+            || !rounds.Exists(key => BackupKeys.IsLaterRound(key, lastMs))
         )
             return;
         bool isCopy = rounds.Exists(key => BackupKeys.IsLaterRound(key, lastMs, services.NodeId));
-        if (!isCopy && !(isWhole && logs().Any() && rounds.Exists(key => BackupKeys.IsLaterRound(key, lastMs))))
-            return;
         BackupState state = BackupState.Empty;
         Task<BackupState> RefreshAsync(CancellationToken token) => services.RefreshAsync(BackupState.Empty, token);
         async Task ReadAsync() => state = isCopy ? await RefreshAsync(cancellation) : await services.AskAtStartAsync(RefreshAsync) ?? state;
@@ -60,30 +59,31 @@ internal sealed class BackupWitness(
             throw Refusal($"rounds of this broker. {services.LastFailure!.Message}");
         if (state.Metadata is not { } saved || services.IsForeign(state))
             return;
-        PartitionLog? Behind() => logs().FirstOrDefault(log => IsOutdated(log, state, lastMs, isCopy));
+        PartitionLog? Behind() => isCopy || isWhole ? logs().FirstOrDefault(log => IsOutdated(log, state, lastMs, isCopy)) : null;
         // The metadata may not show yet that the other replicas have gone on without a log.
         if (Behind() is not null)
             await services.Scheduler.Delay(HistoryGuard.LagTime, cancellation);
         if (Behind() is { } behind)
             throw Refusal($"records of {behind.Partition}");
         // Offsets do not tell, since a new metadata log overtakes the lost one. A cluster may be ahead of its backup, but not still as noted.
-        bool HasAll(MetadataImage image) =>
+        string later = SettingsOf(saved, withDefaults: isCopy);
+        bool HasSettings(SavedMetadata own) => SettingsOf(own) != settings || SettingsOf(own, withDefaults: isCopy) == later;
+        bool HasTopics(MetadataImage image) =>
             saved.LiveTopics.All(topic => saver.History.Knows(topic, image))
             && !state.Logs.Any(each =>
                 image.Topics.Partition(each.Key.TopicId, each.Key.Partition)?.LeaderEpoch < each.Value.Log.Version.LeaderEpoch
-            )
-            && (SettingsOf(saved) == settings || SettingsOf(saver.DescribePoint(state, image)) != settings);
-        if (isCopy && !await metadata.HoldsWithinAsync(HasAll, HistoryGuard.LagTime, services.Scheduler))
+            );
+        bool HasAll(MetadataImage image) => (!isCopy || HasTopics(image)) && HasSettings(saver.DescribePoint(state, image));
+        if (!await metadata.HoldsWithinAsync(HasAll, HistoryGuard.LagTime, services.Scheduler))
             throw Refusal("metadata");
     }
 
-    // Of topics, settings, ACLs and producer ids.
-    private static string SettingsOf(SavedMetadata saved)
+    // Of topics, settings, ACLs and producer ids. The defaults depend on the file of the broker that has saved them.
+    private static string SettingsOf(SavedMetadata saved, bool withDefaults = true)
     {
-        var none = new SavedMetadata { ClusterId = "", Offset = 0 };
-        return Convert.ToHexString(
-            SHA256.HashData(BackupCodec.Encode(none with { Topics = [.. saved.LiveTopics], Records = saved.Records }))
-        );
+        byte[] records = withDefaults ? saved.Records : PortableMetadata.WithoutDefaults(saved.Records);
+        SavedMetadata bare = new SavedMetadata { ClusterId = "", Offset = 0 } with { Topics = [.. saved.LiveTopics], Records = records };
+        return Convert.ToHexString(SHA256.HashData(BackupCodec.Encode(bare)));
     }
 
     // Another leader may well have deleted records while this broker was down.

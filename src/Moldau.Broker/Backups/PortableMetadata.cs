@@ -97,6 +97,10 @@ internal static class PortableMetadata
         }
     }
 
+    /// <summary>Returns encoded records without the defaults of the cluster.</summary>
+    public static byte[] WithoutDefaults(byte[] records) =>
+        Encode(Decode(records).Where(static each => each.Message is not ConfigRecord { ResourceType: (sbyte)ConfigResourceType.Broker }));
+
     private static bool IsPortable(ConfigRecord config) =>
         (ConfigResourceType)config.ResourceType switch
         {

@@ -78,6 +78,25 @@ public sealed class OtherHistoryRemedyTests
         });
 
     [Fact]
+    public void A_broker_starts_although_another_has_saved_the_defaults_of_its_own_file() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(3, [1, 2, 3], hasBackup: true);
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
+            await incident.StopAsync(2, 3);
+            await incident.StopAsync(1);
+            incident[1].Properties["log.retention.hours"] = "1000";
+            incident[3].Properties["log.retention.hours"] = "1000";
+            await incident.StartAsync(1, 3);
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
+
+            await incident.StartAsync(2);
+
+            Assert.False(incident.HasLogged("the backup in"));
+            await incident.AssertGoesOnAndIsSavedAsync(30);
+        });
+
+    [Fact]
     public void The_only_replica_that_is_put_back_refuses_until_the_loss_is_accepted() =>
         Play(static async incident =>
         {

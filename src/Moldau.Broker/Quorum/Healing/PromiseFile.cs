@@ -65,9 +65,8 @@ internal sealed class PromiseFile(IFileSystem files, string folder, ReplicaKey o
     /// <summary>Stores promises durably. The first write after <see cref="Dispose"/> replaces the whole file.</summary>
     public void Write(in Promises promises)
     {
-        byte[] slot = Encode(promises, ++sequence);
-        slot.CopyTo(both, 0);
-        slot.CopyTo(both, SlotDistance);
+        Encode(promises, ++sequence).CopyTo(both, 0);
+        Array.Copy(both, 0, both, SlotDistance, SlotBytes);
         if (file is not null)
         {
             file.Write(0, both);
