@@ -12,7 +12,7 @@ namespace Moldau.Broker.Backups;
 
 /// <summary>
 /// Keeps a broker from going on with an older copy of its directories when only the backup knows better (docs/adr/0042). The broker notes
-/// the time of each round before it writes it, so a later round of its own in the store shows the copy.
+/// the time of each round before it writes it, so a later round of its own shows the copy. Those of other brokers show less.
 /// </summary>
 internal sealed class BackupWitness(
     BackupServices services,
@@ -65,7 +65,7 @@ internal sealed class BackupWitness(
             await services.Scheduler.Delay(HistoryGuard.LagTime, cancellation);
         if (Behind() is { } behind)
             throw Refusal($"records of {behind.Partition}");
-        // Offsets do not tell, since a new metadata log overtakes the lost one. A cluster may be ahead of its backup, but not still as noted.
+        // Offsets do not tell: a new metadata log overtakes the lost one. Settings that are still as noted must equal the saved ones.
         string later = SettingsOf(saved, withDefaults: isCopy);
         bool HasSettings(SavedMetadata own) => SettingsOf(own) != settings || SettingsOf(own, withDefaults: isCopy) == later;
         bool HasTopics(MetadataImage image) =>
@@ -78,7 +78,7 @@ internal sealed class BackupWitness(
             throw Refusal("metadata");
     }
 
-    // Of topics, settings, ACLs and producer ids. The defaults depend on the file of the broker that has saved them.
+    // A hash of topics, settings, ACLs and producer ids. The defaults depend on the file of the broker that has saved them.
     private static string SettingsOf(SavedMetadata saved, bool withDefaults = true)
     {
         byte[] records = withDefaults ? saved.Records : PortableMetadata.WithoutDefaults(saved.Records);
@@ -86,7 +86,7 @@ internal sealed class BackupWitness(
         return Convert.ToHexString(SHA256.HashData(BackupCodec.Encode(bare)));
     }
 
-    // Another leader may well have deleted records while this broker was down.
+    // A later log start counts only against a copy: another leader may have deleted records while this broker was down.
     private bool IsOutdated(PartitionLog log, BackupState state, long lastMs, bool isCopy) =>
         state.Find(log.TopicId, log.Partition.Partition) is var (saved, round)
         && round.TimeMs > lastMs
