@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using Moldau.Protocol.Messages;
 
 namespace Moldau.Metadata;
 
@@ -41,6 +42,19 @@ public readonly record struct ConfigResource(ConfigResourceType Type, string Nam
         return name.AsSpan().IndexOfAnyExcept(InIds) < 0
             && int.TryParse(name, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out id);
     }
+
+    /// <summary>Returns the record that sets a config of the resource, or deletes it if the value is null.</summary>
+    public MetadataRecord RecordOf(string name, string? value) =>
+        new(
+            new ConfigRecord
+            {
+                ResourceType = (sbyte)Type,
+                ResourceName = Name,
+                Name = name,
+                Value = value,
+            },
+            0
+        );
 
     public int CompareTo(ConfigResource other)
     {

@@ -378,7 +378,7 @@ internal sealed class ClusterRestore
             configs = configs.Where(config => config.Key != retention.Key).Append(raised[topic.Name] = retention);
         return NewMetadataLog
             .Topic(topic.Name, topic.Id, partitions, image.Features.MetadataVersion!.Value)
-            .Concat(configs.Select(config => PortableMetadata.Config(ConfigResource.Topic(topic.Name), config.Key, config.Value)));
+            .Concat(configs.Select(config => ConfigResource.Topic(topic.Name).RecordOf(config.Key, config.Value)));
     }
 
     private IEnumerable<KeyValuePair<string, string>> StoreSettings(bool hasTieredTopics)

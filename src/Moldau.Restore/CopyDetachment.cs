@@ -145,7 +145,7 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
                 .Partitions.Select(each => Detach($"{saved.Name}-{each.Key}", each.Value, numbers, directories))
             from record in NewMetadataLog
                 .Topic(saved.Name, saved.Id, partitions, image.Features.MetadataVersion!.Value)
-                .Concat(saved.Configs.Select(config => PortableMetadata.Config(ConfigResource.Topic(saved.Name), config.Key, config.Value)))
+                .Concat(saved.Configs.Select(config => ConfigResource.Topic(saved.Name).RecordOf(config.Key, config.Value)))
             select record;
         return NewMetadataLog.Records(portable, directories.Select(static (own, index) => (index + 1, own)), topics, nowMs);
     }

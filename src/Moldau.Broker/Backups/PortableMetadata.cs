@@ -42,7 +42,7 @@ internal static class PortableMetadata
             .Concat(
                 from setting in DeletionDefaults(defaults).Except(DeletionDefaults(LogConfig.Default))
                 where !image.Configs.Of(ConfigResource.ClusterDefault).ContainsKey(setting.Key)
-                select Config(ConfigResource.ClusterDefault, setting.Key, setting.Value)
+                select ConfigResource.ClusterDefault.RecordOf(setting.Key, setting.Value)
             );
 
     /// <summary>Returns whether a record must not be stored in the clear. As in DescribeConfigs, an unknown key may be sensitive.</summary>
@@ -56,19 +56,6 @@ internal static class PortableMetadata
             ) || key.IsSensitive,
             _ => false,
         };
-
-    /// <summary>Returns the record of a setting.</summary>
-    public static MetadataRecord Config(ConfigResource resource, string name, string value) =>
-        new(
-            new ConfigRecord
-            {
-                ResourceType = (sbyte)resource.Type,
-                ResourceName = resource.Name,
-                Name = name,
-                Value = value,
-            },
-            0
-        );
 
     /// <summary>Encodes records, each with its length and in the frame of the metadata log.</summary>
     public static byte[] Encode(IEnumerable<MetadataRecord> records)

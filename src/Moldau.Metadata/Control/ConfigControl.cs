@@ -98,7 +98,7 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
     /// clear the ELRs.
     /// </summary>
     internal MetadataRecord MinIsrRecord() =>
-        Record(ConfigResource.ClusterDefault, MinInsyncReplicas, options.ConfigRules.StaticTopicConfig(MinInsyncReplicas) ?? "1");
+        ConfigResource.ClusterDefault.RecordOf(MinInsyncReplicas, options.ConfigRules.StaticTopicConfig(MinInsyncReplicas) ?? "1");
 
     /// <summary>
     /// Returns the records that must precede the enabling of ELR: min.insync.replicas must be set for all brokers, and for no single one.
@@ -110,7 +110,7 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
         foreach ((ConfigResource resource, var values) in state.Image.Configs.Resources)
         {
             if (resource is { Type: ConfigResourceType.Broker, Name.Length: > 0 } && values.ContainsKey(MinInsyncReplicas))
-                yield return Record(resource, MinInsyncReplicas, null);
+                yield return resource.RecordOf(MinInsyncReplicas, null);
         }
     }
 
@@ -118,20 +118,8 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
     internal static IEnumerable<MetadataRecord> Uncordon(ControllerState state, int broker)
     {
         ConfigResource resource = ConfigResource.Broker(broker);
-        return state.Image.Configs.Of(resource).ContainsKey(CordonedLogDirs) ? [Record(resource, CordonedLogDirs, null)] : [];
+        return state.Image.Configs.Of(resource).ContainsKey(CordonedLogDirs) ? [resource.RecordOf(CordonedLogDirs, null)] : [];
     }
-
-    private static MetadataRecord Record(ConfigResource resource, string name, string? value) =>
-        new(
-            new ConfigRecord
-            {
-                ResourceType = (sbyte)resource.Type,
-                ResourceName = resource.Name,
-                Name = name,
-                Value = value,
-            },
-            0
-        );
 
     private static string EditList(string? current, ConfigChange change)
     {
@@ -186,7 +174,7 @@ internal sealed class ConfigControl(ControllerOptions options, ControllerState s
             // Brokers reload files such as key stores when their configuration is set, so an unchanged value must be written too
             // (KAFKA-14136).
             if (value != current.GetValueOrDefault(name) || resource.Type == ConfigResourceType.Broker)
-                changed.Add(Record(resource, name, value));
+                changed.Add(resource.RecordOf(name, value));
         }
 
         ApiError invalid = options.ConfigRules.Validate(resource, proposed, current);

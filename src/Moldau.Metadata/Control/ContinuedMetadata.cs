@@ -82,7 +82,7 @@ public sealed class ContinuedMetadata
             .Where(static record => record.Message is not RegisterBrokerRecord)
             .Concat(image.Cluster.Brokers.Values.Select(broker => Ended(broker, offset - 1).ToRecord(version)))
             .Concat(topics.Values.SelectMany(topic => RecordsOf(topic, epochs, version)))
-            .Append(Config(ConfigResource.ClusterDefault, MoldauKeys.MetadataRewound.Name, note));
+            .Append(ConfigResource.ClusterDefault.RecordOf(MoldauKeys.MetadataRewound.Name, note));
     }
 
     private static BrokerRegistration Ended(BrokerRegistration broker, long epoch) =>
@@ -109,18 +109,6 @@ public sealed class ContinuedMetadata
             PartitionEpoch = checked(partition.PartitionEpoch + epochs),
         };
 
-    private static MetadataRecord Config(ConfigResource resource, string name, string value) =>
-        new(
-            new ConfigRecord
-            {
-                ResourceType = (sbyte)resource.Type,
-                ResourceName = resource.Name,
-                Name = name,
-                Value = value,
-            },
-            0
-        );
-
     private bool IsNew(TopicImage topic) => image.Topics.Find(topic.Id) is null;
 
     private IEnumerable<MetadataRecord> RecordsOf(TopicImage topic, int epochs, MetadataVersion version)
@@ -132,9 +120,9 @@ public sealed class ContinuedMetadata
             yield break;
         // The defaults of the cluster could delete what the topic was configured to keep.
         bool isCompacted = topic.Name is TopicNames.ConsumerOffsets or TopicNames.TransactionState or "_schemas";
-        yield return Config(ConfigResource.Topic(topic.Name), TopicKeys.CleanupPolicy.Name, isCompacted ? "compact" : "delete");
-        yield return Config(ConfigResource.Topic(topic.Name), TopicKeys.RetentionMs.Name, "-1");
-        yield return Config(ConfigResource.Topic(topic.Name), TopicKeys.RetentionBytes.Name, "-1");
+        yield return ConfigResource.Topic(topic.Name).RecordOf(TopicKeys.CleanupPolicy.Name, isCompacted ? "compact" : "delete");
+        yield return ConfigResource.Topic(topic.Name).RecordOf(TopicKeys.RetentionMs.Name, "-1");
+        yield return ConfigResource.Topic(topic.Name).RecordOf(TopicKeys.RetentionBytes.Name, "-1");
     }
 
     private void Adopt(string name, LocalReplica[] logs, int configuredPartitions)

@@ -63,17 +63,7 @@ public static class ImageWriter
         foreach ((ConfigResource resource, var values) in configs.Resources)
         {
             foreach ((string name, string value) in values)
-            {
-                yield return Record(
-                    new ConfigRecord
-                    {
-                        ResourceType = (sbyte)resource.Type,
-                        ResourceName = resource.Name,
-                        Name = name,
-                        Value = value,
-                    }
-                );
-            }
+                yield return resource.RecordOf(name, value);
         }
     }
 
