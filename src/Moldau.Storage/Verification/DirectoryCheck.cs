@@ -100,11 +100,7 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, Findin
         }
         catch (CheckpointException unreadable)
         {
-            findings.Damage(
-                path,
-                unreadable.Message.Replace(path + ": ", "", StringComparison.Ordinal),
-                Response.Ignored("the offsets are determined from the logs")
-            );
+            findings.Damage(path, unreadable.Reason, Response.Ignored("the offsets are determined from the logs"));
             return new Dictionary<TopicPartition, long>();
         }
     }

@@ -108,18 +108,10 @@ internal sealed class MetadataHandler(
         }
     }
 
-    private static bool HasInvalidTopics(Context context)
-    {
-        if (context.Request.Topics is null || context.Version >= FirstVersionByTopicId)
-            return false;
-        foreach (MetadataRequest.MetadataRequestTopic topic in context.Request.Topics)
-        {
-            if (topic.Name is null || topic.TopicId != Uuid.Zero)
-                return true;
-        }
+    private static bool HasInvalidTopics(Context context) =>
+        context.Version < FirstVersionByTopicId && context.Request.Topics?.Any(IsById) == true;
 
-        return false;
-    }
+    private static bool IsById(MetadataRequest.MetadataRequestTopic topic) => topic.Name is null || topic.TopicId != Uuid.Zero;
 
     private void AddCluster(Context context, MetadataImage image)
     {
@@ -153,7 +145,7 @@ internal sealed class MetadataHandler(
     )
     {
         MetadataResponse.MetadataResponseTopic answer = context.Response.Topics.Add();
-        bool byId = requested.Name is null || requested.TopicId != Uuid.Zero;
+        bool byId = IsById(requested);
         TopicImage? topic = byId ? image.Topics.Find(requested.TopicId) : image.Topics.Find(requested.Name!);
         string? name = byId ? topic?.Name : requested.Name;
         if (name is not null && context.Check(ResourceType.Topic, name) is not ErrorCode.None and var refusal)

@@ -1,4 +1,5 @@
 using Moldau.Broker.Quorum;
+using Moldau.Broker.Quorum.Messages;
 using Moldau.Broker.Requests;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -53,10 +54,7 @@ internal sealed class DescribeQuorumHandler(RaftNode raft)
     }
 
     private static bool AsksForMetadataLog(DescribeQuorumRequest request) =>
-        request.Topics.Count == 1
-        && request.Topics[0].TopicName == RaftNode.Partition.Topic
-        && request.Topics[0].Partitions.Count == 1
-        && request.Topics[0].Partitions[0].PartitionIndex == RaftNode.Partition.Partition;
+        request.Topics is [{ Partitions: [var partition] } topic] && MetadataPartition.Is(topic.TopicName, partition.PartitionIndex);
 
     private static void Refuse(DescribeQuorumRequest request, DescribeQuorumResponse response)
     {

@@ -47,9 +47,9 @@ internal sealed class DescribeDelegationTokenHandler(MetadataCache metadata, Tok
     private void Add(DescribeDelegationTokenResponse response, DelegationToken token, short version)
     {
         DescribeDelegationTokenResponse.DescribedDelegationToken described = response.Tokens.Add();
-        (described.PrincipalType, described.PrincipalName) = Split(token.Owner);
+        (described.PrincipalType, described.PrincipalName) = Principal.Parse(token.Owner);
         if (version >= FirstVersionWithRequester)
-            (described.TokenRequesterPrincipalType, described.TokenRequesterPrincipalName) = Split(token.Requester);
+            (described.TokenRequesterPrincipalType, described.TokenRequesterPrincipalName) = Principal.Parse(token.Requester);
         (described.IssueTimestamp, described.ExpiryTimestamp, described.MaxTimestamp) = (
             token.IssueTimestamp,
             token.ExpirationTimestamp,
@@ -60,13 +60,7 @@ internal sealed class DescribeDelegationTokenHandler(MetadataCache metadata, Tok
         foreach (string name in token.Renewers)
         {
             DescribeDelegationTokenResponse.DescribedDelegationTokenRenewer renewer = described.Renewers.Add();
-            (renewer.PrincipalType, renewer.PrincipalName) = Split(name);
+            (renewer.PrincipalType, renewer.PrincipalName) = Principal.Parse(name);
         }
-    }
-
-    private static (string Type, string Name) Split(string principal)
-    {
-        int colon = principal.IndexOf(':', StringComparison.Ordinal);
-        return (principal[..Math.Max(colon, 0)], principal[(colon + 1)..]);
     }
 }
