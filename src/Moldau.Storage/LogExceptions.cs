@@ -10,11 +10,7 @@ public sealed class LogUnavailableException(TopicPartition partition, Exception?
 public sealed class FolderTakenException(TopicPartition partition, string folder)
     : IOException(
         $"the log of {partition} cannot be created: folder {folder} belongs to another topic. On a volume that ignores case, topic names must differ in more than case"
-    )
-{
-    /// <summary>Gets the partition.</summary>
-    public TopicPartition Partition { get; } = partition;
-}
+    );
 
 /// <summary>
 /// The exception for a partition with logs in two log directories, if nothing shows which of them has the acknowledged records. The store

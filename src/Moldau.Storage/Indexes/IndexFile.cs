@@ -224,7 +224,4 @@ internal sealed class IndexFile(IFileSystem files, IndexPageCache cache, string 
 }
 
 /// <summary>The exception for an index that does not match its log file. It is rebuilt.</summary>
-internal sealed class IndexException(string path, string reason) : IOException($"{path}: {reason}")
-{
-    public string Path { get; } = path;
-}
+internal sealed class IndexException(string path, string reason) : IOException($"{path}: {reason}");

@@ -1,6 +1,4 @@
 using Moldau.Protocol;
-using Moldau.Storage.Integrity;
-using Moldau.Storage.Recovery;
 
 namespace Moldau.Storage.Logs;
 

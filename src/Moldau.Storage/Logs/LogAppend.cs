@@ -1,5 +1,4 @@
 using Moldau.Protocol.Batches;
-using Moldau.Storage.Indexes;
 using Moldau.Storage.Producers;
 using Moldau.Storage.Segments;
 
@@ -102,23 +101,4 @@ internal static class LogAppend
 }
 
 /// <summary>Describes appended batches.</summary>
-internal readonly record struct AppendShape(long FirstOffset, long LastOffset, long MaxTimestampMs)
-{
-    /// <summary>Describes batches that have offsets.</summary>
-    public static AppendShape Of(ReadOnlySpan<byte> batches)
-    {
-        long first = -1,
-            last = -1,
-            largest = -1;
-        var walk = new RecordBatchEnumerator(batches);
-        while (walk.MoveNext())
-        {
-            if (first < 0)
-                first = walk.Current.BaseOffset;
-            last = walk.Current.LastOffset;
-            largest = Math.Max(largest, walk.Current.MaxTimestamp);
-        }
-
-        return new AppendShape(first, last, largest);
-    }
-}
+internal readonly record struct AppendShape(long FirstOffset, long LastOffset, long MaxTimestampMs);
