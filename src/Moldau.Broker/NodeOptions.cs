@@ -40,9 +40,6 @@ public sealed record NodeOptions(ConfigValues Values)
     /// <summary>Gets whether the start formats log directories that are not formatted.</summary>
     public bool FormatsOnStart { get; init; } = true;
 
-    /// <summary>Gets <c>process.roles</c>; empty if it is not set, which means both roles.</summary>
-    public IReadOnlyList<string> Roles => Values.Get(NodeKeys.ProcessRoles) ?? [];
-
     /// <summary>Gets <c>broker.rack</c>.</summary>
     public string? Rack => Values.Get(NodeKeys.BrokerRack) is { Length: > 0 } rack ? rack : null;
 

@@ -8,15 +8,6 @@ namespace Moldau.Broker.Partitions;
 /// <summary>Waits until records are committed.</summary>
 internal static class CommitWait
 {
-    /// <summary>Waits until everything below an offset is committed, in the leader epoch of the call. See the other overload.</summary>
-    public static ValueTask<ErrorCode> WaitForCommitAsync(
-        this IPartition partition,
-        long offset,
-        Purgatory purgatory,
-        long deadline,
-        CancellationToken cancellation
-    ) => partition.WaitForCommitAsync(offset, partition.Leadership.Epoch, purgatory, deadline, cancellation);
-
     /// <summary>
     /// Waits until all records that this node has appended below an offset are committed. Returns NONE, REQUEST_TIMED_OUT at the deadline,
     /// NOT_LEADER_OR_FOLLOWER if the leader epoch has changed since the append, or KAFKA_STORAGE_ERROR if the log directory has failed.

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Quorum.Formatting;
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Network;
 using Moldau.Broker.Quorum.Snapshots;

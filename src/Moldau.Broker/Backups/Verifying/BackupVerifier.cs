@@ -5,7 +5,6 @@ using Moldau.Insight;
 using Moldau.Protocol.Transport;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
-using Moldau.Tiering.Objects;
 
 namespace Moldau.Broker.Backups.Verifying;
 

@@ -2,7 +2,6 @@ using Moldau.Broker.Insight;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Replication;
-using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Storage.Indexes;

@@ -40,15 +40,6 @@ internal sealed class FetchSessionCache
         capacity = slots / 8 * 8;
     }
 
-    public int Count
-    {
-        get
-        {
-            lock (gate)
-                return byId.Count;
-        }
-    }
-
     /// <summary>Returns how many slots have a session that is in use. The others are evicted when a slot is needed.</summary>
     public ResourceUse Use()
     {

@@ -11,15 +11,13 @@ namespace Moldau.Broker.Handlers;
 /// the active controller answer.
 /// </summary>
 /// <param name="controller">The ways to the controller.</param>
-/// <param name="minVersion">The lowest supported version.</param>
-/// <param name="maxVersion">The highest supported version.</param>
+/// <param name="maxVersion">The highest supported version. The lowest is 1.</param>
 /// <param name="refuse">Fills the response for a request that the controller has not answered.</param>
 internal sealed class DelegationTokenHandler<TRequest, TResponse>(
     ControllerRoutes controller,
-    short minVersion,
     short maxVersion,
     Action<RequestContext<TRequest, TResponse>, ErrorCode> refuse
-) : ApiHandler<TRequest, TResponse>(new TRequest().Key, minVersion, maxVersion, ListenerKind.Both)
+) : ApiHandler<TRequest, TResponse>(new TRequest().Key, 1, maxVersion, ListenerKind.Both)
     where TRequest : class, IRequest<TResponse>, new()
     where TResponse : class, IResponse, new()
 {

@@ -20,16 +20,14 @@ internal sealed class LoginsPart(NodeContext node, ControllerPart? controller) :
             new DescribeUserScramCredentialsHandler(node.Metadata),
             new DescribeDelegationTokenHandler(node.Metadata, SecretsOf(node.Options)),
             // v3 can create tokens for other users (KIP-373).
-            new DelegationTokenHandler<CreateDelegationTokenRequest, CreateDelegationTokenResponse>(node.Controllers, 1, 3, Refuse),
+            new DelegationTokenHandler<CreateDelegationTokenRequest, CreateDelegationTokenResponse>(node.Controllers, 3, Refuse),
             new DelegationTokenHandler<RenewDelegationTokenRequest, RenewDelegationTokenResponse>(
                 node.Controllers,
-                1,
                 2,
                 static (context, error) => (context.Response.ErrorCode, context.Response.ExpiryTimestampMs) = ((short)error, -1)
             ),
             new DelegationTokenHandler<ExpireDelegationTokenRequest, ExpireDelegationTokenResponse>(
                 node.Controllers,
-                1,
                 2,
                 static (context, error) => (context.Response.ErrorCode, context.Response.ExpiryTimestampMs) = ((short)error, -1)
             ),

@@ -12,8 +12,6 @@ namespace Moldau.Broker.Node.Monitoring.Lag;
 /// <param name="offset">The offset of the next record for the group.</param>
 internal sealed class Place(string group, Uuid topicId, TopicPartition partition, PartitionRegistration registration, long offset)
 {
-    public string Group => group;
-
     public Uuid TopicId => topicId;
 
     public TopicPartition Partition => partition;
