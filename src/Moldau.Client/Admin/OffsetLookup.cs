@@ -15,6 +15,8 @@ internal static class OffsetLookup
     private const int Consumer = -1,
         DebuggingReplica = -2;
 
+    private const short FirstVersionWithTags = 6;
+
     // Earlier brokers would take these constants for a time, and answer with the start of the log.
     private static readonly (OffsetSpec Spec, short FirstVersion, string Name)[] LaterSpecs =
     [
@@ -99,7 +101,7 @@ internal static class OffsetLookup
         CancellationToken cancellation
     ) => Read(await AskLogEndsAsync(requests, broker, replicas, cancellation));
 
-    /// <summary>Returns the response for <see cref="LogEndsAsync"/>.</summary>
+    /// <summary>Returns the response for <see cref="LogEndsAsync"/>, in which Moldau also tells the epochs of the last records.</summary>
     public static Task<ListOffsetsResponse> AskLogEndsAsync(
         AdminRequests requests,
         int broker,
@@ -114,7 +116,11 @@ internal static class OffsetLookup
             $"log end offsets of broker {broker}",
             broker,
             ApiKey.ListOffsets,
-            _ => request,
+            version =>
+            {
+                request.UnknownTags = version >= FirstVersionWithTags ? [OwnTags.ListOffsets.LastEpoch.With([])] : null;
+                return request;
+            },
             static _ => ErrorCode.None,
             cancellation
         );

@@ -87,7 +87,7 @@ public static class OwnTags
     /// <summary>The fields of ListOffsets.</summary>
     public static class ListOffsets
     {
-        /// <summary>Beside the log end offset for a debugging replica, the leader epoch of the record before it (int32).</summary>
+        /// <summary>Without data in the request; beside each latest offset in the response, the epoch of the record before it (int32).</summary>
         public static readonly OwnField LastEpoch = new(0x4D4F);
     }
 

@@ -157,7 +157,7 @@ internal sealed class ListOffsetsHandler(
         answer.Offset = timestamp == Latest ? end : found.Offset;
         if (context.Version >= FirstVersionWithEpoch)
             answer.LeaderEpoch = found.LeaderEpoch;
-        if (timestamp == Latest && context.Request.ReplicaId == DebuggingReplica)
+        if (timestamp == Latest && OwnTags.ListOffsets.LastEpoch.In(context.Request.UnknownTags) is not null)
             answer.UnknownTags = [OwnTags.ListOffsets.LastEpoch.WithInt32(hosted.EpochBefore(end))];
     }
 
