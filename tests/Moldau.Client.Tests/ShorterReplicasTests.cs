@@ -1,5 +1,8 @@
 using Moldau.Client.Admin;
+using Moldau.Client.Tests.Scripted;
 using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Simulation;
 
 namespace Moldau.Client.Tests;
 
@@ -19,5 +22,38 @@ public sealed class ShorterReplicasTests
             new[] { savedEnd }.ToLookup(static _ => Lines)
         );
         Assert.Equal(expected, string.Join(' ', shorter.Select(static each => each.Broker)));
+    }
+
+    [Fact]
+    public void An_unclean_election_names_the_broker_that_has_not_told_its_end()
+    {
+        using SimulatedWorld world = new(1);
+        var cluster = new ScriptedCluster(world, brokers: 3);
+        cluster.Add(Lines.Topic).Partitions[0].Leader = -1;
+        cluster.Special = static (broker, request) =>
+            request switch
+            {
+                ListOffsetsRequest asked => EndOf(asked, isMoldau: broker < 3),
+                ElectLeadersRequest => new ElectLeadersResponse
+                {
+                    ReplicaElectionResults = [new() { Topic = Lines.Topic, PartitionResult = [new()] }],
+                },
+                _ => null,
+            };
+        world.Run(async () =>
+        {
+            await using KafkaClient client = cluster.Client(world);
+            PartitionResult result = Assert.Single(await client.Admin.Replicas.ElectLeadersAsync(ElectionType.Unclean));
+            Assert.Equal(ErrorCode.None, result.Error);
+            Assert.Equal("The longest replica may not be the leader: broker 3 did not tell how far its log reaches.", result.Message);
+        });
+    }
+
+    private static ListOffsetsResponse EndOf(ListOffsetsRequest request, bool isMoldau)
+    {
+        var end = new ListOffsetsResponse.ListOffsetsPartitionResponse { Offset = 10 };
+        if (isMoldau && OwnTags.ListOffsets.LastEpoch.In(request.UnknownTags) is not null)
+            end.UnknownTags = [OwnTags.ListOffsets.LastEpoch.WithInt32(0)];
+        return new ListOffsetsResponse { Topics = [new() { Name = Lines.Topic, Partitions = [end] }] };
     }
 }

@@ -58,7 +58,7 @@ public sealed class ReplicaAdmin
 
     /// <summary>
     /// Elects leaders (ElectLeaders). For all partitions, the result contains only those that needed an election. Too many elections for
-    /// one request are spread over several.
+    /// one request are spread over several. The message of an unclean election names the replicas that could not be compared.
     /// </summary>
     /// <param name="type">The type of the election.</param>
     /// <param name="partitions">The partitions; null for all.</param>
@@ -206,11 +206,14 @@ public sealed class ReplicaAdmin
     )
     {
         ElectLeadersRequest request = ElectionRequest(type, partitions);
-        if (
-            type == ElectionType.Unclean
-            && await new ShorterReplicas(requests, topics).FindAsync(partitions, savedEnds, cancellation) is [_, ..] shorter
-        )
-            request.UnknownTags = [ElectionHint.Write(shorter)];
+        ILookup<TopicPartition, int>? silent = null;
+        if (type == ElectionType.Unclean)
+        {
+            (var shorter, silent) = await new ShorterReplicas(requests, topics).FindAsync(partitions, savedEnds, cancellation);
+            if (shorter.Count > 0)
+                request.UnknownTags = [ElectionHint.Write(shorter)];
+        }
+
         ElectLeadersResponse response = await requests.AnyAsync(
             "leader election",
             ApiKey.ElectLeaders,
@@ -222,10 +225,13 @@ public sealed class ReplicaAdmin
         [
             .. from topic in response.ReplicaElectionResults
             from partition in topic.PartitionResult
+            let name = new TopicPartition(topic.Topic, partition.PartitionId)
             select new PartitionResult(
-                new TopicPartition(topic.Topic, partition.PartitionId),
+                name,
                 (ErrorCode)partition.ErrorCode,
-                partition.ErrorMessage
+                partition.ErrorCode == 0 && silent?.Contains(name) == true
+                    ? $"The longest replica may not be the leader: broker {string.Join(" and ", silent[name])} did not tell how far its log reaches."
+                    : partition.ErrorMessage
             ),
         ];
     }

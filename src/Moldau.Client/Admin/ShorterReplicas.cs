@@ -9,27 +9,40 @@ namespace Moldau.Client.Admin;
 /// </summary>
 internal sealed class ShorterReplicas(AdminRequests requests, TopicAdmin topics)
 {
-    /// <summary>Returns those of the partitions without a leader. A replica that does not tell, as on Apache Kafka, is not judged.</summary>
+    /// <summary>Judges the online replicas of the partitions without a leader.</summary>
     /// <param name="partitions">The partitions; null for all.</param>
     /// <param name="savedEnds">How far a backup would fill an empty replica of each partition.</param>
     /// <param name="cancellation">Stops waiting.</param>
-    public async Task<List<(TopicPartition Partition, int Broker)>> FindAsync(
+    /// <returns>The shorter replicas, and for each partition the brokers that have not told their ends, such as Apache Kafka's.</returns>
+    public async Task<(List<(TopicPartition Partition, int Broker)> Shorter, ILookup<TopicPartition, int> Silent)> FindAsync(
         IReadOnlyCollection<TopicPartition>? partitions,
         ILookup<TopicPartition, long>? savedEnds,
         CancellationToken cancellation
     )
     {
         HashSet<TopicPartition>? wanted = partitions?.ToHashSet();
-        IEnumerable<IGrouping<int, TopicPartition>> hosted =
-            from topic in await topics.ListAsync(cancellation)
+        (TopicPartition Partition, int Broker)[] hosted =
+        [
+            .. from topic in await topics.ListAsync(cancellation)
             from each in topic.Partitions
             let name = new TopicPartition(topic.Name, each.Number)
             let online = each.Replicas.Except(each.Offline).ToList()
             where each.LeaderId < 0 && online.Count > 1 && wanted?.Contains(name) != false
             from broker in online
-            group name by broker;
-        Replica[][] answers = await Task.WhenAll(hosted.Select(each => AskAsync(each.Key, [.. each], cancellation)));
-        return [.. Among(answers.SelectMany(static each => each), savedEnds)];
+            select (name, broker),
+        ];
+        Replica[][] answers = await Task.WhenAll(
+            hosted
+                .GroupBy(static each => each.Broker, static each => each.Partition)
+                .Select(each => AskAsync(each.Key, [.. each], cancellation))
+        );
+        Replica[] told = [.. answers.SelectMany(static each => each)];
+        return (
+            [.. Among(told, savedEnds)],
+            hosted
+                .Except(told.Select(static each => (each.Partition, each.Broker)))
+                .ToLookup(static each => each.Partition, static each => each.Broker)
+        );
     }
 
     /// <summary>Returns those among the replicas that have told their ends.</summary>

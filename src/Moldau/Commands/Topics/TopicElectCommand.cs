@@ -70,7 +70,10 @@ internal static class TopicElectCommand
             : await session.Admin.Replicas.ElectAsync(type, partitions, savedEnds, session.Cancellation);
         foreach (PartitionResult result in results)
         {
-            string? loss = result.Error == ErrorCode.None ? losses.GetValueOrDefault(result.Partition) : null;
+            string? loss =
+                result.Error == ErrorCode.None && $"{losses.GetValueOrDefault(result.Partition)} {result.Message}".Trim() is [_, ..] text
+                    ? text
+                    : null;
             if (result.Error == ErrorCode.ElectionNotNeeded)
                 report.AddUnchanged($"{result.Partition}", "has that leader");
             else
