@@ -186,7 +186,7 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     public Task<bool> TryOnDiskAsync(string directory, string name, Action work) =>
         TryAsync($"Using {Path.Join(directory, name)}", () => scheduler.RunBlockingOn(directory, work), CancellationToken.None);
 
-    /// <summary>Asks the store for a node that starts. Returns null if it fails or is slow, which the first round meets too, and reports.</summary>
+    /// <summary>Asks the store for a node that starts. Returns null if it fails or is slow.</summary>
     public async Task<T?> AskAtStartAsync<T>(Func<CancellationToken, Task<T>> ask)
         where T : class
     {
@@ -197,6 +197,7 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         }
         catch (Exception failure) when (failure is ObjectStoreException or OperationCanceledException)
         {
+            Logger.BackupNotAsked(late.IsCancellationRequested ? $"the store has not answered in {AnswerTime.Seconds} s" : failure.Message);
             return null;
         }
     }
