@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Moldau.Broker;
 using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
-using Moldau.Broker.Controllers;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Moldau.Broker;
 using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
-using Moldau.Broker.Controllers;
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging.Abstractions;
+using Moldau.Broker;
 using Moldau.Broker.Backups.Restoring;
-using Moldau.Broker.Controllers;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Moldau.Broker;
 using Moldau.Broker.Backups;
-using Moldau.Broker.Controllers;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;

@@ -15,9 +15,6 @@ public readonly struct LogReadResult
         Error = error;
         Records = records;
         LogStartOffset = (Offset)log.LogStartOffset;
-        HighWatermark = (Offset)log.HighWatermark;
-        LastStableOffset = (Offset)log.LastStableOffset;
-        LogEndOffset = (Offset)log.End.Offset;
     }
 
     /// <summary>Gets NONE, OFFSET_OUT_OF_RANGE, or KAFKA_STORAGE_ERROR if the log directory is offline.</summary>
@@ -37,15 +34,6 @@ public readonly struct LogReadResult
 
     /// <summary>Gets the start offset of the log at the time of the read.</summary>
     public Offset LogStartOffset { get; }
-
-    /// <summary>Gets the high watermark at the time of the read.</summary>
-    public Offset HighWatermark { get; }
-
-    /// <summary>Gets the last stable offset at the time of the read.</summary>
-    public Offset LastStableOffset { get; }
-
-    /// <summary>Gets the end offset of the log at the time of the read.</summary>
-    public Offset LogEndOffset { get; }
 
     /// <summary>
     /// Gets the segments at the time of the read. Later questions about the result need them even if retention has removed them.

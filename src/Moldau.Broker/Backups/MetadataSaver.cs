@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Moldau.Broker.Configuration;
-using Moldau.Broker.Controllers;
 using Moldau.Broker.Tiering;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;

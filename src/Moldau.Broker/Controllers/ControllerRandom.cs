@@ -17,17 +17,3 @@ internal sealed class ControllerRandom(IScheduler scheduler) : IControllerRandom
         return (int)(BinaryPrimitives.ReadUInt64LittleEndian(bytes) % (ulong)exclusiveMax);
     }
 }
-
-/// <summary>Generates random ids.</summary>
-internal static class RandomIds
-{
-    /// <summary>Returns a version 4 UUID whose text does not start with '-', which command lines would take for an option.</summary>
-    public static Uuid Next(IScheduler scheduler)
-    {
-        Span<byte> bytes = stackalloc byte[Uuid.Size];
-        Uuid id;
-        do scheduler.FillRandom(bytes);
-        while (!Uuid.TryFromRandom(bytes, out id));
-        return id;
-    }
-}

@@ -1,5 +1,4 @@
 using Moldau.Broker.Configuration;
-using Moldau.Broker.Controllers;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Broker.Quorum.Healing;

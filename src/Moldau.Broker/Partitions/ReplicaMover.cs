@@ -1,8 +1,5 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
-using Moldau.Metadata;
-using Moldau.Metadata.Configuration;
-using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
@@ -42,19 +39,6 @@ internal sealed class ReplicaMover(
     private volatile int running;
 
     private long Rate => Math.Max(1, bytesPerSecond() / Math.Max(1, running));
-
-    /// <summary>Returns the configured throttle in bytes per second; the default is unlimited.</summary>
-    public static long ThrottleOf(MetadataImage image, int nodeId)
-    {
-        ConfigKey<long> key = ThrottleKeys.ReplicaAlterLogDirs;
-        foreach (ConfigResource place in (ReadOnlySpan<ConfigResource>)[ConfigResource.Broker(nodeId), ConfigResource.ClusterDefault])
-        {
-            if (image.Configs.Of(place).TryGetValue(key.Name, out string? text) && key.Takes(text))
-                return key.Parse(text);
-        }
-
-        return key.Default;
-    }
 
     /// <summary>Starts to move a log and cancels an earlier move of it. Blocks on the disk.</summary>
     public void Begin(HostedPartition partition, LogDirectory target)

@@ -1,3 +1,4 @@
+using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Client;
@@ -25,9 +26,6 @@ internal sealed class LeaderConnection(
 )
 {
     private const short FirstVersionWithReplicaState = 15;
-    private const long LatestOffset = -1,
-        EarliestOffset = -2,
-        EarliestLocalOffset = -4;
 
     private readonly PeerConnection peer = new(transport, scheduler, () => new ClientOptions
         {
@@ -69,16 +67,18 @@ internal sealed class LeaderConnection(
 
     /// <summary>Returns the end of the leader's log, or the error of the leader.</summary>
     /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>
-    public Task<(ErrorCode Error, Offset Offset)> FindEndAsync(FollowedPartition partition) => FindOffsetAsync(partition, LatestOffset);
+    public Task<(ErrorCode Error, Offset Offset)> FindEndAsync(FollowedPartition partition) =>
+        FindOffsetAsync(partition, SpecialOffsets.Latest);
 
     /// <summary>Returns the start of the leader's log, or the error of the leader.</summary>
     /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>
-    public Task<(ErrorCode Error, Offset Offset)> FindStartAsync(FollowedPartition partition) => FindOffsetAsync(partition, EarliestOffset);
+    public Task<(ErrorCode Error, Offset Offset)> FindStartAsync(FollowedPartition partition) =>
+        FindOffsetAsync(partition, SpecialOffsets.Earliest);
 
     /// <summary>Returns the start of the part of the leader's log that is on its disk, or the error of the leader.</summary>
     /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>
     public Task<(ErrorCode Error, Offset Offset)> FindLocalStartAsync(FollowedPartition partition) =>
-        FindOffsetAsync(partition, EarliestLocalOffset);
+        FindOffsetAsync(partition, SpecialOffsets.EarliestLocal);
 
     /// <summary>Returns where an epoch ends in the leader's log; -1 if the log has no such epoch, or the leader refuses.</summary>
     /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>
@@ -114,18 +114,9 @@ internal sealed class LeaderConnection(
 
     private async Task<(ErrorCode Error, Offset Offset)> FindOffsetAsync(FollowedPartition partition, long timestamp)
     {
-        KafkaConnection connection = await ConnectAsync();
-        var request = new ListOffsetsRequest { ReplicaId = options.NodeId };
-        ListOffsetsRequest.ListOffsetsTopic topic = request.Topics.Add();
-        topic.Name = partition.Partition.Name.Topic;
-        ListOffsetsRequest.ListOffsetsPartition asked = topic.Partitions.Add();
-        asked.PartitionIndex = partition.Key.Partition;
-        asked.CurrentLeaderEpoch = partition.Epoch;
-        asked.Timestamp = timestamp;
-        ListOffsetsResponse response = await connection.SendAsync(
-            request,
-            version: connection.VersionOf(ApiKey.ListOffsets, Version?.ListOffsetsRequestVersion ?? short.MaxValue)
-        );
+        ListOffsetsRequest request = OffsetQuestions.For(timestamp, (partition.Partition.Name, partition.Epoch));
+        request.ReplicaId = options.NodeId;
+        ListOffsetsResponse response = await AskAsync(request, Version?.ListOffsetsRequestVersion ?? short.MaxValue);
         if (response.Topics is not [{ Partitions: [var found] }])
             return (ErrorCode.UnknownServerError, Offset.None);
         return ((ErrorCode)found.ErrorCode, (Offset)found.Offset);

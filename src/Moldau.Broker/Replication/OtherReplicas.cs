@@ -38,27 +38,7 @@ internal sealed class OtherReplicas(Func<BrokerId, LeaderConnection> connect, IS
     public async Task<Dictionary<TopicPartition, long>> FindStartsAsync(
         BrokerId leader,
         IEnumerable<(TopicPartition Name, int Epoch)> partitions
-    )
-    {
-        var request = new ListOffsetsRequest { ReplicaId = -1 };
-        foreach (IGrouping<string, (TopicPartition Name, int Epoch)> ofTopic in partitions.GroupBy(static each => each.Name.Topic))
-        {
-            ListOffsetsRequest.ListOffsetsTopic topic = request.Topics.Add();
-            topic.Name = ofTopic.Key;
-            foreach ((TopicPartition name, int epoch) in ofTopic)
-            {
-                ListOffsetsRequest.ListOffsetsPartition asked = topic.Partitions.Add();
-                (asked.PartitionIndex, asked.CurrentLeaderEpoch, asked.Timestamp) = (name.Partition, epoch, SpecialOffsets.Earliest);
-            }
-        }
-
-        return (
-            from topic in (await AskAsync(leader, request)).Topics
-            from partition in topic.Partitions
-            where partition.ErrorCode == (short)ErrorCode.None
-            select (new TopicPartition(topic.Name, partition.PartitionIndex), partition.Offset)
-        ).ToDictionary();
-    }
+    ) => OffsetQuestions.Found(await AskAsync(leader, OffsetQuestions.For(SpecialOffsets.Earliest, partitions)));
 
     /// <summary>Closes the connections.</summary>
     public async Task CloseAsync()

@@ -31,9 +31,6 @@ internal sealed class ReplicationThrottle(
     );
     private long limit = rateKey.Default;
 
-    /// <summary>Gets the measured rate of the throttled replicas.</summary>
-    public double BytesPerSecond => rate.BytesPerSecond;
-
     /// <summary>Gets for how long the throttled replicas that are not in sync must wait.</summary>
     public TimeSpan Delay => Volatile.Read(ref limit) is var max && max == long.MaxValue ? TimeSpan.Zero : rate.TimeAbove(max);
 
@@ -63,7 +60,7 @@ internal sealed class ReplicationThrottle(
                 Volatile.Write(ref throttled, With(resource, image));
         }
 
-        Volatile.Write(ref limit, RateOf(image));
+        Volatile.Write(ref limit, RateOf(rateKey, image, nodeId));
     }
 
     private ImmutableDictionary<string, ImmutableHashSet<int>> With(ConfigResource topic, MetadataImage image)
@@ -83,7 +80,8 @@ internal sealed class ReplicationThrottle(
         return own.IsEmpty ? throttled.Remove(topic.Name) : throttled.SetItem(topic.Name, own);
     }
 
-    private long RateOf(MetadataImage image)
+    /// <summary>Returns a throttle of a broker in bytes per second, which only the metadata can set; the default is unlimited.</summary>
+    public static long RateOf(ConfigKey<long> rateKey, MetadataImage image, int nodeId)
     {
         foreach (ConfigResource place in (ReadOnlySpan<ConfigResource>)[ConfigResource.Broker(nodeId), ConfigResource.ClusterDefault])
         {

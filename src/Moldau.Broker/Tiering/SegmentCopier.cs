@@ -1,4 +1,3 @@
-using Moldau.Broker.Controllers;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol;

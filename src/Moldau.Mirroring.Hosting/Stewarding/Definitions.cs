@@ -1,4 +1,4 @@
-using Moldau.Broker.Controllers;
+using Moldau.Broker;
 using Moldau.Mirroring.Hosting.Following;
 using Moldau.Protocol;
 using Moldau.Security;

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Broker.Controllers;
 using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Scheduling;

@@ -1,5 +1,4 @@
 using System.Net;
-using Moldau.Broker.Controllers;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Quotas;
 using Moldau.Broker.Requests;

@@ -100,7 +100,7 @@ internal sealed class PartitionsPart(
         mover = new ReplicaMover(
             storage.Store,
             assignments,
-            () => ReplicaMover.ThrottleOf(node.Metadata.Image, options.NodeId),
+            () => ReplicationThrottle.RateOf(ThrottleKeys.ReplicaAlterLogDirs, node.Metadata.Image, options.NodeId),
             Math.Max(1, movesAtOnce),
             node.Scheduler,
             node.Logger

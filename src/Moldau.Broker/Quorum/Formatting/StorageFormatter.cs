@@ -76,16 +76,7 @@ public sealed class StorageFormatter(IFileSystem files, IScheduler scheduler)
     }
 
     /// <summary>Returns a new random id for a cluster or a directory.</summary>
-    public Uuid NewId()
-    {
-        Span<byte> random = stackalloc byte[Uuid.Size];
-        while (true)
-        {
-            scheduler.FillRandom(random);
-            if (Uuid.TryFromRandom(random, out Uuid id))
-                return id;
-        }
-    }
+    public Uuid NewId() => RandomIds.Next(scheduler);
 
     private LogDirectorySet Load(FormatOptions options) => LogDirectorySet.Load(files, FormatRules.AllDirectories(options));
 

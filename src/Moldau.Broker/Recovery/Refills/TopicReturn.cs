@@ -1,5 +1,4 @@
 using Moldau.Broker.Backups;
-using Moldau.Broker.Controllers;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Control;

@@ -1,3 +1,4 @@
+using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
 using Moldau.Client;
 using Moldau.Protocol;
@@ -24,8 +25,6 @@ internal sealed class LeaderLookups(Func<BrokerId, LeaderConnection> connect, IS
     /// </summary>
     private static readonly TimeSpan GroupLagTime = TimeSpan.FromSeconds(2);
 
-    private const long Latest = -1,
-        Earliest = -2;
     private const short HighestListOffsets = 7,
         HighestFetch = 12;
 
@@ -87,7 +86,7 @@ internal sealed class LeaderLookups(Func<BrokerId, LeaderConnection> connect, IS
         Dictionary<TopicPartition, long> ends = [];
         try
         {
-            ends = await FindOffsetsAsync(leader, places.Select(static place => place.Partition).Distinct(), Latest);
+            ends = await FindOffsetsAsync(leader, places.Select(static place => place.Partition).Distinct(), SpecialOffsets.Latest);
             await FindTimesAsync(
                 leader,
                 [
@@ -126,7 +125,7 @@ internal sealed class LeaderLookups(Func<BrokerId, LeaderConnection> connect, IS
         (ErrorCode error, RecordBytes records) = await FetchAsync(leader, partition, search.Offset);
         if (
             error == ErrorCode.OffsetOutOfRange
-            && (await FindOffsetsAsync(leader, [partition], Earliest)).TryGetValue(partition, out long start)
+            && (await FindOffsetsAsync(leader, [partition], SpecialOffsets.Earliest)).TryGetValue(partition, out long start)
             && start > search.Offset
         )
         {
@@ -142,30 +141,10 @@ internal sealed class LeaderLookups(Func<BrokerId, LeaderConnection> connect, IS
         LeaderConnection leader,
         IEnumerable<TopicPartition> partitions,
         long timestamp
-    )
-    {
-        var request = new ListOffsetsRequest { ReplicaId = -1 };
-        foreach (IGrouping<string, TopicPartition> ofTopic in partitions.GroupBy(static partition => partition.Topic))
-        {
-            ListOffsetsRequest.ListOffsetsTopic topic = request.Topics.Add();
-            topic.Name = ofTopic.Key;
-            foreach (TopicPartition partition in ofTopic)
-            {
-                ListOffsetsRequest.ListOffsetsPartition asked = topic.Partitions.Add();
-                asked.PartitionIndex = partition.Partition;
-                asked.CurrentLeaderEpoch = -1;
-                asked.Timestamp = timestamp;
-            }
-        }
-
-        ListOffsetsResponse response = await leader.AskAsync(request, HighestListOffsets);
-        return (
-            from topic in response.Topics
-            from partition in topic.Partitions
-            where partition.ErrorCode == (short)ErrorCode.None
-            select (Name: new TopicPartition(topic.Name, partition.PartitionIndex), partition.Offset)
-        ).ToDictionary(static found => found.Name, static found => found.Offset);
-    }
+    ) =>
+        OffsetQuestions.Found(
+            await leader.AskAsync(OffsetQuestions.For(timestamp, partitions.Select(static each => (each, -1))), HighestListOffsets)
+        );
 
     private static async Task<(ErrorCode Error, RecordBytes Records)> FetchAsync(
         LeaderConnection leader,

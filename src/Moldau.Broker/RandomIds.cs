@@ -1,0 +1,18 @@
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+
+namespace Moldau.Broker;
+
+/// <summary>Generates random ids.</summary>
+internal static class RandomIds
+{
+    /// <summary>Returns a version 4 UUID whose text does not start with '-', which command lines would take for an option.</summary>
+    public static Uuid Next(IScheduler scheduler)
+    {
+        Span<byte> bytes = stackalloc byte[Uuid.Size];
+        Uuid id;
+        do scheduler.FillRandom(bytes);
+        while (!Uuid.TryFromRandom(bytes, out id));
+        return id;
+    }
+}
