@@ -151,6 +151,12 @@ public sealed class LogStore
     /// </summary>
     public MarkedReplicas Returned { get; } = new("moldau.returned.");
 
+    /// <summary>Gets the marks of the logs that were written under metadata that is lost, until all their replicas have been in sync.</summary>
+    public MarkedReplicas Uncompared { get; } = new("moldau.uncompared.");
+
+    /// <summary>Gets all kinds of marks.</summary>
+    public MarkedReplicas[] Marks => [Returned, Uncompared, Refills];
+
     /// <summary>Gets the marks of the logs that are being filled from the backup, and have never been served.</summary>
     public MarkedReplicas Refills { get; } = new("moldau.refill.");
 

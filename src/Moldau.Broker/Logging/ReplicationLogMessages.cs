@@ -101,6 +101,20 @@ internal static partial class ReplicationLogMessages
     public static partial void TailsIncomplete(this ILogger logger, int logs, string example, string reason);
 
     [LoggerMessage(
+        805,
+        LogLevel.Warning,
+        "Follower of {Partition}: metadata was lost or has gone back in time, and the leader's log does not confirm the offsets {From} to {To}. They may have been acknowledged, and are kept in {Folder}, which 'moldau log dump --records' prints"
+    )]
+    public static partial void OtherHistoryKept(this ILogger logger, string partition, long from, long to, string folder);
+
+    [LoggerMessage(
+        806,
+        LogLevel.Warning,
+        "Follower of {Partition}: metadata was lost, and the last records cannot be compared with those of broker {Leader}, as after damage. If restored nodes have accepted records, stop this broker and move the partition's folder away, so that it is copied again"
+    )]
+    public static partial void HistoryNotCompared(this ILogger logger, string partition, int leader);
+
+    [LoggerMessage(
         9206,
         LogLevel.Warning,
         "Follower of {Partition}: the offsets {From} to {To} have come back with a volume, and the leader does not have these records. They are kept in {Folder}, which 'moldau log dump --records' prints"

@@ -87,7 +87,13 @@ internal sealed class HostedPartition : IPartition
         init;
     }
 
-    /// <summary>Gets or sets the offset from which this run knows the records of such a log to be kept elsewhere.</summary>
+    /// <summary>Gets the mark in <see cref="LogStore.Uncompared"/> that the log has had when it was opened; null if it had none.</summary>
+    public ReplicaMark? UncomparedMark { get; init; }
+
+    /// <summary>Gets whether the log may be of another history than the other replicas.</summary>
+    public bool IsHistoryUnknown => UncomparedMark is { IsSet: true };
+
+    /// <summary>Gets or sets the offset from which this run knows the records of a marked log to be kept elsewhere; -1 if a leader has all.</summary>
     public long KeptFrom { get; set; } = long.MaxValue;
 
     /// <summary>Gets whether only the schema registry may produce.</summary>

@@ -9,6 +9,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Replication.Opening;
 using Moldau.Storage;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Partitions;
@@ -45,6 +46,9 @@ internal sealed class PartitionApplier(
     private readonly Dictionary<string, Uuid> tiered = new(StringComparer.Ordinal);
     private bool isStarted;
 
+    // Whether the logs may have been written under other metadata: this node has lost its own, or the cluster has.
+    private bool hasLostMetadata = MarkerFile.LostMetadata.Exists(store.Files, options.MetadataLogDir);
+
     public bool HasPostponed => postponed.Count > 0;
 
     public bool HasWork(MetadataDelta delta, MetadataImage next) =>
@@ -52,6 +56,8 @@ internal sealed class PartitionApplier(
 
     public void Apply(MetadataDelta delta, MetadataImage next)
     {
+        // Recovered and restored metadata has no run of a broker.
+        hasLostMetadata |= !isStarted && next.Cluster.Broker(options.NodeId)?.IncarnationId == Uuid.Zero;
         // Before the registration of this run, the metadata log is not fully replayed: logs of topics that are still missing in the image
         // would be treated as strays.
         if (!isStarted && next.Cluster.Broker(options.NodeId)?.IncarnationId != incarnation)
@@ -85,6 +91,8 @@ internal sealed class PartitionApplier(
         }
 
         isStarted = true;
+        if (hasLostMetadata && !HasPostponed)
+            MarkerFile.LostMetadata.RemoveDurably(store.Files, options.MetadataLogDir);
         // Retention starts when every log has the configuration of its topic. With the defaults it could delete records that the topic
         // keeps.
         store.Start();
@@ -221,6 +229,8 @@ internal sealed class PartitionApplier(
         // From here on the log is the history of its partition.
         if (change.After!.Leader == options.NodeId)
             hosted.ReturnMark?.Remove();
+        if (hosted.IsHistoryUnknown && AreAllInSync(change))
+            hosted.UncomparedMark!.Remove();
         if (isNew)
         {
             partitions.Add(hosted);
@@ -282,6 +292,12 @@ internal sealed class PartitionApplier(
             return null;
         var name = new TopicPartition(change.Topic, change.Partition);
         PartitionLog log = store.Find(name)!;
+        if (
+            (hasLostMetadata || TopicSettings.RewindOf(image) is not null)
+            && log.LogEndOffset > log.LogStartOffset
+            && !AreAllInSync(change)
+        )
+            store.Uncompared.Mark(change.TopicId, log);
         bool countsFlushedOnly = options.Durability == FlushPolicy.Fsync;
         return new HostedPartition(name, change.TopicId, log, new BrokerId(options.NodeId), countsFlushedOnly, replication)
         {
@@ -290,8 +306,11 @@ internal sealed class PartitionApplier(
             // Also if an earlier attempt or run has created the log, and the controller does not know yet.
             IsReplacement = log.LogEndOffset == Offset.Zero && opener.IsDirectoryGone(change.After!),
             ReturnMark = store.Returned.Find(change.TopicId, change.Partition),
+            UncomparedMark = store.Uncompared.Find(change.TopicId, change.Partition),
         };
     }
+
+    private static bool AreAllInSync(PartitionChange change) => change.After!.Isr.Length >= change.After.Replicas.Length;
 
     private bool MayLead(PartitionChange change, HostedPartition hosted)
     {

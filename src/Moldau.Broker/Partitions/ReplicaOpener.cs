@@ -46,8 +46,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
             store.PutAside(name);
         foreach (TopicPartition name in store.Vanished.Partitions.Where(name => !IsAssigned(name)))
             store.Vanished.Forget(name);
-        store.Returned.Retain(HasReplica);
-        store.Refills.Retain(HasReplica);
+        Array.ForEach(store.Marks, marks => marks.Retain(HasReplica));
         topicsAtStart.UnionWith(topics.All.Select(static topic => topic.Id));
     }
 
@@ -56,8 +55,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
     {
         waiting.Remove((change.TopicId, change.Partition));
         store.Vanished.Forget(NameOf(change));
-        store.Returned.Find(change.TopicId, change.Partition)?.Remove();
-        store.Refills.Find(change.TopicId, change.Partition)?.Remove();
+        Array.ForEach(store.Marks, marks => marks.Find(change.TopicId, change.Partition)?.Remove());
     }
 
     /// <summary>Returns whether the metadata place a replica in a directory that this node no longer has.</summary>

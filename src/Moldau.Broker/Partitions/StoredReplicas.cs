@@ -76,9 +76,30 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
         if (range.From == log.LogEndOffset)
             return Result(log, ErrorCode.None);
         ReplicaRecords read = default;
-        await threads.RunAsync(log.Directory.Path, () => read = Read(log, range, atLeastOneBatch));
+        await threads.RunAsync(log.Directory.Path, () =>
+            read = Copy(log, new ReadRange(range.From, log.LogEndOffset, range.MaxBytes, atLeastOneBatch))
+        );
         // A truncation may have replaced the records meanwhile. That is why they are copied, and not sent from the file later.
-        return Compare(log, range) ?? read;
+        return Compare(log, range) ?? Result(log, read.Error) with { Records = read.Records, DamageEnd = read.DamageEnd };
+    }
+
+    /// <summary>Reads validated batches of a log into memory. Blocking.</summary>
+    public static ReplicaRecords Copy(PartitionLog log, ReadRange range)
+    {
+        using PartitionRead read = LocalReads.ReadBlocking(log, range with { IsValidated = true });
+        try
+        {
+            return new ReplicaRecords(read.Error)
+            {
+                Records = read.Records.ToMemory(),
+                DamageEnd = read.Error == ErrorCode.CorruptMessage ? log.Damage.FirstOrDefault(each => each.To > range.From)?.To ?? -1 : -1,
+            };
+        }
+        catch (IOException)
+        {
+            // The log was truncated, or the disk has failed, which the region reports to its directory.
+            return new ReplicaRecords(ErrorCode.KafkaStorageError);
+        }
     }
 
     private Dictionary<Uuid, string> StoredNames() =>
@@ -95,28 +116,6 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
         if (log.EndOffsetForEpoch((LeaderEpoch)range.LastEpoch) is not { } end || range.From < log.LogStartOffset)
             return Result(log, ErrorCode.OffsetOutOfRange);
         return end.Epoch >= range.LastEpoch && end.StartOffset >= range.From ? null : Result(log, ErrorCode.None) with { Divergence = end };
-    }
-
-    private ReplicaRecords Read(PartitionLog log, in ReplicaRange range, bool atLeastOneBatch)
-    {
-        using PartitionRead read = LocalReads.ReadBlocking(
-            log,
-            new ReadRange(range.From, log.LogEndOffset, range.MaxBytes, atLeastOneBatch) { IsValidated = true }
-        );
-        try
-        {
-            long from = range.From;
-            return Result(log, read.Error) with
-            {
-                Records = read.Records.ToMemory(),
-                DamageEnd = read.Error == ErrorCode.CorruptMessage ? log.Damage.FirstOrDefault(each => each.To > from)?.To ?? -1 : -1,
-            };
-        }
-        catch (IOException)
-        {
-            // The log was truncated, or the disk has failed, which the region reports to its directory.
-            return Result(log, ErrorCode.KafkaStorageError);
-        }
     }
 
     private ReplicaRecords Result(PartitionLog log, ErrorCode error) =>

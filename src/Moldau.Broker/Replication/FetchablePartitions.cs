@@ -4,10 +4,9 @@ using Moldau.Protocol;
 namespace Moldau.Broker.Replication;
 
 /// <summary>Represents a partition that can be fetched now.</summary>
-/// <param name="Key">The partition.</param>
+/// <param name="Followed">The partition.</param>
 /// <param name="Position">From where it is fetched.</param>
-/// <param name="FlushMs">How long the last flush of its records took, in milliseconds.</param>
-internal readonly record struct NextFetch(ReplicaKey Key, FollowerPosition Position, long FlushMs);
+internal readonly record struct NextFetch(FollowedPartition Followed, FollowerPosition Position);
 
 /// <summary>Holds the partitions of a fetcher and determines which of them can be fetched. Thread-safe.</summary>
 /// <param name="countsFlushedOnly">Whether a partition is fetched only when its records are flushed.</param>
@@ -106,7 +105,7 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
                     && position.LeaderEpoch == followed.Epoch
                     && (followed.MayFetchAhead(position.LogEnd) || (!isAhead && MayTell(followed, position)))
                 )
-                    ready.Add(new NextFetch(followed.Key, position, followed.FlushMs));
+                    ready.Add(new NextFetch(followed, position));
             }
         }
 

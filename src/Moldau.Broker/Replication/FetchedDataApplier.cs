@@ -5,6 +5,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
+using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Tiers;
@@ -56,21 +57,19 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             return OutcomeOf((ErrorCode)data.ErrorCode);
         try
         {
-            if (data.DivergingEpoch.EndOffset < 0 && FetchedRecords.BeginAfter(data.Records.Memory, followed.Epoch))
+            if (data.DivergingEpoch.EndOffset < 0 && FetchedBatches.BeginAfter(data.Records.Memory, followed.Epoch))
                 return FetchOutcome.OutOfRange;
             if (AwaitsRepair(followed, data.DivergingEpoch.EndOffset))
                 return FetchOutcome.RetrySoon;
-            ErrorCode error =
+            return OutcomeOfChange(
                 data.DivergingEpoch.EndOffset >= 0
                     ? await TruncateAsync(followed, data)
-                    : await AppendAsync(followed, data, Plausible(followed, data.Records.Memory));
-            // A fenced epoch is no failure: the metadata publisher is about to remove the partition.
-            return error is ErrorCode.None or ErrorCode.FencedLeaderEpoch ? FetchOutcome.Continue : FetchOutcome.Failed;
+                    : await AppendAsync(followed, data, Plausible(followed, data.Records.Memory))
+            );
         }
         catch (Exception failure) when (failure is RecordFormatException or IOException)
         {
-            logger.ReplicaNotUpdated(followed.ToString(), followed.Leader, failure.Message);
-            return FetchOutcome.Failed;
+            return Failed(followed, failure);
         }
     }
 
@@ -93,10 +92,10 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             if ((hasLaterRecords || isLater) && followed.Errors < ErrorsOfOutdatedLeader)
                 return FetchOutcome.RetrySoon;
             if (hasLaterRecords)
-                error = await AppendAsync(followed, data, FetchedRecords.InEpoch(data.Records.Memory, followed.Epoch));
+                error = await AppendAsync(followed, data, FetchedBatches.InEpoch(data.Records.Memory, followed.Epoch));
             else if (end < partition.Log.LogEndOffset && !isLater)
                 error = await TruncateAsync(followed, end);
-            else if (isLater && FetchedRecords.UncommittedAfter(partition.Log, followed.Epoch, partition.HighWatermark) is { } late)
+            else if (isLater && Truncations.UncommittedAfter(partition.Log, followed.Epoch, partition.HighWatermark) is { } late)
                 error = await TruncateAsync(followed, late);
             else
             {
@@ -109,12 +108,30 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
                 error = await RestartAsync(followed, start);
             }
 
-            return error is ErrorCode.None or ErrorCode.FencedLeaderEpoch ? FetchOutcome.Continue : FetchOutcome.Failed;
+            return OutcomeOfChange(error);
         }
         catch (Exception failure) when (failure is RecordFormatException or IOException)
         {
-            logger.ReplicaNotUpdated(followed.ToString(), followed.Leader, failure.Message);
-            return FetchOutcome.Failed;
+            return Failed(followed, failure);
+        }
+    }
+
+    /// <summary>Puts the log aside from where the epoch of an offset begins. Returns false if that fails.</summary>
+    public async Task<bool> TryDropEpochAsync(FollowedPartition followed, Offset offset)
+    {
+        PartitionLog log = followed.Partition.Log;
+        // The leader that has accepted the log before was of another history than this one.
+        if (followed.Partition.KeptFrom < 0)
+            followed.Partition.KeptFrom = long.MaxValue;
+        long start = Math.Max(log.Epochs.LastOrDefault(each => each.StartOffset <= offset).StartOffset, log.LocalStartOffset);
+        try
+        {
+            return await TruncateAsync(followed, (Offset)start) == ErrorCode.None;
+        }
+        catch (IOException failure)
+        {
+            Failed(followed, failure);
+            return false;
         }
     }
 
@@ -131,6 +148,16 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             _ => FetchOutcome.BackOff,
         };
 
+    // A fenced epoch is no failure: the metadata publisher is about to remove the partition.
+    private static FetchOutcome OutcomeOfChange(ErrorCode error) =>
+        error is ErrorCode.None or ErrorCode.FencedLeaderEpoch ? FetchOutcome.Continue : FetchOutcome.Failed;
+
+    private FetchOutcome Failed(FollowedPartition followed, Exception failure)
+    {
+        logger.ReplicaNotUpdated(followed.ToString(), followed.Leader, failure.Message);
+        return FetchOutcome.Failed;
+    }
+
     // The epoch of committed records may be lost with them, and their repair brings it back. A replica that dropped their offsets instead
     // could be elected without knowing that it lacks them.
     private static bool AwaitsRepair(FollowedPartition followed, long divergence) =>
@@ -144,7 +171,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         PartitionLog log = followed.Partition.Log;
         if (records.IsEmpty || followed.DoubtedOffset == log.LogEndOffset)
             return records;
-        int bytes = FetchedRecords.PlausibleBytes(records, log.LogEndOffset, log.LatestEpoch);
+        int bytes = FetchedBatches.PlausibleBytes(records, log.LogEndOffset, log.LatestEpoch);
         if (bytes == 0)
             followed.DoubtedOffset = log.LogEndOffset;
         return records[..bytes];
@@ -158,20 +185,20 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     {
         HostedPartition partition = followed.Partition;
         // The leader has found no divergence, so it has all records of this log.
-        partition.KeptFrom = 0;
-        if (FetchedRecords.StartInDamagedEnd(records, partition.Log) is { } overlap)
+        partition.KeptFrom = -1;
+        if (Truncations.StartInDamagedEnd(records, partition.Log) is { } overlap)
             return await TruncateAsync(followed, overlap);
         if (partition.Log.LogEndOffset == Offset.Zero)
             partition.CopyBegins(followed.Epoch);
         if (
             !partition.IsFreshCopy
             && partition.Log.LogEndOffset < data.HighWatermark
-            && FetchedRecords.HaveGap(records, partition.Log.LogEndOffset, partition.Log.Config.Compact)
+            && FetchedBatches.HaveGap(records, partition.Log.LogEndOffset, partition.Log.Config.Compact)
             && await MayMissDeletionsAsync(partition.Log)
         )
             return await CopyAfreshAsync(followed, (Offset)data.LogStartOffset);
         ErrorCode error = ErrorCode.None;
-        if (FetchedRecords.StartWithin(records, partition.Log.LogStartOffset, partition.Log.LogEndOffset) is { } start)
+        if (FetchedBatches.StartWithin(records, partition.Log.LogStartOffset, partition.Log.LogEndOffset) is { } start)
             error = await RestartAsync(followed, start);
         if (error == ErrorCode.None && !records.IsEmpty)
         {
@@ -253,7 +280,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     private Task<ErrorCode> TruncateAsync(FollowedPartition followed, FetchResponse.PartitionData data) =>
         TruncateAsync(
             followed,
-            FetchedRecords.DivergenceFrom(
+            Truncations.DivergenceFrom(
                 followed.Partition.Log,
                 (LeaderEpoch)data.DivergingEpoch.Epoch,
                 (Offset)data.DivergingEpoch.EndOffset
@@ -264,14 +291,16 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     private Task<ErrorCode> TruncateAsync(FollowedPartition followed, Offset to)
     {
         (long end, long highWatermark) = (followed.Partition.Log.LogEndOffset, followed.Partition.HighWatermark);
-        if (to < highWatermark)
+        bool isUnknown = followed.Partition.IsHistoryUnknown;
+        if (to < highWatermark && !(isUnknown && followed.Partition.KeptFrom > to))
             logger.ReplicaCutBelowHighWatermark(followed.ToString(), followed.Leader, followed.Epoch, end, to, highWatermark);
         else if (to < end)
             logger.ReplicaCut(followed.ToString(), followed.Leader, followed.Epoch, to, end - 1);
-        // The cleaner may have removed records below the cut in favour of those after it. The leader still has them.
+        // The cleaner may have removed records below the cut in favour of those after it. A leader of the same history still has them.
         PartitionLog log = followed.Partition.Log;
-        bool isCleaned = followed.Partition.ReturnMark is not null && log.LogStartOffset < to && to < new LocalPart(log).CleanedTo;
-        return ChangeAsync(followed, to, (_, epoch) => followed.Partition.TruncateAsFollower(isCleaned ? log.LogStartOffset : to, epoch));
+        bool isCleaned = IsKeptWhenCut(followed.Partition) && log.LogStartOffset < to && to < new LocalPart(log).CleanedTo;
+        Offset cut = isCleaned ? log.LogStartOffset : to;
+        return ChangeAsync(followed, isUnknown ? cut : to, (_, epoch) => followed.Partition.TruncateAsFollower(cut, epoch));
     }
 
     private async Task<ErrorCode> RestartAsync(FollowedPartition followed, Offset start)
@@ -293,18 +322,20 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         {
             if (followed.IsRemoved)
                 return;
-            KeepReturned(followed.Partition, to);
+            if (IsKeptWhenCut(followed.Partition))
+                KeepAside(followed.Partition, to);
             error = change(to, followed.Epoch);
         });
         followed.RenewFlushRequest();
         return error;
     }
 
+    // What such a log has beyond the leader's may have been acknowledged.
+    private static bool IsKeptWhenCut(HostedPartition partition) => partition.ReturnMark is not null || partition.IsHistoryUnknown;
+
     // A log that begins again at an offset also drops the records before it. Retention or a trim has passed those on the leader.
-    private void KeepReturned(HostedPartition partition, long offset)
+    private void KeepAside(HostedPartition partition, long offset)
     {
-        if (partition.ReturnMark is null)
-            return;
         (long from, long end) = (
             Math.Max(offset, partition.Log.LocalStartOffset),
             Math.Min(partition.KeptFrom, partition.Log.LogEndOffset)
@@ -313,6 +344,9 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             return;
         string folder = StrayTail.Keep(partition.Log, from);
         partition.KeptFrom = from;
-        logger.ReturnedRecordsKept(partition.Name.ToString(), from, end - 1, folder);
+        if (partition.ReturnMark is null)
+            logger.OtherHistoryKept(partition.Name.ToString(), from, end - 1, folder);
+        else
+            logger.ReturnedRecordsKept(partition.Name.ToString(), from, end - 1, folder);
     }
 }

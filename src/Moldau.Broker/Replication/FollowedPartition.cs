@@ -41,6 +41,13 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     /// <summary>Gets or sets the offset whose batch was fetched a second time, so that the leader validates it; -1 if there is none.</summary>
     public long DoubtedOffset { get; set; } = Unknown;
 
+    /// <summary>Gets or sets whether the partition may be fetched without a <see cref="HistoryComparison"/>.</summary>
+    public bool IsCompared
+    {
+        get => field || !partition.IsHistoryUnknown;
+        set;
+    }
+
     /// <summary>Gets or sets whether this node could not apply what the leader has sent.</summary>
     public bool IsFailed { get; set; }
 

@@ -37,8 +37,9 @@ internal sealed class ReplicaFetchSession(int partitionMaxBytes, int responseMax
             known.Clear();
         round++;
         FetchRequest.FetchTopic? topic = null;
-        foreach ((ReplicaKey key, FollowerPosition position, long flushMs) in wanted)
+        foreach ((FollowedPartition followed, FollowerPosition position) in wanted)
         {
+            ReplicaKey key = followed.Key;
             bool isChanged = !known.TryGetValue(key, out Entry last) || last.Position != position;
             known[key] = new Entry(position, round);
             if (!isChanged)
@@ -49,7 +50,7 @@ internal sealed class ReplicaFetchSession(int partitionMaxBytes, int responseMax
                 topic.TopicId = key.TopicId;
             }
 
-            Add(topic, key.Partition, position, MaxBytes(flushMs));
+            Add(topic, key.Partition, position, MaxBytes(followed.FlushMs));
         }
 
         Forget(request);

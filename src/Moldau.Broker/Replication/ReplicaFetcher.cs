@@ -70,9 +70,6 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     /// <summary>Gets whether the loop has ended because of a bug.</summary>
     public bool HasFailed => running.IsFaulted;
 
-    /// <summary>Gets the connection to the leader.</summary>
-    public LeaderConnection Leader => leader;
-
     private bool WasExpeditedLately => services.NowMs - expeditedMs < ReplicaExpediteIntervalMs;
 
     private int MaxWaitMs => WasExpeditedLately ? Math.Min(options.MaxWaitMs, ExpeditedWaitMs) : options.MaxWaitMs;
@@ -159,16 +156,23 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     {
         // Replication never waits for memory. With little of it, the responses are smaller.
         using MemoryLease memory = services.Memory.TakeBetween(ResponseBytesMin, options.ResponseMaxBytes);
-        var request = new FetchRequest
-        {
-            MaxWaitMs = maxWaitMs,
-            MinBytes = options.MinBytes,
-            MaxBytes = (int)memory.Bytes,
-        };
-        session.Fill(request, ready);
-        isPolling = maxWaitMs > 0;
         try
         {
+            // Partitions that are held back, or were added meanwhile, must not wait at the leader for records of the others.
+            if (ready.Exists(static each => !each.Followed.IsCompared))
+            {
+                await new HistoryComparison(leader, services, Delay).RunAsync(ready);
+                maxWaitMs = 0;
+            }
+
+            var request = new FetchRequest
+            {
+                MaxWaitMs = maxWaitMs,
+                MinBytes = options.MinBytes,
+                MaxBytes = (int)memory.Bytes,
+            };
+            session.Fill(request, ready);
+            isPolling = maxWaitMs > 0;
             FetchResponse response = await leader.FetchAsync(request, buffer);
             isPolling = false;
             services.Metrics.Fetched(leader);
@@ -213,6 +217,9 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
                 if (Find(new ReplicaKey(topic.TopicId, data.PartitionIndex)) is not { } followed)
                     continue;
                 hasReceived |= data.Records.Length > 0;
+                // The log may get another last batch.
+                if (data.ErrorCode != 0 || data.DivergingEpoch.EndOffset >= 0)
+                    followed.IsCompared = false;
                 FetchOutcome outcome = await services.Logs.ApplyAsync(followed, data);
                 if (outcome == FetchOutcome.OutOfRange)
                     outcome = await services.Logs.ResetAsync(followed, data, leader);

@@ -18,6 +18,9 @@ public sealed record MarkerFile(string Name)
     /// </summary>
     public static readonly MarkerFile LostJournal = new("moldau.lost-journal");
 
+    /// <summary>Marks the metadata directory of a broker that has started with logs and without all of its metadata, until it has opened them.</summary>
+    public static readonly MarkerFile LostMetadata = new("moldau.lost-metadata");
+
     /// <summary>
     /// Marks the copy of a log as complete. If the log itself is gone, the copy replaces it. If the log exists the swap did not finish and
     /// the log was used further, so the copy is outdated.

@@ -315,8 +315,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.HasFailedBefore = MarkerFile.FailedFlush.Exists(store.Files, directory.Path);
         directory.HasLostJournal = MarkerFile.LostJournal.Exists(store.Files, directory.Path);
         directory.LastRegistration = LastRun.Read(store.Files, directory.Path);
-        store.Returned.Load(directory);
-        store.Refills.Load(directory);
+        Array.ForEach(store.Marks, marks => marks.Load(directory));
         directory.WasClean = CleanShutdownFile.Exists(store.Files, directory.Path);
         if (directory.WasClean)
             TakeCleanShutdown(directory);

@@ -18,6 +18,9 @@ public static class StrayTail
         string folder = Path.Join(state.Directory.Path, FolderNames.Stray(log.Partition, state.Directory.Unique()));
         return log.Unlocked(() =>
         {
+            // Each attempt would fill the volume.
+            if (!state.Directory.Space.HasRoomFor(segments.Sum(static each => (long)each.Size) - position, SpaceUse.OwnTopics))
+                throw new DiskException(DiskFailure.Full, folder, $"{folder}: no space to keep the records from offset {offset} on");
             try
             {
                 state.Files.CreateDirectory(folder);

@@ -116,6 +116,15 @@ internal sealed class Business(SimulatedWorld world, OperatedCluster cluster)
         return refused;
     }
 
+    /// <summary>Returns the values that the replica of any partition on a broker serves.</summary>
+    public async Task<string[]> ValuesAsync(int broker, Partition partition)
+    {
+        (ErrorCode error, _, List<FetchedRecord> records) = await ReadAsync(cluster[broker].Host.Name, partition);
+        return error == ErrorCode.None
+            ? [.. records.Select(static each => each.Value!)]
+            : throw new BrokenPromiseException($"{partition} cannot be read on broker {broker}: {error.KafkaName()}");
+    }
+
     /// <summary>Checks the committed offset.</summary>
     public async Task CheckOffsetAsync()
     {

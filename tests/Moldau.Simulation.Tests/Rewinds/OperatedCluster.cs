@@ -32,6 +32,7 @@ internal sealed partial class OperatedCluster
     private readonly SimulatedWorld world;
     private readonly Dictionary<int, Task> supervising = [];
     private readonly Dictionary<int, string> refusals = [];
+    private KafkaClient? client;
 
     /// <summary>Prepares nodes with the given roles, whose properties are those given and what keeps a run short.</summary>
     public OperatedCluster(SimulatedWorld world, IReadOnlyList<string> roles, bool isDynamic, SortedDictionary<string, string> properties)
@@ -62,7 +63,7 @@ internal sealed partial class OperatedCluster
 
     public int[] Ids => [.. Enumerable.Range(1, Cluster.Nodes.Count)];
 
-    public KafkaClient Client => field ??= ManagedClient.On(world.Driver, Cluster.Servers);
+    public KafkaClient Client => client ??= ManagedClient.On(world.Driver, Cluster.Servers);
 
     /// <summary>Gets the metadata of the first node that serves.</summary>
     public MetadataImage Image => Cluster.Nodes.First(static node => node.IsServing).Running!.Context.Metadata.Image;
@@ -180,6 +181,13 @@ internal sealed partial class OperatedCluster
 
         foreach (int id in ids)
             await supervising[id];
+    }
+
+    /// <summary>Replaces the client, which ignores leaders of earlier epochs than it has seen.</summary>
+    public async Task RestartClientAsync()
+    {
+        await Client.DisposeAsync();
+        client = null;
     }
 
     /// <summary>Asks a stopped controller for its plan, and returns it.</summary>

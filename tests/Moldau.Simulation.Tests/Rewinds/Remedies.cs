@@ -1,3 +1,4 @@
+using Moldau.Client.Admin;
 using Moldau.Simulation.Tests.Clusters;
 
 namespace Moldau.Simulation.Tests.Rewinds;
@@ -35,6 +36,56 @@ internal static class Remedies
             },
             TimeSpan.FromMinutes(20)
         );
+    }
+
+    /// <summary>
+    /// Lets three nodes live through one history, and then nodes 2 and 3 through a longer one from the same copies, with the same epochs.
+    /// Node 1 refuses to join them.
+    /// </summary>
+    public static async Task ForkAsync(this OperatedCluster cluster, Func<Task> first, Func<Task> second)
+    {
+        await cluster.KillAsync(cluster.Ids);
+        DiskCopy[] copies = [new(cluster[2].Host.Disk), new(cluster[3].Host.Disk)];
+        await cluster.StartAsync(2, 3);
+        await FencedAsync();
+        await cluster.StartAsync(1);
+        await cluster.WholeAsync();
+        await first();
+        QuorumDescription lost = await cluster.QuorumAsync();
+        await cluster.KillAsync(1);
+        do
+        {
+            await cluster.KillAsync(2, 3);
+            cluster.Empty(2, 3);
+            Array.ForEach([2, 3], id => Array.ForEach([.. cluster[id].Directories], directory => copies[id - 2].PutBack(directory)));
+            await cluster.StartAsync(2, 3);
+        } while ((await cluster.QuorumAsync()).LeaderEpoch != lost.LeaderEpoch);
+        await FencedAsync();
+        await cluster.RestartClientAsync();
+        await second();
+        while (cluster.Image.Provenance.LastContainedOffset <= lost.HighWatermark + 10)
+            await cluster.PauseAsync(TimeSpan.FromSeconds(1));
+        await cluster.StopAsync(2, 3);
+        await cluster.StartAsync(2, 3);
+        Assert.Contains("the quorum has gone back in time", await cluster.RefusalAsync(1), StringComparison.Ordinal);
+
+        Task FencedAsync() => cluster.UntilAsync(() => cluster.Image.Cluster.Broker(1)!.Fenced ? null : "broker 1 is not fenced");
+    }
+
+    /// <summary>Gives node 2 the metadata of node 1, and goes on from there with the logs that all three have.</summary>
+    public static async Task ContinueWithMetadataOfFirstAsync(this OperatedCluster cluster)
+    {
+        DiskCopy.Remove(cluster[2].Host.Disk, OperatedCluster.MetadataFolder);
+        new DiskCopy(cluster[1].Host.Disk).PutBack(OperatedCluster.MetadataFolder, cluster[2].Host.Disk);
+        cluster.Agree(2, await cluster.PlanAsync(2));
+        await cluster.StartAsync(2, 3);
+        await cluster.StartAsync(1);
+        await cluster.ResumeAsync();
+        // Now only their own files tell the brokers that there may be two histories.
+        await cluster.StopAsync(cluster.Ids);
+        await cluster.StartAsync(cluster.Ids);
+        await cluster.ElectAsync();
+        await cluster.WholeAsync();
     }
 
     /// <summary>Copies the disk of a node as the manual says: while it is stopped.</summary>

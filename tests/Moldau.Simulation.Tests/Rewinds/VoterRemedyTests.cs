@@ -160,42 +160,17 @@ public sealed class VoterRemedyTests
     public void Two_voters_that_are_put_back_never_run_beside_the_third_which_recovers_the_cluster(bool isDynamic, bool areEmptied) =>
         Play(Three, isDynamic, async (cluster, business) =>
         {
-            await cluster.KillAsync(cluster.Ids);
-            DiskCopy[] copies = [new(cluster[2].Host.Disk), new(cluster[3].Host.Disk)];
-            await cluster.StartAsync(2, 3);
-            await cluster.StartAsync(1);
-            await business.AddStreamAsync("later");
-            await business.WorkAsync();
-            QuorumDescription lost = await cluster.QuorumAsync();
-            await cluster.KillAsync(1);
-            do
-            {
-                await cluster.KillAsync(2, 3);
-                cluster.Empty(2, 3);
-                Array.ForEach([2, 3], id => Array.ForEach([.. cluster[id].Directories], directory => copies[id - 2].PutBack(directory)));
-                await cluster.StartAsync(2, 3);
-            } while ((await cluster.QuorumAsync()).LeaderEpoch != lost.LeaderEpoch);
-            await cluster.UntilAsync(() => cluster.Image.Provenance.LastContainedOffset > lost.HighWatermark + 10 ? null : "it is shorter");
-            await cluster.StopAsync(2, 3);
-            await cluster.StartAsync(2, 3);
-
-            Assert.Contains("the quorum has gone back in time", await cluster.RefusalAsync(1), StringComparison.Ordinal);
-
+            await cluster.ForkAsync(
+                first: async () =>
+                {
+                    await business.AddStreamAsync("later");
+                    await business.WorkAsync();
+                },
+                second: static () => Task.CompletedTask
+            );
             await cluster.KillAsync(2, 3);
-            if (areEmptied)
-            {
-                await RecoverFromFirstAsync(cluster);
-                return;
-            }
-
             // Only node 1 has the later topic, and it starts last.
-            DiskCopy.Remove(cluster[2].Host.Disk, MetadataFolder);
-            new DiskCopy(cluster[1].Host.Disk).PutBack(MetadataFolder, cluster[2].Host.Disk);
-            cluster.Agree(2, await cluster.PlanAsync(2));
-            await cluster.StartAsync(2, 3);
-            await cluster.StartAsync(1);
-            await cluster.ElectAsync();
-            await cluster.ResumeAsync();
+            await (areEmptied ? RecoverFromFirstAsync(cluster) : cluster.ContinueWithMetadataOfFirstAsync());
         });
 
     [Fact]

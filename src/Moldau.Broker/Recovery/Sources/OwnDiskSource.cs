@@ -22,21 +22,11 @@ internal sealed class OwnDiskSource(TieredPartition tiered) : IRepairSource
         return await tiered.OnDiskAsync(() => Read(log, offset, maxBytes));
     }
 
-    private static RepairRead Read(PartitionLog log, long offset, int maxBytes)
-    {
-        using PartitionRead read = LocalReads.ReadBlocking(log, new ReadRange(offset, log.LogEndOffset, maxBytes) { IsValidated = true });
-        try
+    private static RepairRead Read(PartitionLog log, long offset, int maxBytes) =>
+        StoredReplicas.Copy(log, new ReadRange(offset, log.LogEndOffset, maxBytes)) switch
         {
-            return read.Error switch
-            {
-                ErrorCode.None when read.Records.Length > 0 => RepairRead.Of(read.Records.ToMemory()),
-                ErrorCode.KafkaStorageError => RepairRead.Unreachable("its disk has failed"),
-                _ => RepairRead.Absent($"its disk has no intact copy of offset {offset}"),
-            };
-        }
-        catch (IOException failure)
-        {
-            return RepairRead.Unreachable(failure.Message.TrimEnd('.'));
-        }
-    }
+            { Error: ErrorCode.None, Records: { IsEmpty: false } records } => RepairRead.Of(records),
+            { Error: ErrorCode.KafkaStorageError } => RepairRead.Unreachable("its disk cannot be read"),
+            _ => RepairRead.Absent($"its disk has no intact copy of offset {offset}"),
+        };
 }

@@ -1,8 +1,8 @@
 using Moldau.Broker.Partitions;
-using Moldau.Broker.Replication;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Repairs;
 
@@ -156,7 +156,7 @@ internal sealed class LogTail
             return TailVerdict.Nothing;
         committedEnd = Math.Max(committedEnd, answer.HighWatermark);
         bool fits = batches.Current.BaseOffset == Log.LogEndOffset;
-        return fits && !FetchedRecords.HaveGap(answer.Records, Log.LogEndOffset, isCompacted: false)
+        return fits && !FetchedBatches.HaveGap(answer.Records, Log.LogEndOffset, isCompacted: false)
             ? TailVerdict.Append
             : TailVerdict.Lacking;
     }

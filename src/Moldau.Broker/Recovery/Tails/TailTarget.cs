@@ -1,9 +1,11 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Recovery.Sources;
+using Moldau.Broker.Replication;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
+using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Repairs;
 
@@ -26,7 +28,7 @@ internal sealed class TailTarget(
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<int, (ReplicaRange Range, Task<(ReplicaRecords, bool)?> Answer)> asked = [];
-    private int offeredBy;
+    private int offeredBy = -1;
 
     /// <inheritdoc/>
     public (long Offset, long End)? Wanted => tail.Open.Count > 0 ? (tail.Log.LogEndOffset.Value, long.MaxValue) : null;
@@ -78,14 +80,15 @@ internal sealed class TailTarget(
                 tail.Postpone(source.Broker);
             switch (tail.Judge(source.Broker, read, hadRoom))
             {
+                case TailVerdict.Append when offeredBy != source.Broker && await IsOtherHistoryAsync(source, cancellation):
+                case TailVerdict.Nothing:
+                    tail.Close(source.Broker);
+                    break;
                 case TailVerdict.Append:
                     offeredBy = source.Broker;
                     return RepairRead.Of(read.Records);
                 case TailVerdict.Lacking:
                     Lack ??= $"broker {source.Broker} has later records, but not the next ones";
-                    tail.Close(source.Broker);
-                    break;
-                case TailVerdict.Nothing:
                     tail.Close(source.Broker);
                     break;
                 case TailVerdict.Complete:
@@ -99,6 +102,16 @@ internal sealed class TailTarget(
         }
 
         return tail.Open.Contains(source.Broker) ? RepairRead.Unreachable("it is not its turn") : RepairRead.Absent("it has no more");
+    }
+
+    // Its records would make both logs end alike, and hide that they differ (docs/adr/0042). Without proof, they may be acknowledged ones.
+    private async Task<bool> IsOtherHistoryAsync(TailSource source, CancellationToken cancellation)
+    {
+        LastBatch? last = await LastBatch.ReadAsync(tail.Log, threads);
+        while (last is not null && !limits.IsTimeOver && await source.AskAsync(last.Range, limits, cancellation) is var (answer, hadRoom))
+            if (last.Judge(answer, hadRoom) is var verdict && (verdict != HistoryVerdict.Again || answer.Error != ErrorCode.None))
+                return verdict == HistoryVerdict.Other;
+        return false;
     }
 
     private ReplicaRecords Complete(ReplicaRecords read, int broker, bool hadRoom)
