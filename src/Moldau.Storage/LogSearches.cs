@@ -12,10 +12,6 @@ public static class LogSearches
     public static TimestampedOffset? OffsetForTimestamp(this PartitionLog log, long timestampMs, out ErrorCode error) =>
         GuardedReads.Run<TimestampedOffset?>(log, state => OffsetSearch.AtOrAfter(state, timestampMs), null, out error);
 
-    /// <summary>Returns the first record at or after a timestamp; null when none is found.</summary>
-    public static TimestampedOffset? OffsetForTimestamp(this PartitionLog log, long timestampMs) =>
-        log.OffsetForTimestamp(timestampMs, out _);
-
     /// <summary>
     /// Returns the first record with the largest timestamp; null when the log has none, or with an error when it cannot be read.
     /// </summary>

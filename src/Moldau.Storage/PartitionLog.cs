@@ -237,10 +237,6 @@ public sealed class PartitionLog
     /// <summary>Returns the bytes of batches between two offsets, for fetches with a minimum size.</summary>
     public long BytesBetween(Offset from, Offset to) => GuardedReads.Run(this, state => LogReader.BytesBetween(state, from, to), 0);
 
-    /// <summary>Returns the aborted transactions that a read_committed consumer needs to read a range.</summary>
-    public IReadOnlyList<AbortedTransaction> AbortedTransactions(Offset from, Offset upperBound) =>
-        GuardedReads.Run<IReadOnlyList<AbortedTransaction>>(this, state => LogReader.Aborted(state, from, upperBound), []);
-
     /// <summary>
     /// Returns the aborted transactions within a part of a read result; null if that has to wait for the disk and may not. With an error,
     /// no read_committed consumer may get the records.

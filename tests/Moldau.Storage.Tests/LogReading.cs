@@ -1,6 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Logs;
 using Record = Moldau.Protocol.Batches.Record;
 
 namespace Moldau.Storage.Tests;
@@ -11,6 +12,14 @@ internal static class LogReading
     /// <summary>Returns the aborted transactions within a read result.</summary>
     public static IReadOnlyList<AbortedTransaction> AbortedTransactions(this PartitionLog log, Offset from, in LogReadResult read) =>
         log.AbortedTransactions(from, (Offset)long.MaxValue, read, mayWait: true, out _)!;
+
+    /// <summary>Returns what the transaction indexes have for a range; nothing if they cannot be read.</summary>
+    public static IReadOnlyList<AbortedTransaction> AbortedTransactions(this PartitionLog log, Offset from, Offset upperBound) =>
+        GuardedReads.Run(log, state => LogReader.Aborted(state, from, upperBound), []);
+
+    /// <summary>Returns the first record at or after a timestamp; null if none is found.</summary>
+    public static TimestampedOffset? OffsetForTimestamp(this PartitionLog log, long timestampMs) =>
+        log.OffsetForTimestamp(timestampMs, out _);
 
     /// <summary>Returns all entries of an index.</summary>
     public static T[] All<T>(this SortedIndex<T> index)

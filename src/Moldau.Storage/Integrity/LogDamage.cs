@@ -1,3 +1,4 @@
+using Moldau.Storage.Indexes;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Segments;
 
@@ -11,6 +12,15 @@ internal sealed record OffsetRange(long From, long To)
 }
 
 /// <summary>
+/// Represents the offsets at which it is not known which transactions were aborted. Those before them have their markers below
+/// <paramref name="MarkersEnd"/>. An abort from there on was indexed without the missing markers, and may seem to begin too early.
+/// </summary>
+internal sealed record UndecidedRange(long From, long To, long MarkersEnd)
+{
+    public bool IsBeforeMarkersEnd(AbortedTransaction aborted) => aborted.LastOffset < MarkersEnd;
+}
+
+/// <summary>
 /// Keeps what is known to be damaged in a log. The ranges belong to their segments, and leave the log with them. Changes take the lock of
 /// the log, and write <see cref="DamageFile"/> before they release it: they are rare, and the evidence may be gone afterwards. Readers take
 /// no lock.
@@ -18,8 +28,8 @@ internal sealed record OffsetRange(long From, long To)
 internal sealed class LogDamage(LogState log)
 {
     private volatile bool mayExist;
-    private volatile OffsetRange? unapplied,
-        undecided;
+    private volatile OffsetRange? unapplied;
+    private volatile UndecidedRange? undecided;
 
     // The lines that the file has: empty without a file, and null if they are not known.
     private string? saved = "";
@@ -48,11 +58,8 @@ internal sealed class LogDamage(LogState log)
     /// </summary>
     public OffsetRange? Unapplied => unapplied;
 
-    /// <summary>
-    /// Gets the offsets at which it is not known which transactions were aborted: <see cref="Unapplied"/>, from the start of the first
-    /// transaction whose marker may be there.
-    /// </summary>
-    public OffsetRange? Undecided => undecided;
+    /// <summary>Gets <see cref="Unapplied"/>, from the start of the first transaction whose marker may be there.</summary>
+    public UndecidedRange? Undecided => undecided;
 
     /// <summary>Gets the end of the intact batches by which <see cref="Undecided"/> was narrowed; -1 if it has not been.</summary>
     public long DecidedWith { get; private set; } = -1;
@@ -85,19 +92,19 @@ internal sealed class LogDamage(LogState log)
             if (unapplied is { } known && known.With(offsets) == known)
                 return;
             unapplied = offsets.With(unapplied);
-            (undecided, DecidedWith) = (unapplied with { From = 0 }, -1);
+            (undecided, DecidedWith) = (new UndecidedRange(0, unapplied.To, 0), -1);
             if (Opening is null)
                 Save();
         }
     }
 
     /// <summary>Narrows <see cref="Undecided"/> once the transactions that are open at the start of a range are known.</summary>
-    public void Decide(OffsetRange missed, long firstOpen, long intactEnd)
+    public void Decide(OffsetRange missed, (long FirstOpen, long MarkersEnd) known, long intactEnd)
     {
         lock (log.Gate)
         {
             if (unapplied == missed)
-                (undecided, DecidedWith) = (missed with { From = firstOpen }, intactEnd);
+                (undecided, DecidedWith) = (new UndecidedRange(known.FirstOpen, missed.To, known.MarkersEnd), intactEnd);
         }
     }
 
@@ -105,7 +112,7 @@ internal sealed class LogDamage(LogState log)
     public void Applied(OffsetRange missed)
     {
         if (unapplied == missed)
-            unapplied = undecided = null;
+            (unapplied, undecided) = (null, null);
         Save();
     }
 
@@ -114,7 +121,9 @@ internal sealed class LogDamage(LogState log)
     {
         long end = log.End.Offset;
         if (unapplied is { } missed && (missed.From >= end || missed.To <= log.Segments[0].BaseOffset))
-            unapplied = undecided = null;
+            (unapplied, undecided) = (null, null);
+        else if (undecided?.MarkersEnd > end)
+            (undecided, DecidedWith) = (undecided with { From = 0, MarkersEnd = 0 }, -1);
         if (DoubtfulEpochs?.To > end)
             DoubtfulEpochs = DoubtfulEpochs with { To = end };
         Save();

@@ -30,19 +30,20 @@ internal static class ProducerRebuild
         }
     }
 
-    // Batches that a repair has brought back are served before the rest is there, unless the indexes lack one of their aborts.
-    private static long FirstUndecided(LogState log, long from, long intactEnd)
+    // Batches that a repair has brought back are served before the rest is there, unless the indexes have other aborts for them.
+    private static (long FirstOpen, long MarkersEnd) FirstUndecided(LogState log, long from, long intactEnd)
     {
         ProducerStateTable producers = ProducerReplay.StateAt(log, from, log.Directory.NowMs);
         long before = producers.FirstInTransaction?.TransactionStart ?? from;
         foreach (LogSegment segment in log.Segments[LogState.Floor(log.Segments, from)..])
         {
             List<AbortedTransaction> aborted = [];
-            if (!ProducerReplay.Replay(log, producers, segment, intactEnd, aborted) || aborted.Except(segment.Transactions.Entries).Any())
-                return before;
+            var indexed = segment.Transactions.Entries.Where(each => each.LastOffset >= from && each.LastOffset < intactEnd);
+            if (!ProducerReplay.Replay(log, producers, segment, intactEnd, aborted) || !aborted.SequenceEqual(indexed))
+                return (before, from);
         }
 
-        return producers.FirstInTransaction?.TransactionStart ?? intactEnd;
+        return (producers.FirstInTransaction?.TransactionStart ?? intactEnd, intactEnd);
     }
 
     private static void Run(LogState log, long first, OffsetRange missed)

@@ -108,23 +108,19 @@ internal static class LogReader
     public static List<AbortedTransaction>? Aborted(LogState log, long from, long before, in LogReadResult read, bool mayWait)
     {
         LogSegment[] segments = read.Segments!;
-        LogSegment segment = segments[read.SegmentIndex];
         try
         {
             Adoption.InspectEnds(log, segments, read.SegmentIndex, mayWait);
             // The reader has chosen its upper bound before this call, or the read itself, could find that markers are missing.
-            if (log.Damage.Undecided is { } undecided && from < undecided.To && undecided.From < Math.Min(before, read.UpperBound))
-                throw new DamagedRangeException(
-                    new DamagedRange(undecided.From, undecided.To, DamageKind.Missing, segment.BaseOffset, segment.Size, segment.Size)
-                );
+            UndecidedRange? undecided = RequireDecided(log, from, Math.Min(before, read.UpperBound));
             long end = Math.Min(
                 before,
                 read.SegmentIndex + 1 < segments.Length ? segments[read.SegmentIndex + 1].BaseOffset : log.End.Offset
             );
             if (Aborted(segments, read.SegmentIndex, from, end, countMax: 1, mayWait) is [] none)
                 return none;
-            end = Math.Min(end, IndexedOffsetFrom(segment, (long)read.Position + read.SizeInBytes, mayWait));
-            return Aborted(segments, read.SegmentIndex, from, end, Limits.AbortedTransactionsMax, mayWait);
+            end = Math.Min(end, IndexedOffsetFrom(segments[read.SegmentIndex], (long)read.Position + read.SizeInBytes, mayWait));
+            return Believed(Aborted(segments, read.SegmentIndex, from, end, Limits.AbortedTransactionsMax, mayWait), undecided);
         }
         catch (ColdReadException)
         {
@@ -138,6 +134,28 @@ internal static class LogReader
     /// </summary>
     public static List<AbortedTransaction> AbortedIn(LogSegment[] segments, int index) =>
         Aborted(segments, index, segments[index].BaseOffset, segments[index + 1].BaseOffset, int.MaxValue);
+
+    /// <summary>Returns the aborted transactions from an offset on that began before another, unless damage leaves that open.</summary>
+    public static List<AbortedTransaction> AbortedIfDecided(LogState log, long from, long before)
+    {
+        UndecidedRange? undecided = RequireDecided(log, from, before);
+        return Believed(Aborted(log, from, before), undecided);
+    }
+
+    // Returns the range that follows the offsets, if there is one.
+    private static UndecidedRange? RequireDecided(LogState log, long from, long before)
+    {
+        if (log.Damage.Undecided is not { } undecided || from >= undecided.To)
+            return null;
+        return undecided.From >= before
+            ? undecided
+            : throw new DamagedRangeException(
+                new DamagedRange(undecided.From, undecided.To, DamageKind.Missing, log.SegmentAt(from).BaseOffset, 0, 0)
+            );
+    }
+
+    private static List<AbortedTransaction> Believed(List<AbortedTransaction> all, UndecidedRange? undecided) =>
+        undecided is null ? all : all.FindAll(undecided.IsBeforeMarkersEnd);
 
     // Returns an offset above those of the batches before a position. It is compared with the log, because an entry that damage has
     // lowered would hide aborted transactions.

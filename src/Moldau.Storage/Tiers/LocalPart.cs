@@ -48,7 +48,12 @@ public readonly struct LocalPart(PartitionLog log)
     /// </summary>
     public IReadOnlyList<AbortedTransaction> AbortedFrom(long offset, long beganBefore, out ErrorCode error)
     {
-        List<AbortedTransaction> found = GuardedReads.Run(log, state => LogReader.Aborted(state, offset, beganBefore), [], out error);
+        List<AbortedTransaction> found = GuardedReads.Run(
+            log,
+            state => LogReader.AbortedIfDecided(state, offset, beganBefore),
+            [],
+            out error
+        );
         if (error == ErrorCode.None && log.LocalStartOffset > offset)
             error = ErrorCode.OffsetOutOfRange;
         return found;

@@ -5,6 +5,7 @@ using Moldau.Protocol.Compression;
 using Moldau.Simulation;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
+using Moldau.Storage.Tiers;
 
 namespace Moldau.Fuzz.Targets;
 
@@ -95,9 +96,9 @@ internal sealed class StoreTarget(bool clean) : FuzzTarget
     {
         long end = log.LogEndOffset;
         foreach (long time in new[] { 0, SampleBatches.TimeMs, SampleBatches.TimeMs + 50, long.MaxValue })
-            log.OffsetForTimestamp(time);
+            log.OffsetForTimestamp(time, out _);
         log.OffsetOfMaxTimestamp();
-        log.AbortedTransactions(log.LogStartOffset, log.LogEndOffset);
+        new LocalPart(log).AbortedFrom(log.LogStartOffset, log.LogEndOffset, out _);
         // A corrupt offset, which no checksum covers, may have moved the log end far away.
         long step = Math.Max(7, (end - log.LogStartOffset.Value) / ReadsMax);
         for (long offset = log.LogStartOffset.Value; offset <= end; offset += step)

@@ -11,6 +11,7 @@ using Moldau.Protocol;
 using Moldau.Restore;
 using Moldau.Security;
 using Moldau.Simulation.Tests.Nodes;
+using Moldau.Storage.Tiers;
 using Moldau.Tiering.Backups;
 using static Moldau.Simulation.Tests.Backups.BackupChecks;
 
@@ -188,11 +189,7 @@ public sealed class BackupTests
                     (await restored.ReadAsync("lines")).Select(static each => each.Value)
                 );
                 Assert.All(restored.Nodes, static node =>
-                    Assert.Single(
-                        node.Running!.Part<StoragePart>()
-                            .Store.Find(new TopicPartition("lines", 0))!
-                            .AbortedTransactions((Offset)41, (Offset)42)
-                    )
+                    Assert.Single(new LocalPart(node.Running!.Part<StoragePart>().Store.Find(new("lines", 0))!).AbortedFrom(41, 42, out _))
                 );
                 Assert.Equal(41, (await restored.Client.Admin.Groups.OffsetsAsync("ahead"))[0].Offset);
                 Assert.Equal(0, await restored.OffsetAsync("lines", 0, OffsetSpec.At(DateTimeOffset.UnixEpoch)));

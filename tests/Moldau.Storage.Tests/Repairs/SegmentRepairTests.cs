@@ -4,6 +4,7 @@ using Moldau.Simulation.Disk;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Manifests;
 using Moldau.Storage.Repairs;
+using Moldau.Storage.Tiers;
 
 namespace Moldau.Storage.Tests.Repairs;
 
@@ -198,6 +199,44 @@ public sealed class SegmentRepairTests
 
         log.FinishRepairs();
         Assert.Equal(9, log.DecidedEnd(Offset.Zero));
+    }
+
+    [Fact]
+    public async Task An_abort_behind_a_missing_marker_does_not_hide_a_committed_transaction_before_it()
+    {
+        var disk = new SimulatedDisk(1);
+        TestStore written = await TestStore.Open(disk, "/data", Config);
+        PartitionLog log = written.Create("t", Config);
+        void Append(byte[] batch, AppendOrigin origin) =>
+            Assert.Equal(ErrorCode.None, log.AppendAsLeader(batch, new AppendContext((LeaderEpoch)0, origin, 13)).Error);
+        Append(TestBatch.Idempotent(7, 0, 0, 1, transactional: true), AppendOrigin.Client);
+        log.Roll();
+        Append(TestBatch.Marker(7, 0, commit: true), AppendOrigin.Coordinator);
+        Append(TestBatch.Idempotent(7, 0, 1, 1, transactional: true), AppendOrigin.Client);
+        Append(TestBatch.Marker(7, 0, commit: false), AppendOrigin.Coordinator);
+        await written.Close();
+        await using TestStore intact = await TestStore.Open(disk.Clone(1), "/data", Config);
+        disk.Damage.Lose("/data/t-0/00000000000000000001.log");
+        disk.Damage.Lose("/data/t-0/00000000000000000004.snapshot");
+        await using TestStore store = await TestStore.Open(disk, "/data", Config);
+        log = store["t", 0];
+        // The coordinator repeats its marker.
+        Append(TestBatch.Marker(7, 0, commit: false), AppendOrigin.Coordinator);
+        using (SegmentRepair repair = SegmentRepair.Begin(log, 1)!)
+        {
+            Assert.True(repair.Add(BatchOf(intact["t", 0], 1), committedEnd: 3) && repair.Add(BatchOf(intact["t", 0], 2), committedEnd: 3));
+            repair.Skip(4);
+            Assert.True(repair.Commit());
+        }
+
+        log.FinishRepairs();
+
+        Assert.Equal(2, log.DecidedEnd(Offset.Zero));
+        Assert.Single(LogReading.Consume(log, (Offset)2, committed: true));
+        // Reads of the tier ask in this way.
+        Assert.Empty(new LocalPart(log).AbortedFrom(0, beganBefore: 2, out ErrorCode decided));
+        new LocalPart(log).AbortedFrom(0, beganBefore: 3, out ErrorCode undecided);
+        Assert.Equal((ErrorCode.None, ErrorCode.CorruptMessage), (decided, undecided));
     }
 
     [Fact]
