@@ -83,7 +83,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         HostedPartition partition = followed.Partition;
         try
         {
-            (ErrorCode error, Offset end) = await leader.FindEndAsync(followed);
+            (ErrorCode error, Offset end) = await leader.FindOffsetAsync(followed, SpecialOffsets.Latest);
             if (error != ErrorCode.None)
                 return OutcomeOf(error);
             // The leader is still in its epoch, so that its log did have the records when it sent them.
@@ -99,7 +99,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
                 error = await TruncateAsync(followed, late);
             else
             {
-                (error, Offset start) = await leader.FindStartAsync(followed);
+                (error, Offset start) = await leader.FindOffsetAsync(followed, SpecialOffsets.Earliest);
                 if (error != ErrorCode.None)
                     return OutcomeOf(error);
                 // The leader's log has changed since the fetch. If the next one fails too, it must not be repeated without a pause.
@@ -194,7 +194,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             !partition.IsFreshCopy
             && partition.Log.LogEndOffset < data.HighWatermark
             && FetchedBatches.HaveGap(records, partition.Log.LogEndOffset, partition.Log.Config.Compact)
-            && await MayMissDeletionsAsync(partition.Log)
+            && await Truncations.MayMissDeletionsAsync(partition.Log, scheduler)
         )
             return await CopyAfreshAsync(followed, (Offset)data.LogStartOffset);
         ErrorCode error = ErrorCode.None;
@@ -218,15 +218,6 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         if (partition.ReturnMark is { } mark && partition.Log.LogEndOffset >= data.HighWatermark)
             await scheduler.RunBlockingOn(partition.Log.Directory.Path, mark.Remove);
         return error;
-    }
-
-    // What follows the log was appended after its newest record, and no cleaner removes a tombstone or marker within delete.retention.ms.
-    // Half of that is a margin for clocks that differ.
-    private async Task<bool> MayMissDeletionsAsync(PartitionLog log)
-    {
-        TimestampedOffset? newest = await scheduler.ComputeOn(log.Directory.Path, () => log.OffsetOfMaxTimestamp());
-        long ageMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds() - (newest?.TimestampMs ?? -1);
-        return newest is not { TimestampMs: >= 0 } || Math.Abs(ageMs) >= log.Config.DeleteRetentionMs / 2;
     }
 
     // No election counts on the records that are dropped: a replica whose log ends below the high watermark is in neither ISR nor ELR.

@@ -2,6 +2,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Client.Connections;
 using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
@@ -65,20 +66,17 @@ internal sealed class LeaderConnection(
         return await connection.FetchAsync(request, buffer, version).OnLoop();
     }
 
-    /// <summary>Returns the end of the leader's log, or the error of the leader.</summary>
+    /// <summary>Returns one of the <see cref="SpecialOffsets"/> of the leader's log, or the error of the leader.</summary>
     /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>
-    public Task<(ErrorCode Error, Offset Offset)> FindEndAsync(FollowedPartition partition) =>
-        FindOffsetAsync(partition, SpecialOffsets.Latest);
-
-    /// <summary>Returns the start of the leader's log, or the error of the leader.</summary>
-    /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>
-    public Task<(ErrorCode Error, Offset Offset)> FindStartAsync(FollowedPartition partition) =>
-        FindOffsetAsync(partition, SpecialOffsets.Earliest);
-
-    /// <summary>Returns the start of the part of the leader's log that is on its disk, or the error of the leader.</summary>
-    /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>
-    public Task<(ErrorCode Error, Offset Offset)> FindLocalStartAsync(FollowedPartition partition) =>
-        FindOffsetAsync(partition, SpecialOffsets.EarliestLocal);
+    public async Task<(ErrorCode Error, Offset Offset)> FindOffsetAsync(FollowedPartition partition, long timestamp)
+    {
+        ListOffsetsRequest request = OffsetQuestions.For(timestamp, (partition.Partition.Name, partition.Epoch));
+        request.ReplicaId = options.NodeId;
+        ListOffsetsResponse response = await AskAsync(request, Version?.ListOffsetsRequestVersion ?? short.MaxValue);
+        if (response.Topics is not [{ Partitions: [var found] }])
+            return (ErrorCode.UnknownServerError, Offset.None);
+        return ((ErrorCode)found.ErrorCode, (Offset)found.Offset);
+    }
 
     /// <summary>Returns where an epoch ends in the leader's log; -1 if the log has no such epoch, or the leader refuses.</summary>
     /// <exception cref="KafkaException">The leader cannot be reached, or the connection was lost.</exception>
@@ -111,16 +109,6 @@ internal sealed class LeaderConnection(
     public Task CloseAsync() => peer.CloseAsync();
 
     private MetadataVersion? Version => metadata().Features.MetadataVersion;
-
-    private async Task<(ErrorCode Error, Offset Offset)> FindOffsetAsync(FollowedPartition partition, long timestamp)
-    {
-        ListOffsetsRequest request = OffsetQuestions.For(timestamp, (partition.Partition.Name, partition.Epoch));
-        request.ReplicaId = options.NodeId;
-        ListOffsetsResponse response = await AskAsync(request, Version?.ListOffsetsRequestVersion ?? short.MaxValue);
-        if (response.Topics is not [{ Partitions: [var found] }])
-            return (ErrorCode.UnknownServerError, Offset.None);
-        return ((ErrorCode)found.ErrorCode, (Offset)found.Offset);
-    }
 
     private Task<KafkaConnection> ConnectAsync()
     {

@@ -1,5 +1,6 @@
 using Moldau.Broker.Partitions;
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;

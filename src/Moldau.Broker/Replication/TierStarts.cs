@@ -22,10 +22,10 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
     {
         if (find(followed.Key.TopicId, followed.Key.Partition) is not { Log.Config.IsTiered: true, View: { } view } partition)
             return FetchOutcome.RetrySoon;
-        (ErrorCode error, Offset start) = await leader.FindStartAsync(followed);
+        (ErrorCode error, Offset start) = await leader.FindOffsetAsync(followed, SpecialOffsets.Earliest);
         Offset localStart = Offset.None;
         if (error == ErrorCode.None)
-            (error, localStart) = await leader.FindLocalStartAsync(followed);
+            (error, localStart) = await leader.FindOffsetAsync(followed, SpecialOffsets.EarliestLocal);
         if (error != ErrorCode.None)
             return FetchedDataApplier.OutcomeOf(error);
         if (localStart <= start || localStart <= partition.Log.LogEndOffset)

@@ -1,5 +1,7 @@
+using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Replication;
@@ -33,6 +35,14 @@ internal static class Truncations
         && start > log.LogStartOffset
             ? (Offset)start
             : null;
+
+    /// <summary>
+    /// Returns whether a log is too old to be continued from one that is compacted beyond its end. What follows it is newer than its records,
+    /// and no cleaner removes a tombstone or marker within <c>delete.retention.ms</c>. Half of that is a margin for clocks that differ.
+    /// </summary>
+    public static async Task<bool> MayMissDeletionsAsync(PartitionLog log, IScheduler scheduler) =>
+        await scheduler.ComputeOn(log.Directory.Path, () => log.OffsetOfMaxTimestamp()) is not { TimestampMs: >= 0 } newest
+        || Math.Abs(scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds() - newest.TimestampMs) >= log.Config.DeleteRetentionMs / 2;
 
     /// <summary>
     /// Returns the base offset of the first batch if it begins among damaged records at the end of a log. Those were other records than the

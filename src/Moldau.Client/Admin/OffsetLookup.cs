@@ -133,19 +133,8 @@ internal static class OffsetLookup
         int replica = Consumer
     )
     {
-        var request = new ListOffsetsRequest { ReplicaId = replica, IsolationLevel = (sbyte)isolation };
-        foreach (IGrouping<string, TopicPartition> group in requested.GroupBy(static partition => partition.Topic))
-        {
-            ListOffsetsRequest.ListOffsetsTopic topic = request.Topics.Add();
-            topic.Name = group.Key;
-            foreach (TopicPartition partition in group)
-            {
-                ListOffsetsRequest.ListOffsetsPartition entry = topic.Partitions.Add();
-                entry.PartitionIndex = partition.Partition;
-                entry.Timestamp = specs[partition].TimestampMs;
-            }
-        }
-
+        ListOffsetsRequest request = OffsetQuestions.For(each => specs[each].TimestampMs, requested.Select(static each => (each, -1)));
+        (request.ReplicaId, request.IsolationLevel) = (replica, (sbyte)isolation);
         return request;
     }
 

@@ -90,6 +90,8 @@ internal static class LogLoader
         // An epoch that starts at the log end has no record yet, but is valid.
         log.Epochs.TruncateFromEnd(log.End.Offset + 1);
         log.Epochs.TruncateFromStart(log.LogStartOffset);
+        // What replaces a lost end may be less compacted.
+        log.CleanedTo = Math.Min(log.CleanedTo, log.End.Offset);
         log.SetHighWatermark(Math.Max(checkpoints.HighWatermark, log.LocalStartOffset));
         log.Verify();
     }

@@ -6,6 +6,7 @@ using Moldau.Broker.Replication;
 using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Simulation;
 using Moldau.Storage;
@@ -183,6 +184,46 @@ public sealed class TailRecoveryTests
                 Assert.Empty(lines.Of(Incomplete));
             },
             ("moldau.journal.bytes", "0")
+        );
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_log_is_completed_from_a_replica_that_has_compacted_what_it_lacks(int kept) =>
+        Run(
+            async () =>
+            {
+                await cluster.CreateTopicAsync(
+                    "t",
+                    [
+                        [1, 2, 3],
+                    ],
+                    ("cleanup.policy", "compact")
+                );
+                long now = cluster.World.Driver.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+                using var batch = new RecordBatchBuilder(new RecordBatchOptions());
+                batch.Append(now, "key"u8.ToArray(), "value"u8.ToArray());
+                byte[] bytes = batch.BuildArray();
+                for (int offset = 0; offset < 6; offset++)
+                    await cluster.AskAsync(1, Batches.Produce("t", 0, [.. bytes]), 9);
+                await PassAsync(TimeSpan.FromSeconds(1));
+                // Only the followers compact.
+                PartitionLog[] others = [cluster.Replica(2, "t", 0)!.Log, cluster.Replica(3, "t", 0)!.Log];
+                Array.ForEach(others, static log => log.Roll());
+                await cluster.UntilAsync(() => others.All(log => log.SizeInBytes == bytes.Length));
+                CutPower();
+                Change(SegmentOf(0), file => file.SetLength(kept * bytes.Length));
+
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
+
+                Assert.Empty(lines.Of(Incomplete));
+                await cluster.UntilAsync(() => Registration(0).Isr.Length == 3);
+                Assert.All(Enumerable.Range(1, 3), broker => Assert.Equal(6, cluster.Replica(broker, "t", 0)!.LogEndOffset));
+                Assert.Empty(cluster.Replica(1, "t", 0)!.Log.Damage);
+            },
+            ("moldau.journal.bytes", "0"),
+            ("log.cleaner.backoff.ms", "1000"),
+            ("log.initial.task.delay.ms", "0")
         );
 
     [Fact]

@@ -1,3 +1,4 @@
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Replication;
@@ -28,6 +29,9 @@ internal sealed class TailTarget(
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<int, (ReplicaRange Range, Task<(ReplicaRecords, bool)?> Answer)> asked = [];
+
+    // Whether all records are from one broker, which has kept the tombstones that they need.
+    private bool isFreshCopy = tail.Log.LogEndOffset == tail.Log.LogStartOffset;
     private int offeredBy = -1;
 
     /// <inheritdoc/>
@@ -78,14 +82,15 @@ internal sealed class TailTarget(
             ReplicaRecords read = Complete(answer, source.Broker, hadRoom);
             if (read.Error == ErrorCode.CorruptMessage)
                 tail.Postpone(source.Broker);
-            switch (tail.Judge(source.Broker, read, hadRoom))
+            TailVerdict verdict = tail.Judge(source.Broker, read, hadRoom);
+            switch (verdict == TailVerdict.Lacking && await TakesCompactedAsync(read.Records, source.Broker) ? TailVerdict.Append : verdict)
             {
                 case TailVerdict.Append when offeredBy != source.Broker && await IsOtherHistoryAsync(source, cancellation):
                 case TailVerdict.Nothing:
                     tail.Close(source.Broker);
                     break;
                 case TailVerdict.Append:
-                    offeredBy = source.Broker;
+                    (isFreshCopy, offeredBy) = (IsFreshCopyOf(source.Broker), source.Broker);
                     return RepairRead.Of(read.Records);
                 case TailVerdict.Lacking:
                     Lack ??= $"broker {source.Broker} has later records, but not the next ones";
@@ -103,6 +108,19 @@ internal sealed class TailTarget(
 
         return tail.Open.Contains(source.Broker) ? RepairRead.Unreachable("it is not its turn") : RepairRead.Absent("it has no more");
     }
+
+    // As a follower does. The log needs the settings of its topic, or its gaps would be damage.
+    private async Task<bool> TakesCompactedAsync(ReadOnlyMemory<byte> records, int broker)
+    {
+        if (records.IsEmpty || new RecordBatchHeader(records.Span).BaseOffset < tail.Log.LogEndOffset)
+            return false;
+        if (new TopicSettings(node.DynamicConfig).Of(node.Metadata.Image, tail.Log.Partition.Topic).Log is not { Compact: true } config)
+            return false;
+        tail.Log.Config = config;
+        return IsFreshCopyOf(broker) || !await Truncations.MayMissDeletionsAsync(tail.Log, node.Scheduler);
+    }
+
+    private bool IsFreshCopyOf(int broker) => isFreshCopy && (!HasGrown || broker == offeredBy);
 
     // Its records would make both logs end alike, and hide that they differ (docs/adr/0042). Without proof, they may be acknowledged ones.
     private async Task<bool> IsOtherHistoryAsync(TailSource source, CancellationToken cancellation)

@@ -1,6 +1,7 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;

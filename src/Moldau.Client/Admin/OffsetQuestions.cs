@@ -1,13 +1,17 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
-namespace Moldau.Broker.Replication;
+namespace Moldau.Client.Admin;
 
-/// <summary>Builds and reads the ListOffsets with which a broker asks another.</summary>
+/// <summary>Builds and reads ListOffsets, for admin clients and for brokers that ask each other.</summary>
 internal static class OffsetQuestions
 {
     /// <summary>Returns the request of a consumer for one timestamp in partitions, each with its leader epoch or -1.</summary>
-    public static ListOffsetsRequest For(long timestamp, params IEnumerable<(TopicPartition Name, int Epoch)> partitions)
+    public static ListOffsetsRequest For(long timestamp, params IEnumerable<(TopicPartition Name, int Epoch)> partitions) =>
+        For(_ => timestamp, partitions);
+
+    /// <summary>Returns the request of a consumer for a timestamp of each partition.</summary>
+    public static ListOffsetsRequest For(Func<TopicPartition, long> timestampOf, IEnumerable<(TopicPartition Name, int Epoch)> partitions)
     {
         var request = new ListOffsetsRequest { ReplicaId = -1 };
         foreach (IGrouping<string, (TopicPartition Name, int Epoch)> ofTopic in partitions.GroupBy(static each => each.Name.Topic))
@@ -20,7 +24,7 @@ internal static class OffsetQuestions
                     {
                         PartitionIndex = name.Partition,
                         CurrentLeaderEpoch = epoch,
-                        Timestamp = timestamp,
+                        Timestamp = timestampOf(name),
                     }
                 );
         }
