@@ -77,7 +77,10 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("scrub progress", @"/moldau\.scrub"),
         new("tier cache", @"\.cold\.tmp", Weight: 2),
         new("quarantine", @"/moldau\.quarantine\.[^/]*"),
-        new("marker", @"/\.lock|/move-complete|/moldau\.(failed-flush|lost-journal|unused|promised|returned\.[^/]*)"),
+        new(
+            "marker",
+            @"/\.lock|/move-complete|/moldau\.(failed-flush|lost-(journal|metadata)|unused|promised|(returned|uncompared)\.[^/]*)"
+        ),
         new("leftover", @"\.(deleted|cleaned|tmp|part)"),
     ];
 
