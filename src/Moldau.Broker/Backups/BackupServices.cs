@@ -197,7 +197,7 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         }
         catch (Exception failure) when (failure is ObjectStoreException or OperationCanceledException)
         {
-            Logger.BackupNotAsked(late.IsCancellationRequested ? $"the store has not answered in {AnswerTime.Seconds} s" : failure.Message);
+            Logger.BackupNotAsked(late.IsCancellationRequested ? $"no answer within {AnswerTime.Seconds} s" : failure.Message);
             return null;
         }
     }
