@@ -157,9 +157,11 @@ public sealed class FaultTests(ITestOutputHelper output)
             );
         }
 
+        Assert.Equal("before", Assert.Single(await kafka.ReadAllAsync("orders")).Value);
         kafka.SetDiskFull(1, false);
         await kafka.ProduceAsync("orders", null, "after");
-        Assert.Equal(["before", "after"], (await kafka.ReadAllAsync("orders")).Select(static record => record.Value));
+        // The last attempt of the producer may still have been on its way.
+        Assert.Equal(["before", "after"], (await kafka.ReadAllAsync("orders")).Select(static record => record.Value).Except(["lost"]));
     }
 
     [Theory]
