@@ -225,7 +225,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         125,
         LogLevel.Warning,
-        "{Folder} contains a log that is not assigned to this node and is ignored. Delete it if it is not needed"
+        "{Folder} contains records that were put aside, and is ignored. It may have their only copy: delete it if they are not needed"
     )]
     public static partial void StrayLeft(ILogger logger, string folder);
 

@@ -103,7 +103,7 @@ internal static partial class ReplicationLogMessages
     [LoggerMessage(
         805,
         LogLevel.Warning,
-        "Follower of {Partition}: metadata was lost or has gone back in time, and the leader's log does not confirm the offsets {From} to {To}. They may have been acknowledged, and are kept in {Folder}, which 'moldau log dump --records' prints"
+        "Follower of {Partition}: after a loss of metadata, the leader's log does not confirm the offsets {From} to {To}. They are kept in {Folder}, which 'moldau log dump --records' prints. If nodes were restored from copies or the metadata was recovered, it may have the only copy of acknowledged records"
     )]
     public static partial void OtherHistoryKept(this ILogger logger, string partition, long from, long to, string folder);
 

@@ -150,9 +150,10 @@ internal sealed class RaftEffectExecutor(
                 throw new MetadataLogCorruptException(
                     snapshots.Folder,
                     $"the metadata of the quorum has gone back in time: its leader, node {refused.LeaderId}, lacks the records that this "
-                        + $"node has from offset {refused.From} on. Its voters were restored from older copies, or formatted again. Stop all nodes. To "
-                        + $"keep the metadata of this node, put a copy of this folder on one voter, and start that one with {MetadataRecovery.PlanSetting}. "
-                        + "Empty the restored brokers, or what they have accepted since may win over older records. To give up all data of this node instead, empty its log directories"
+                        + $"node has from offset {refused.From} on. Either side may be the one that was restored from older copies, or formatted again. "
+                        + "Stop all nodes, and find out which. To keep the metadata of this node, put a copy of this folder on one voter, and start "
+                        + $"that one with {MetadataRecovery.PlanSetting}. Records of the other side may then win, unless you empty its brokers. "
+                        + "To give up all data of this node instead, empty its log directories"
                 );
             case RefuseSecondQuorum second:
                 throw new MetadataLogCorruptException(
