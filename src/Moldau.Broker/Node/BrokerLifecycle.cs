@@ -16,7 +16,7 @@ namespace Moldau.Broker.Node;
 
 /// <summary>
 /// Registers the broker with the controller and sends heartbeats (KIP-631). The controller unfences the broker once it has replayed its own
-/// registration, and moves its leaderships to other brokers before a controlled shutdown. All heartbeats are sent by one loop.
+/// registration, and moves its leaderships to other brokers before a controlled shutdown. Each turn sends a heartbeat.
 /// </summary>
 /// <param name="node">The node.</param>
 /// <param name="controller">The channel to the controller.</param>
@@ -27,7 +27,7 @@ internal sealed class BrokerLifecycle(
     IControllerChannel controller,
     Func<IReadOnlyList<LogDirectory>> directories,
     MovedReplicas moved
-)
+) : BackgroundLoop(node.Scheduler, "heartbeat")
 {
     /// <summary>
     /// Pause after a heartbeat that no controller has answered. Shorter than the usual interval, because a new controller soon takes a
@@ -64,15 +64,11 @@ internal sealed class BrokerLifecycle(
     );
     private readonly Waiter unfenced = new();
     private readonly Waiter canShutDown = new();
-    private readonly Lock gate = new();
 
     // The offline directories of which all replicas were lost, as far as the controller knows.
     private readonly HashSet<Uuid> settled = [];
-    private Waiter? pause;
-    private Task? loop;
-    private bool wantsShutDown,
-        isStopping,
-        isDue;
+    private volatile bool isBeating,
+        wantsShutDown;
     private string? lastError;
     private BrokerRegistrationRequest registration = null!;
     private Task epochSaved = Task.CompletedTask;
@@ -122,7 +118,7 @@ internal sealed class BrokerLifecycle(
         await WaitForMetadataAsync(epoch).WaitAsync(cancellation);
         if (BeforeFirstHeartbeat is not null)
             await BeforeFirstHeartbeat(cancellation);
-        loop = node.Scheduler.Start("heartbeat", HeartbeatLoopAsync);
+        isBeating = true;
         node.Session.PeerLost = () => _ = IsWatched ? node.Scheduler.Start("early heartbeat", HurryAsync) : null;
         DirectoriesChanged();
         await node.Purgatory.WaitAsync(unfenced, long.MaxValue, cancellation);
@@ -135,9 +131,10 @@ internal sealed class BrokerLifecycle(
     public void DirectoriesChanged()
     {
         // Before the first heartbeat the broker is fenced, so that no partition depends on its directories.
-        if (loop is not null)
-            reports.Track(OfflineDirectories());
-        EndPause();
+        if (!isBeating)
+            return;
+        reports.Track(OfflineDirectories());
+        Wake();
     }
 
     /// <summary>Stops the heartbeats.</summary>
@@ -145,26 +142,43 @@ internal sealed class BrokerLifecycle(
     /// <see cref="ControlledShutdownTime"/>.</param>
     public async Task StopAsync(bool clean)
     {
-        if (clean && loop is not null && node.Options.Values.Get(NodeKeys.ControlledShutdownEnable))
-            await MoveLeadershipAsync();
-        lock (gate)
-            isStopping = true;
+        if (clean && isBeating && node.Options.Values.Get(NodeKeys.ControlledShutdownEnable))
+        {
+            wantsShutDown = true;
+            Wake();
+            await node.Purgatory.WaitAsync(canShutDown, node.Purgatory.DeadlineAfter(ControlledShutdownTime), CancellationToken.None);
+        }
+
+        Task lastHeartbeat = StopAsync();
         reports.End();
-        EndPause();
-        // Before the directories are closed.
+        // The epoch is saved before the directories are closed. A controller whose disk has failed does not answer the last heartbeat.
         if (clean)
-            await epochSaved.EndsWithinAsync(ControlledShutdownTime, node.Scheduler);
-        // With a time limit, because a controller whose disk has failed does not answer the last heartbeat.
-        if (clean && loop is not null)
-            await loop.EndsWithinAsync(ControlledShutdownTime, node.Scheduler);
+            await Task.WhenAll(epochSaved, lastHeartbeat).EndsWithinAsync(ControlledShutdownTime, node.Scheduler);
     }
 
-    private async Task MoveLeadershipAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        lock (gate)
-            wantsShutDown = true;
-        EndPause();
-        await node.Purgatory.WaitAsync(canShutDown, node.Purgatory.DeadlineAfter(ControlledShutdownTime), CancellationToken.None);
+        if (LacksDirectories())
+            await TryRegisterAsync(CancellationToken.None);
+        if (IsReplaced() && await TryRegisterAsync(CancellationToken.None) is { } epoch)
+            Begin(epoch);
+        Uuid[] offline = OfflineDirectories();
+        await SettleAsync(offline);
+        long sentAt = node.Scheduler.Time.GetTimestamp();
+        BrokerHeartbeatResponse? response = await controller.SendOwnAsync(
+            new BrokerHeartbeatRequest
+            {
+                BrokerId = node.Options.NodeId,
+                BrokerEpoch = node.BrokerEpoch,
+                CurrentMetadataOffset = node.Metadata.Image.Provenance.LastContainedOffset,
+                WantShutDown = wantsShutDown,
+                OfflineLogDirs = [.. offline],
+                CordonedLogDirs = CordonedDirectories(),
+                UnknownTags = RecentDelay.ToTags(Delays?.Latest ?? []),
+            }
+        );
+        HandleResponse(response, offline, sentAt);
+        return NextTurn.Within(PauseAfter(response));
     }
 
     private async Task InTimeAsync(Func<CancellationToken, Task> step, CancellationToken cancellation)
@@ -223,40 +237,10 @@ internal sealed class BrokerLifecycle(
 
     private async Task WaitUntilActiveAsync() => await node.Metadata.WaitUntilAsync(image => image.Cluster.IsActive(node.Options.NodeId));
 
-    private async Task HeartbeatLoopAsync()
-    {
-        while (!isStopping)
-        {
-            lock (gate)
-                isDue = false;
-            if (LacksDirectories())
-                await TryRegisterAsync(CancellationToken.None);
-            if (IsReplaced() && await TryRegisterAsync(CancellationToken.None) is { } epoch)
-                Begin(epoch);
-            Uuid[] offline = OfflineDirectories();
-            await SettleAsync(offline);
-            long sentAt = node.Scheduler.Time.GetTimestamp();
-            BrokerHeartbeatResponse? response = await controller.SendOwnAsync(
-                new BrokerHeartbeatRequest
-                {
-                    BrokerId = node.Options.NodeId,
-                    BrokerEpoch = node.BrokerEpoch,
-                    CurrentMetadataOffset = node.Metadata.Image.Provenance.LastContainedOffset,
-                    WantShutDown = wantsShutDown,
-                    OfflineLogDirs = [.. offline],
-                    CordonedLogDirs = CordonedDirectories(),
-                    UnknownTags = RecentDelay.ToTags(Delays?.Latest ?? []),
-                }
-            );
-            HandleResponse(response, offline, sentAt);
-            await PauseAsync(PauseAfter(response));
-        }
-    }
-
     private async Task HurryAsync()
     {
         await node.Scheduler.Delay(AfterPeerLoss);
-        EndPause();
+        Wake();
     }
 
     // A replica that was moved from a directory is reported before the failure of the directory: otherwise the controller would take its
@@ -351,31 +335,5 @@ internal sealed class BrokerLifecycle(
             unfenced.TryEnd(true);
         if (response.ShouldShutDown)
             canShutDown.TryEnd(true);
-    }
-
-    private async ValueTask PauseAsync(TimeSpan time)
-    {
-        var waiter = new Waiter();
-        lock (gate)
-        {
-            if (isStopping || isDue)
-                return;
-            pause = waiter;
-        }
-
-        await node.Purgatory.WaitAsync(waiter, node.Purgatory.DeadlineAfter(time), CancellationToken.None);
-    }
-
-    private void EndPause()
-    {
-        Waiter? waiter;
-        lock (gate)
-        {
-            // If a heartbeat is being answered, the next one follows at once: it has what this one does not report.
-            isDue = true;
-            waiter = pause;
-        }
-
-        waiter?.TryEnd(true);
     }
 }

@@ -3,6 +3,7 @@ using Moldau.Broker.Publishing;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Node;
 
@@ -11,22 +12,18 @@ namespace Moldau.Broker.Node;
 /// again after an upgrade from a metadata version that had no record for this, because the next upgrade needs it, and after the
 /// registration was removed.
 /// </summary>
-internal sealed class ControllerLifecycle(NodeContext node) : IMetadataObserver
+internal sealed class ControllerLifecycle(NodeContext node) : BackgroundLoop(node.Scheduler, "controller registration"), IMetadataObserver
 {
-    private readonly Lock gate = new();
-    private ControllerRegistrationRequest? registration;
-    private bool isRegistering,
-        mustRepeat;
-    private volatile bool isStopping;
+    private volatile ControllerRegistrationRequest? registration;
 
     /// <summary>
     /// Registers the controller. Completes when the active controller has accepted the registration, or has no record for it.
     /// </summary>
     public Task StartAsync(ControllerRegistrationRequest request, CancellationToken cancellation)
     {
-        lock (gate)
-            (registration, isRegistering) = (request, true);
-        return RegisterAsync(request, cancellation);
+        registration = request;
+        Wake();
+        return Idle.WaitAsync(cancellation);
     }
 
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
@@ -37,40 +34,12 @@ internal sealed class ControllerLifecycle(NodeContext node) : IMetadataObserver
             && image.Features.MetadataVersion is { SupportsControllerRegistration: true };
         bool isRemoved =
             before.Cluster.Controllers.ContainsKey(node.Options.NodeId) && !image.Cluster.Controllers.ContainsKey(node.Options.NodeId);
-        if (!isUpgraded && !isRemoved)
-            return;
-        lock (gate)
-        {
-            mustRepeat = isRegistering;
-            if (registration is null || isRegistering)
-                return;
-            isRegistering = true;
-        }
-
-        _ = node.Scheduler.Start("controller registration", () => RegisterAsync(registration, CancellationToken.None));
+        if ((isUpgraded || isRemoved) && registration is not null)
+            Wake();
     }
 
-    /// <summary>Gives up a registration that is in progress.</summary>
-    public void Stop() => isStopping = true;
-
-    private async Task RegisterAsync(ControllerRegistrationRequest request, CancellationToken cancellation)
-    {
-        while (!isStopping)
-        {
-            ControllerRegistrationResponse? response = await node.Controller.SendOwnAsync(request);
-            if ((ErrorCode?)response?.ErrorCode is ErrorCode.None or ErrorCode.UnsupportedVersion && IsDone())
-                return;
-            await node.Scheduler.Delay(Limits.RegistrationRetry, cancellation);
-        }
-    }
-
-    private bool IsDone()
-    {
-        lock (gate)
-        {
-            isRegistering = mustRepeat;
-            mustRepeat = false;
-            return !isRegistering;
-        }
-    }
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped) =>
+        (ErrorCode?)(await node.Controller.SendOwnAsync(registration!))?.ErrorCode is ErrorCode.None or ErrorCode.UnsupportedVersion
+            ? NextTurn.WhenWoken
+            : NextTurn.After(Limits.RegistrationRetry);
 }

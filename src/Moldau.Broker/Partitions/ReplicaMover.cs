@@ -30,15 +30,15 @@ internal sealed class ReplicaMover(
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
 
     private readonly Lock gate = new();
-    private readonly CancellationTokenSource stopped = new();
-    private readonly Queue<(LogMove Move, Uuid TopicId)> waiting = new();
-    private readonly List<Task> loops = [];
+    private readonly ConcurrentQueue<(LogMove Move, Uuid TopicId)> waiting = new();
+    private readonly List<BackgroundLoop> loops = [];
 
     // The directories that the controller was told of and that may prove wrong.
     private readonly ConcurrentDictionary<(Uuid TopicId, int Partition), Uuid> announced = new();
-    private volatile int running;
+    private int running;
+    private bool isStopped;
 
-    private long Rate => Math.Max(1, bytesPerSecond() / Math.Max(1, running));
+    private long Rate => Math.Max(1, bytesPerSecond() / Math.Max(1, Volatile.Read(ref running)));
 
     /// <summary>Starts to move a log and cancels an earlier move of it. Blocks on the disk.</summary>
     public void Begin(HostedPartition partition, LogDirectory target)
@@ -46,14 +46,12 @@ internal sealed class ReplicaMover(
         logger.MoveBegun(partition.Name.ToString(), partition.Log.Directory.Path, target.Path);
         lock (gate)
         {
-            if (stopped.IsCancellationRequested)
+            if (isStopped)
                 return;
             waiting.Enqueue((store.BeginMove(partition.Log, target), partition.TopicId));
-            if (running >= loopsMax)
-                return;
-            running++;
-            loops.RemoveAll(static loop => loop.IsCompleted);
-            loops.Add(scheduler.Start("replica-mover", RunAsync));
+            if (loops.Count < loopsMax)
+                loops.Add(BackgroundLoop.Run(scheduler, "replica-mover", MoveWaitingAsync));
+            loops.ForEach(static loop => loop.Wake());
         }
     }
 
@@ -61,25 +59,17 @@ internal sealed class ReplicaMover(
     public Task StopAsync()
     {
         lock (gate)
-        {
-            stopped.Cancel();
-            return Task.WhenAll(loops);
-        }
+            isStopped = true;
+        return Task.WhenAll(loops.Select(static loop => loop.StopAsync()));
     }
 
-    private async Task RunAsync()
+    private async Task MoveWaitingAsync(CancellationToken stopped)
     {
-        while (Next() is { } next)
+        while (!stopped.IsCancellationRequested && waiting.TryDequeue(out (LogMove Move, Uuid TopicId) next))
         {
-            try
-            {
-                await MoveAsync(next.Move, (next.TopicId, next.Move.Log.Partition.Partition));
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
-
+            Interlocked.Increment(ref running);
+            await MoveAsync(next.Move, (next.TopicId, next.Move.Log.Partition.Partition), stopped);
+            Interlocked.Decrement(ref running);
             CorrectDirectory(next.Move, (next.TopicId, next.Move.Log.Partition.Partition));
         }
     }
@@ -97,20 +87,9 @@ internal sealed class ReplicaMover(
             assignments.Assign(partition, move.Log.Directory.Id);
     }
 
-    private (LogMove Move, Uuid TopicId)? Next()
-    {
-        lock (gate)
-        {
-            if (!stopped.IsCancellationRequested && waiting.TryDequeue(out (LogMove, Uuid) next))
-                return next;
-            running--;
-            return null;
-        }
-    }
-
     // The controller gets the new directory before the copy replaces the log, as in Kafka. If the node ended in between and started without
     // one of the directories, it would otherwise take the log for a new one, and create it empty.
-    private async Task MoveAsync(LogMove move, (Uuid TopicId, int Partition) partition)
+    private async Task MoveAsync(LogMove move, (Uuid TopicId, int Partition) partition, CancellationToken stopped)
     {
         using var accepted = new Signal(scheduler.Time);
         move.IsHeld = assignments.IsSupported && move.Target.Id != Uuid.Zero;
@@ -131,17 +110,17 @@ internal sealed class ReplicaMover(
             if (move.IsHeld && move.IsAnnounced)
                 await accepted.WaitAsync(MoveRetry);
             int copied = await scheduler.ComputeOn(move.Target.Path, () => move.Step((int)Math.Min(MoveStepBytes, Rate)));
-            stopped.Token.ThrowIfCancellationRequested();
+            stopped.ThrowIfCancellationRequested();
             // If nothing was copied although the move is not complete, retention or the cleaner has removed the files that were being read.
             if (copied == 0 && !move.IsWaiting && move.Outcome == MoveOutcome.Copied)
-                await scheduler.Delay(MoveRetry, stopped.Token);
-            await ThrottleAsync(move, copied);
+                await scheduler.Delay(MoveRetry, stopped);
+            await ThrottleAsync(move, copied, stopped);
         }
     }
 
     // Waits in short steps, because the throttle may be raised and the move may be cancelled: with a low throttle, the copy of one batch
     // can stand for hours.
-    private async Task ThrottleAsync(LogMove move, double copied)
+    private async Task ThrottleAsync(LogMove move, double copied, CancellationToken stopped)
     {
         while (move.Outcome == MoveOutcome.Copied)
         {
@@ -149,7 +128,7 @@ internal sealed class ReplicaMover(
             TimeSpan pause = TimeSpan.FromSeconds(Math.Min(copied / rate, Limits.ThrottleCheckMs / 1000.0));
             if (pause < ShortestPause)
                 return;
-            await scheduler.Delay(pause, stopped.Token);
+            await scheduler.Delay(pause, stopped);
             copied -= rate * pause.TotalSeconds;
         }
     }

@@ -12,15 +12,15 @@ namespace Moldau.Broker.Replication;
 
 /// <summary>
 /// Copies partitions from one leader: a loop that sends one fetch after the other, with all partitions that are ready. Partitions are added
-/// and removed by the metadata publisher; everything else belongs to the loop. It runs on the socket thread of its connection, and must not
-/// block.
+/// and removed by the metadata publisher; everything else belongs to the loop. Its one turn runs on the socket thread of its connection, and
+/// must not block.
 /// </summary>
 /// <remarks>
 /// With <c>moldau.durability=fsync</c> a fetch offset tells the leader what is durable here. A partition with new records is therefore left
 /// out until they are flushed, unless it is behind the leader's high watermark (docs/adr/0013). While a slow flush runs, the other
 /// partitions are fetched without waiting at the leader, so that the next request can leave as soon as the flush is done.
 /// </remarks>
-internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices services)
+internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices services) : BackgroundLoop(services.Scheduler, "replica fetcher")
 {
     /// <summary>How long a fetcher waits for flushes of its partitions before it fetches the others again.</summary>
     private const int ReplicaFlushWaitMs = 10;
@@ -58,24 +58,19 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     private readonly List<NextFetch> ready = [];
     private readonly ResponseBuffer buffer = new();
     private readonly WarningLimiter warnings = new(services.Scheduler.Time, Limits.RepeatedWarning);
-    private Task running = Task.CompletedTask;
     private long expeditedMs;
-    private volatile bool isStopping,
-        isPolling,
+    private volatile bool isPolling,
         isExpedited;
 
     /// <summary>Gets the number of partitions.</summary>
     public int Count => partitions.Count;
 
     /// <summary>Gets whether the loop has ended because of a bug.</summary>
-    public bool HasFailed => running.IsFaulted;
+    public bool HasFailed => Idle.IsCompleted && !IsStopped;
 
     private bool WasExpeditedLately => services.NowMs - expeditedMs < ReplicaExpediteIntervalMs;
 
     private int MaxWaitMs => WasExpeditedLately ? Math.Min(options.MaxWaitMs, ExpeditedWaitMs) : options.MaxWaitMs;
-
-    /// <summary>Starts the loop.</summary>
-    public void Start() => running = services.Scheduler.Start("replica fetcher", RunAsync);
 
     public void Add(FollowedPartition partition)
     {
@@ -116,19 +111,19 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     }
 
     /// <summary>Stops the loop and closes the connection.</summary>
-    public async Task StopAsync()
+    public override async Task StopAsync()
     {
-        isStopping = true;
+        Task last = base.StopAsync();
         changed.Set();
         await leader.CloseAsync();
-        await running;
+        await last;
     }
 
-    private async Task RunAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
         bool hasReceived = true;
         long quickUntilMs = long.MinValue;
-        while (!isStopping)
+        while (!IsStopped)
         {
             // Also before: a flush that ends during the call has excluded its partition, which must not wait at the leader for records of
             // the others.
@@ -149,6 +144,8 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
                 nextMs = Math.Min(nextMs, isQuick ? quickUntilMs : services.NowMs + ReplicaFlushWaitMs);
             await changed.WaitUntilAsync(nextMs, services.NowMs);
         }
+
+        return NextTurn.WhenWoken;
     }
 
     // Returns whether it is worth to fetch again at once.
@@ -187,15 +184,11 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
             session.Restart();
             partitions.Disconnected();
             // Reset only here: the connection may be closed after the fetch for which that was decided.
-            if (!Interlocked.Exchange(ref isExpedited, false) && !isStopping)
+            if (!Interlocked.Exchange(ref isExpedited, false) && !IsStopped)
             {
                 services.LeaderLost();
                 BackOff(failure.Message);
             }
-        }
-        catch (OperationCanceledException) when (isStopping)
-        {
-            // The connection was being opened.
         }
         finally
         {

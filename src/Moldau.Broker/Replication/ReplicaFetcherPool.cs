@@ -196,7 +196,7 @@ internal sealed class ReplicaFetcherPool(
         if (fetchers.TryGetValue((leader, number), out ReplicaFetcher? fetcher))
             return fetcher;
         fetchers.Add((leader, number), fetcher = create(leader, number));
-        fetcher.Start();
+        fetcher.Wake();
         return fetcher;
     }
 

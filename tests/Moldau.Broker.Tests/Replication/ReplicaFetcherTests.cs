@@ -24,7 +24,7 @@ public sealed class ReplicaFetcherTests
             async (world, fetcher, partitions, _, begun) =>
             {
                 fetcher.Add(partitions[0]);
-                fetcher.Start();
+                fetcher.Wake();
                 await world.Scheduler.Delay(TimeSpan.FromMilliseconds(1));
                 Assert.False(begun.IsCompleted);
                 long flushed = world.Scheduler.Time.GetTimestamp();
@@ -44,7 +44,7 @@ public sealed class ReplicaFetcherTests
                     fetcher.Add(partition);
                 // The fetcher finds the unflushed record and requests a flush, which ends during the call.
                 partitions[1].Partition.AppendAsFollower(Batches.Of(0, "a"), new LeaderEpoch(0));
-                fetcher.Start();
+                fetcher.Wake();
                 (int[] fetched, int maxWaitMs) = await asked;
                 Assert.Equal([1], fetched);
                 Assert.Equal(0, maxWaitMs);

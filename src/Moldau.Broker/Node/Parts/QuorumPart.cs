@@ -67,8 +67,12 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
         VoterSet voters = options.ConfiguredVoters.Count > 0 ? options.ConfiguredVoters : Raft.Status.Voters;
         if (!isNew || voters.Count <= 1)
             return;
-        membership = new MembershipWatch(Raft, node.Options.NodeId, ClusterFinder.Inquire(node, voters), node.Scheduler, node.Logger);
-        _ = node.Scheduler.Start("cluster membership", () => WatchMembershipAsync(membership));
+        membership = new MembershipWatch(Raft, node.Options.NodeId, ClusterFinder.Inquire(node, voters), node.Scheduler, node.Logger)
+        {
+            Found = node.ClusterFound,
+            CaughtUp = () => node.Scheduler.RunBlockingOn(node.Options.MetadataLogDir, Settle),
+        };
+        membership.Wake();
     }
 
     public override async Task StopAsync(bool clean)
@@ -115,14 +119,6 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
         {
             node.Fatal(e);
         }
-    }
-
-    private async Task WatchMembershipAsync(MembershipWatch watch)
-    {
-        if (await watch.RunAsync() is { } found)
-            node.ClusterFound(found);
-        else if (watch.HasCaughtUp)
-            await node.Scheduler.RunBlockingOn(node.Options.MetadataLogDir, Settle);
     }
 
     // A data directory that fails is reported when its logs are used; the next start settles the others.

@@ -64,7 +64,8 @@ internal sealed class RegistrationPart(
 
     public override async Task StopAsync(bool clean)
     {
-        controller?.Stop();
+        // A registration that is on its way is not waited for.
+        _ = controller?.StopAsync();
         if (broker is not null)
             await broker.StopAsync(clean);
         // Before the listeners stop, so that the other nodes are not without a controller while the last requests end.
