@@ -151,7 +151,7 @@ public sealed class LogStore
     /// </summary>
     public MarkedReplicas Returned { get; } = new("moldau.returned.");
 
-    /// <summary>Gets the marks of the logs that were written under metadata that is lost, until all their replicas have been in sync.</summary>
+    /// <summary>Gets the marks of the logs that may have records from before a loss of metadata, until all replicas have been in sync.</summary>
     public MarkedReplicas Uncompared { get; } = new("moldau.uncompared.");
 
     /// <summary>Gets all kinds of marks.</summary>

@@ -87,11 +87,11 @@ internal sealed class HostedPartition : IPartition
         init;
     }
 
-    /// <summary>Gets the mark in <see cref="LogStore.Uncompared"/> that the log has had when it was opened; null if it had none.</summary>
-    public ReplicaMark? UncomparedMark { get; init; }
+    /// <inheritdoc cref="LogStore.Uncompared"/>
+    public MarkedReplicas? Uncompared { get; init; }
 
     /// <summary>Gets whether the log may be of another history than the other replicas.</summary>
-    public bool IsHistoryUnknown => UncomparedMark is { IsSet: true };
+    public bool IsHistoryUnknown => Uncompared?.Find(TopicId, Name.Partition) is not null;
 
     /// <summary>Gets or sets the offset from which this run knows the records of a marked log to be kept elsewhere; -1 if a leader has all.</summary>
     public long KeptFrom { get; set; } = long.MaxValue;

@@ -46,9 +46,6 @@ internal sealed class PartitionApplier(
     private readonly Dictionary<string, Uuid> tiered = new(StringComparer.Ordinal);
     private bool isStarted;
 
-    // Whether the logs may have been written under other metadata: this node has lost its own, or the cluster has.
-    private bool hasLostMetadata = MarkerFile.LostMetadata.Exists(store.Files, options.MetadataLogDir);
-
     public bool HasPostponed => postponed.Count > 0;
 
     public bool HasWork(MetadataDelta delta, MetadataImage next) =>
@@ -57,7 +54,7 @@ internal sealed class PartitionApplier(
     public void Apply(MetadataDelta delta, MetadataImage next)
     {
         // Recovered and restored metadata has no run of a broker.
-        hasLostMetadata |= !isStarted && next.Cluster.Broker(options.NodeId)?.IncarnationId == Uuid.Zero;
+        store.Uncompared.AreAllDue |= !isStarted && next.Cluster.Broker(options.NodeId)?.IncarnationId == Uuid.Zero;
         // Before the registration of this run, the metadata log is not fully replayed: logs of topics that are still missing in the image
         // would be treated as strays.
         if (!isStarted && next.Cluster.Broker(options.NodeId)?.IncarnationId != incarnation)
@@ -91,7 +88,7 @@ internal sealed class PartitionApplier(
         }
 
         isStarted = true;
-        if (hasLostMetadata && !HasPostponed)
+        if (store.Uncompared.AreAllDue && !HasPostponed)
             MarkerFile.LostMetadata.RemoveDurably(store.Files, options.MetadataLogDir);
         // Retention starts when every log has the configuration of its topic. With the defaults it could delete records that the topic
         // keeps.
@@ -214,7 +211,8 @@ internal sealed class PartitionApplier(
         }
 
         bool isNew = !partitions.TryGet(change.TopicId, change.Partition, out HostedPartition? hosted);
-        if (isNew || (change.After!.Leader == options.NodeId && hosted!.Leadership.Leader != options.NodeId))
+        bool beginsToLead = change.After!.Leader == options.NodeId && hosted?.Leadership.Leader != options.NodeId;
+        if (isNew || beginsToLead)
             hosted = Admit(change, image, hosted);
         if (hosted is null)
             return;
@@ -229,8 +227,11 @@ internal sealed class PartitionApplier(
         // From here on the log is the history of its partition.
         if (change.After!.Leader == options.NodeId)
             hosted.ReturnMark?.Remove();
-        if (hosted.IsHistoryUnknown && AreAllInSync(change))
-            hosted.UncomparedMark!.Remove();
+        if (AreAllInSync(change))
+            store.Uncompared.Find(change.TopicId, change.Partition)?.Remove();
+        foreach (int follower in beginsToLead && hosted.IsHistoryUnknown ? change.After.Replicas.Except(change.After.Isr) : [])
+            if (image.Cluster.Broker(follower) is { ComparesHistories: false })
+                logger.HistoryNotCompared(hosted.Name.ToString(), $"broker {follower}", options.NodeId);
         if (isNew)
         {
             partitions.Add(hosted);
@@ -293,7 +294,7 @@ internal sealed class PartitionApplier(
         var name = new TopicPartition(change.Topic, change.Partition);
         PartitionLog log = store.Find(name)!;
         if (
-            (hasLostMetadata || TopicSettings.RewindOf(image) is not null)
+            (store.Uncompared.AreAllDue || TopicSettings.RewindOf(image) is not null)
             && log.LogEndOffset > log.LogStartOffset
             && !AreAllInSync(change)
         )
@@ -306,7 +307,7 @@ internal sealed class PartitionApplier(
             // Also if an earlier attempt or run has created the log, and the controller does not know yet.
             IsReplacement = log.LogEndOffset == Offset.Zero && opener.IsDirectoryGone(change.After!),
             ReturnMark = store.Returned.Find(change.TopicId, change.Partition),
-            UncomparedMark = store.Uncompared.Find(change.TopicId, change.Partition),
+            Uncompared = store.Uncompared,
         };
     }
 

@@ -36,6 +36,9 @@ internal readonly record struct ReplicaRecords(ErrorCode Error, long LogStart = 
 
     /// <summary>Gets the epoch in which the replica leads; null if it does not lead, or is on an Apache Kafka broker.</summary>
     public LeaderEpoch? LeadsIn { get; init; }
+
+    /// <summary>Gets whether the replica is in <see cref="LogStore.Uncompared"/>; null if its broker does not tell.</summary>
+    public bool? IsUncompared { get; init; }
 }
 
 /// <summary>
@@ -55,6 +58,12 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
 
     /// <summary>Returns the id of a topic; zero if the metadata does not have it.</summary>
     public Uuid IdOf(string topic) => metadata.Image.Topics.Find(topic)?.Id ?? Uuid.Zero;
+
+    /// <summary>Returns whether a replica may be of another history than the others.</summary>
+    public bool IsUncompared(Uuid topicId, int partition) =>
+        hosted.Find(topicId, partition) is null
+            ? store.Uncompared.Includes(topicId, partition)
+            : store.Uncompared.Find(topicId, partition) is not null;
 
     /// <summary>Reads a replica into memory.</summary>
     /// <remarks>

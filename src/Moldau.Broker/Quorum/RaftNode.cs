@@ -340,6 +340,7 @@ public sealed class RaftNode
             MarkerFile.Unused.WriteDurably(files, options.MetadataDirectory);
         if ((log.EndOffset == 0 || loss.LogEnd is not null) && store.Logs.Any(static other => other.Partition != Partition))
             MarkerFile.LostMetadata.WriteDurably(files, options.MetadataDirectory);
+        store.Uncompared.AreAllDue = MarkerFile.LostMetadata.Exists(files, options.MetadataDirectory);
         IsDirectoryUnused = MarkerFile.Unused.Exists(files, options.MetadataDirectory);
         replica.Ledger.Mended(promises.Flaws, loss.Votes ? "the node abstains until no earlier vote can matter" : "it is written again");
         if (loss.LogEnd is not null)

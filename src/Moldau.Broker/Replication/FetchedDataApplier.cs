@@ -116,23 +116,19 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         }
     }
 
+    /// <summary>Gives the log the mark of its leader's, so that what it cuts off is kept. Returns false if that fails.</summary>
+    public Task<bool> TryMarkAsync(FollowedPartition followed) => TryAsync(followed, async () =>
+        {
+            await followed.Partition.Uncompared!.MarkAsync(followed.Partition.Log);
+            return ErrorCode.None;
+        });
+
     /// <summary>Puts the log aside from where the epoch of an offset begins. Returns false if that fails.</summary>
-    public async Task<bool> TryDropEpochAsync(FollowedPartition followed, Offset offset)
+    public Task<bool> TryDropEpochAsync(FollowedPartition followed, Offset offset)
     {
         PartitionLog log = followed.Partition.Log;
-        // The leader that has accepted the log before was of another history than this one.
-        if (followed.Partition.KeptFrom < 0)
-            followed.Partition.KeptFrom = long.MaxValue;
         long start = Math.Max(log.Epochs.LastOrDefault(each => each.StartOffset <= offset).StartOffset, log.LocalStartOffset);
-        try
-        {
-            return await TruncateAsync(followed, (Offset)start) == ErrorCode.None;
-        }
-        catch (IOException failure)
-        {
-            Failed(followed, failure);
-            return false;
-        }
+        return TryAsync(followed, () => TruncateAsync(followed, (Offset)start));
     }
 
     /// <summary>Returns how a partition continues after an error of its leader.</summary>
@@ -151,6 +147,22 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     // A fenced epoch is no failure: the metadata publisher is about to remove the partition.
     private static FetchOutcome OutcomeOfChange(ErrorCode error) =>
         error is ErrorCode.None or ErrorCode.FencedLeaderEpoch ? FetchOutcome.Continue : FetchOutcome.Failed;
+
+    private async Task<bool> TryAsync(FollowedPartition followed, Func<Task<ErrorCode>> change)
+    {
+        // The leader that has accepted the log before may be of another history than this one.
+        if (followed.Partition.KeptFrom < 0)
+            followed.Partition.KeptFrom = long.MaxValue;
+        try
+        {
+            return await change() == ErrorCode.None;
+        }
+        catch (IOException failure)
+        {
+            Failed(followed, failure);
+            return false;
+        }
+    }
 
     private FetchOutcome Failed(FollowedPartition followed, Exception failure)
     {

@@ -44,9 +44,15 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     /// <summary>Gets or sets whether the partition may be fetched without a <see cref="HistoryComparison"/>.</summary>
     public bool IsCompared
     {
-        get => field || !partition.IsHistoryUnknown;
+        get => partition.IsHistoryUnknown ? field : !MustAskLeader;
         set;
     }
+
+    /// <summary>Gets or sets whether the leader may have a mark that this log lacks. Those of its ISR have its history.</summary>
+    public bool MustAskLeader { get; set; }
+
+    /// <summary>Gets or sets whether the log has said that the comparison has proved nothing.</summary>
+    public bool IsDoubtReported { get; set; }
 
     /// <summary>Gets or sets whether this node could not apply what the leader has sent.</summary>
     public bool IsFailed { get; set; }

@@ -7,7 +7,7 @@ using Moldau.Storage;
 namespace Moldau.Broker.Replication;
 
 /// <summary>
-/// Compares the logs that may be of another history with the leader's, before a fetch can let them join the ISR (docs/adr/0042). Used by
+/// Compares a log with the leader's if either may be of another history, before a fetch can let it join the ISR (docs/adr/0042). Used by
 /// the loop of a fetcher, which passes the function that lets a partition wait.
 /// </summary>
 internal sealed class HistoryComparison(
@@ -20,19 +20,44 @@ internal sealed class HistoryComparison(
     private const int PartitionsAtOnce = 64;
 
     private readonly DirectoryThreads threads = new(services.Scheduler);
+    private readonly ReplicaReader reader = new(leader);
 
     /// <summary>Compares some of the partitions, and removes those from the list that may not be fetched yet.</summary>
     /// <exception cref="Client.KafkaException">The leader cannot be reached, or the connection was lost.</exception>
     public async Task RunAsync(List<NextFetch> ready)
     {
-        FollowedPartition[] due =
-        [
-            .. ready.Select(static each => each.Followed).Where(static each => !each.IsCompared).Take(PartitionsAtOnce),
-        ];
-        LastBatch?[] own = await Task.WhenAll(due.Select(each => LastBatch.ReadAsync(each.Partition.Log, threads)));
-        ReplicaRecords[] answers = await new ReplicaReader(leader).ReadAsync([
-            .. own.OfType<LastBatch>().Select(static each => each.Range),
+        ILookup<bool, FollowedPartition> byMark = ready
+            .Select(static each => each.Followed)
+            .Where(static each => !each.IsCompared)
+            .ToLookup(static each => each.Partition.IsHistoryUnknown);
+        if (byMark.Contains(false))
+            await TakeMarksAsync([.. byMark[false]]);
+        if (byMark.Contains(true))
+            await CompareAsync([.. byMark[true].Take(PartitionsAtOnce)]);
+        ready.RemoveAll(static each => !each.Followed.IsCompared);
+    }
+
+    // The mark goes with the records, because this replica may lead before the others have compared. No log has offset -1, so no disk is read.
+    private async Task TakeMarksAsync(FollowedPartition[] due)
+    {
+        ReplicaRecords[] answers = await reader.ReadAsync([
+            .. due.Select(static each => new ReplicaRange(each.Partition.Name, each.Key.TopicId, From: -1, LastEpoch: 0, MaxBytes: 0)),
         ]);
+        foreach ((FollowedPartition followed, ReplicaRecords answer) in due.Zip(answers))
+        {
+            if (answer.IsUncompared is not null && answer.LeadsIn != followed.Epoch)
+                delay(followed, FetchOutcome.RetrySoon, answer.LogStart < 0 ? answer.Error : ErrorCode.NotLeaderOrFollower);
+            else if (answer.IsUncompared is true && !await services.Logs.TryMarkAsync(followed))
+                delay(followed, FetchOutcome.Failed, ErrorCode.None);
+            else
+                followed.MustAskLeader = false;
+        }
+    }
+
+    private async Task CompareAsync(FollowedPartition[] due)
+    {
+        LastBatch?[] own = await Task.WhenAll(due.Select(each => LastBatch.ReadAsync(each.Partition.Log, threads)));
+        ReplicaRecords[] answers = await reader.ReadAsync([.. own.OfType<LastBatch>().Select(static each => each.Range)]);
         bool hadRoom = Array.TrueForAll(answers, static each => each.Records.IsEmpty);
         int answered = 0;
         foreach ((FollowedPartition followed, LastBatch? last) in due.Zip(own))
@@ -57,12 +82,13 @@ internal sealed class HistoryComparison(
                 delay(followed, FetchOutcome.RetrySoon, answer.Error);
             else if (
                 verdict == HistoryVerdict.Unknown
-                && followed is { IsCompared: true, Errors: 0 }
+                && followed is { IsCompared: true, IsDoubtReported: false }
                 && log.LogEndOffset > log.LocalStartOffset
             )
-                services.Logger.HistoryNotCompared(followed.ToString(), followed.Leader);
+            {
+                followed.IsDoubtReported = true;
+                services.Logger.HistoryNotCompared(followed.ToString(), "this broker", followed.Leader);
+            }
         }
-
-        ready.RemoveAll(static each => !each.Followed.IsCompared);
     }
 }

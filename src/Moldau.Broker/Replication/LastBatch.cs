@@ -15,10 +15,10 @@ internal sealed record LastBatch(PartitionLog Log, BatchIdentity Identity)
     /// <summary>Gets what to read of the other replica.</summary>
     public ReplicaRange Range => new(Log.Partition, Log.TopicId, Identity.LastOffset, Identity.Epoch, Identity.Bytes);
 
-    /// <summary>Returns that of a log; null if there is none near its end.</summary>
-    public static async Task<LastBatch?> ReadAsync(PartitionLog log, DirectoryThreads threads)
+    /// <summary>Returns that of a log, or of its part below an offset; null if there is none near that end.</summary>
+    public static async Task<LastBatch?> ReadAsync(PartitionLog log, DirectoryThreads threads, long below = long.MaxValue)
     {
-        for (long end = log.LogEndOffset, reads = 0; end > log.LocalStartOffset && reads < ReadsMax; reads++)
+        for (long end = Math.Min(below, log.LogEndOffset), reads = 0; end > log.LocalStartOffset && reads < ReadsMax; reads++)
         {
             ReadOnlyMemory<byte> batch = default;
             await threads.RunAsync(log.Directory.Path, () => batch = StoredReplicas.Copy(log, new ReadRange(end - 1, end, 1)).Records);

@@ -20,7 +20,8 @@ namespace Moldau.Broker.Replication;
 /// out until they are flushed, unless it is behind the leader's high watermark (docs/adr/0013). While a slow flush runs, the other
 /// partitions are fetched without waiting at the leader, so that the next request can leave as soon as the flush is done.
 /// </remarks>
-internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices services) : BackgroundLoop(services.Scheduler, "replica fetcher")
+internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices services)
+    : BackgroundLoop(services.Scheduler, "replica fetcher")
 {
     /// <summary>How long a fetcher waits for flushes of its partitions before it fetches the others again.</summary>
     private const int ReplicaFlushWaitMs = 10;

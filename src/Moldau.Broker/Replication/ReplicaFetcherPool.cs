@@ -139,8 +139,11 @@ internal sealed class ReplicaFetcherPool(
 
         if (position is not { } next)
             return;
-        var partition = new FollowedPartition(hosted!, next.Leader, next.LeaderEpoch);
-        ReplicaFetcher fetcher = FetcherOf(next.Leader, FetcherNumbers.Of(hosted!.Name, spread));
+        var partition = new FollowedPartition(hosted!, next.Leader, next.LeaderEpoch)
+        {
+            MustAskLeader = !hosted!.IsInSync(nodeId) && !hosted.IsHistoryUnknown,
+        };
+        ReplicaFetcher fetcher = FetcherOf(next.Leader, FetcherNumbers.Of(hosted.Name, spread));
         followed.Add(key, (partition, fetcher));
         byLog[hosted.Log] = (partition, fetcher);
         fetcher.Add(partition);

@@ -74,6 +74,9 @@ public static class FeatureCatalog
     /// <summary>The level of <see cref="MoldauVersion"/> with mirrors. Earlier nodes let clients write to mirror topics.</summary>
     public const short MoldauWithMirrors = 4;
 
+    /// <summary>The level of <see cref="MoldauVersion"/> whose followers ask whether their leader's log may be of another history.</summary>
+    public const short MoldauWithHistories = 5;
+
     /// <summary>
     /// Marks the nodes that take part in fast failover, like <see cref="MoldauVersion"/>. Such a controller asks the voters before it
     /// confirms a leadership. Such a broker relies on that, sends frequent heartbeats, and may be fenced before its session ends.

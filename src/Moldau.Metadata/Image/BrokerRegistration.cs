@@ -73,6 +73,10 @@ public sealed record BrokerRegistration
     /// <summary>Gets whether the broker knows the write mode of topics, so that it may have replicas of mirror topics.</summary>
     public bool ServesMirrors => SupportedFeatures.GetValueOrDefault(FeatureCatalog.MoldauVersion).Max >= FeatureCatalog.MoldauWithMirrors;
 
+    /// <summary>Gets whether the broker compares its log with that of a leader which may be of another history.</summary>
+    public bool ComparesHistories =>
+        SupportedFeatures.GetValueOrDefault(FeatureCatalog.MoldauVersion).Max >= FeatureCatalog.MoldauWithHistories;
+
     /// <summary>
     /// Returns whether a replica in a directory can be served. A replica that is not assigned to a directory yet can be; one in a lost
     /// directory cannot.

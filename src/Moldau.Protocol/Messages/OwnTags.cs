@@ -82,6 +82,9 @@ public static class OwnTags
     {
         /// <summary>For the metadata log, the CRC of the batch before the fetch offset (int32, docs/adr/0042).</summary>
         public static readonly OwnField LastChecksum = new(0x4D4F);
+
+        /// <summary>With each partition in the response to replica id -3: 1 if the log may be of another history, or 0 (int32, docs/adr/0042).</summary>
+        public static readonly OwnField IsUncompared = new(0x4D50);
     }
 
     /// <summary>The fields of ListOffsets.</summary>

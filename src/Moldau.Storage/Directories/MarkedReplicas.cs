@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using Moldau.Protocol;
 
@@ -6,15 +7,21 @@ namespace Moldau.Storage.Directories;
 /// <summary>Holds the marks that record one fact about replicas.</summary>
 /// <remarks>
 /// A mark is the empty file <c>PREFIX.TOPICID.PARTITION</c> in a log directory, where it outlives the folder of the log. Apache Kafka
-/// ignores it. Blocking, and not thread-safe.
+/// ignores it. Thread-safe; changes block.
 /// </remarks>
 public sealed class MarkedReplicas(string prefix)
 {
-    private readonly Dictionary<(Uuid TopicId, int Partition), ReplicaMark> marks = [];
+    private ImmutableSortedDictionary<(Uuid, int), ReplicaMark> marks = ImmutableSortedDictionary<(Uuid, int), ReplicaMark>.Empty;
+
+    /// <summary>Gets or sets whether the fact holds for every log, which gets its mark when its replica is opened.</summary>
+    public bool AreAllDue { get; set; }
+
+    /// <summary>Returns whether the fact holds for a replica that has not been opened.</summary>
+    public bool Includes(Uuid topicId, int partition) => AreAllDue || Find(topicId, partition) is not null;
 
     /// <summary>Returns the mark of a replica; null if it has none.</summary>
     public ReplicaMark? Find(Uuid topicId, int partition) =>
-        marks.GetValueOrDefault((topicId, partition)) is { IsSet: true } mark ? mark : null;
+        marks.TryGetValue((topicId, partition), out ReplicaMark? mark) && mark.IsSet ? mark : null;
 
     /// <summary>Marks a replica durably, in the directory of its log.</summary>
     /// <exception cref="IOException">The directory fails, or resources are missing. The call can be repeated.</exception>
@@ -25,8 +32,11 @@ public sealed class MarkedReplicas(string prefix)
             return;
         var mark = new ReplicaMark(log.Directory, string.Create(CultureInfo.InvariantCulture, $"{prefix}{topicId}.{partition}"));
         mark.Write();
-        marks[(topicId, partition)] = mark;
+        ImmutableInterlocked.Update(ref marks, all => all.SetItem((topicId, partition), mark));
     }
+
+    /// <inheritdoc cref="Mark"/>
+    public Task MarkAsync(PartitionLog log) => log.Directory.Scheduler.RunBlockingOn(log.Directory.Path, () => Mark(log.TopicId, log));
 
     /// <summary>Removes the marks of the replicas that this node no longer has.</summary>
     public void Retain(Func<Uuid, int, bool> isAssigned)
@@ -48,7 +58,7 @@ public sealed class MarkedReplicas(string prefix)
                 && Uuid.TryParse(topic, out Uuid topicId)
                 && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
             )
-                marks[(topicId, partition)] = new ReplicaMark(directory, name);
+                ImmutableInterlocked.Update(ref marks, all => all.SetItem((topicId, partition), new ReplicaMark(directory, name)));
         }
     }
 }

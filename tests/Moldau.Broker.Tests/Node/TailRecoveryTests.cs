@@ -462,7 +462,18 @@ public sealed class TailRecoveryTests
     private Task OnBrokerAsync(Func<TailServices, Task> work)
     {
         var node = cluster.Node(1).Context;
-        return node.Scheduler.Start("test", () => work(new(node.Options, node.DynamicConfig, node.Metadata, node.Scheduler, node.Logger)));
+        return node.Scheduler.Start("test", () =>
+            work(
+                new(
+                    node.Options,
+                    node.DynamicConfig,
+                    node.Metadata,
+                    new Storage.Directories.MarkedReplicas("unused."),
+                    node.Scheduler,
+                    node.Logger
+                )
+            )
+        );
     }
 
     private ReplicaReader ReaderOf(int broker) => new(cluster.Node(1).Part<ReplicationPart>().ConnectTo((BrokerId)broker));

@@ -7,8 +7,10 @@ using Moldau.Client.Clusters;
 using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
 
 namespace Moldau.Simulation.Tests.Rewinds;
@@ -181,6 +183,13 @@ internal sealed partial class OperatedCluster
 
         foreach (int id in ids)
             await supervising[id];
+    }
+
+    /// <summary>Changes the messages of the nodes that start from now on.</summary>
+    public void Tamper(MessageLie lie)
+    {
+        Func<ITransport, ITransport> before = world.Network.Seam;
+        world.Network.Seam = transport => new LyingTransport(before(transport), lie);
     }
 
     /// <summary>Replaces the client, which ignores leaders of earlier epochs than it has seen.</summary>

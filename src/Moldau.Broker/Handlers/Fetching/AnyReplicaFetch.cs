@@ -48,7 +48,15 @@ internal sealed class AnyReplicaFetch(StoredReplicas replicas, int nodeId)
                     read = await replicas.ReadAsync(range, atLeastOneBatch: bytes == 0);
                 }
 
-                Fill(answer.Partitions.Add(), asked.Partition, read, version);
+                Fill(
+                    answer.Partitions.Add(),
+                    asked.Partition,
+                    read with
+                    {
+                        IsUncompared = replicas.IsUncompared(id, asked.Partition),
+                    },
+                    version
+                );
                 bytes += read.Records.Length;
             }
         }
@@ -68,7 +76,10 @@ internal sealed class AnyReplicaFetch(StoredReplicas replicas, int nodeId)
         partition.AbortedTransactions = null;
         if (read.Divergence is { } end)
             (partition.DivergingEpoch.Epoch, partition.DivergingEpoch.EndOffset) = (end.Epoch, end.StartOffset);
-        if (read.LeadsIn is { } epoch && version >= FirstVersionWithEpochs)
+        if (version < FirstVersionWithEpochs)
+            return;
+        partition.UnknownTags = [OwnTags.Fetch.IsUncompared.WithInt32(read.IsUncompared is true ? 1 : 0)];
+        if (read.LeadsIn is { } epoch)
             (partition.CurrentLeader.LeaderId, partition.CurrentLeader.LeaderEpoch) = (nodeId, epoch);
     }
 }

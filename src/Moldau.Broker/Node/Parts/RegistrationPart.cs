@@ -44,7 +44,14 @@ internal sealed class RegistrationPart(
                     IsDirectoryUnused = quorum.Raft.IsDirectoryUnused,
                 },
                 Tails = new TailRecovery(
-                    new TailServices(node.Options, node.DynamicConfig, node.Metadata, node.Scheduler, node.Logger),
+                    new TailServices(
+                        node.Options,
+                        node.DynamicConfig,
+                        node.Metadata,
+                        storage.Store.Uncompared,
+                        node.Scheduler,
+                        node.Logger
+                    ),
                     storage.Store,
                     () => quorum.Raft.Status,
                     replication!.ConnectTo,

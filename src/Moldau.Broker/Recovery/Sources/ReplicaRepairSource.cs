@@ -1,14 +1,21 @@
+using Microsoft.Extensions.Logging;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
+using Moldau.Broker.Scheduling;
 using Moldau.Client;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
+using Moldau.Replication;
 
 namespace Moldau.Broker.Recovery.Sources;
 
 /// <summary>Reads records for a repair from the replicas on another broker, which may be one of Apache Kafka.</summary>
-internal sealed class ReplicaRepairSource(LeaderConnection connection, Func<HostedPartition, bool> isInSync, IScheduler scheduler)
-    : IRepairSource
+internal sealed class ReplicaRepairSource(
+    LeaderConnection connection,
+    Func<HostedPartition, bool> isInSync,
+    IScheduler scheduler,
+    ILogger logger
+) : IRepairSource
 {
     // The broker may have to validate a whole segment before it knows what it has.
     private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(5);
@@ -25,15 +32,13 @@ internal sealed class ReplicaRepairSource(LeaderConnection connection, Func<Host
     {
         if (scheduler.Time.MonotonicMs < failure.UntilMs)
             return failure.Read;
-        Task<ReplicaRecords> answer = reader.ReadAsync(
-            new ReplicaRange(partition.Name, partition.TopicId, offset, LastEpoch: -1, maxBytes)
-        );
+        Task<RepairRead> answer = AskAsync(partition, offset, maxBytes);
         bool isLate = !await answer.EndsWithinAsync(AnswerTime, scheduler);
         if (isLate)
             connection.Disconnect();
         try
         {
-            return ResultOf(await answer, offset) with { IsInSync = isInSync(partition) };
+            return await answer with { IsInSync = isInSync(partition) };
         }
         catch (Exception e) when (e is KafkaException or OperationCanceledException)
         {
@@ -41,10 +46,33 @@ internal sealed class ReplicaRepairSource(LeaderConnection connection, Func<Host
             failure = (scheduler.Time.MonotonicMs + (isLate ? PauseMs : 0), read);
             return read;
         }
+        catch (IOException unmarked)
+        {
+            return RepairRead.Unreachable($"its records cannot be taken: {unmarked.Message}");
+        }
     }
 
     /// <summary>Closes the connection for good. A read that is in flight ends.</summary>
     public Task CloseAsync() => reader.CloseAsync();
+
+    // A repair takes equal epochs for equal records. After a loss of metadata, the batch beside the damage has to confirm that (docs/adr/0042).
+    private async Task<RepairRead> AskAsync(HostedPartition partition, long offset, int maxBytes)
+    {
+        ReplicaRecords found = await reader.ReadAsync(new ReplicaRange(partition.Name, partition.TopicId, offset, LastEpoch: -1, maxBytes));
+        if (found.Records.IsEmpty || !(found.IsUncompared is true || partition.IsHistoryUnknown))
+            return ResultOf(found, offset);
+        long next = partition.Log.Damage.FirstOrDefault(each => each.To > offset)?.To ?? offset;
+        LastBatch? own = await LastBatch.ReadAsync(partition.Log, new DirectoryThreads(scheduler), below: next + 1);
+        ReplicaRecords other = own is null ? default : await reader.ReadAsync(own.Range);
+        HistoryVerdict verdict = own?.Judge(other, hadRoom: true) ?? HistoryVerdict.Unknown;
+        if (verdict == HistoryVerdict.Other)
+            return RepairRead.Absent("its log is of another history");
+        if ((verdict != HistoryVerdict.Same || other.Records.IsEmpty) && !isInSync(partition))
+            logger.HistoryNotCompared(partition.Name.ToString(), "this broker", connection.Id);
+        if (found.IsUncompared is true)
+            await partition.Uncompared!.MarkAsync(partition.Log);
+        return ResultOf(found, offset);
+    }
 
     private static RepairRead ResultOf(in ReplicaRecords found, long offset) =>
         found.Error switch

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Publishing;
 using Moldau.Protocol.Transport;
+using Moldau.Storage.Directories;
 
 namespace Moldau.Broker.Recovery.Tails;
 
@@ -10,6 +11,7 @@ internal sealed record TailServices(
     NodeOptions Options,
     DynamicConfig DynamicConfig,
     MetadataCache Metadata,
+    MarkedReplicas Uncompared,
     IScheduler Scheduler,
     ILogger Logger
 );

@@ -33,6 +33,7 @@ internal sealed class TailTarget(
     // Whether all records are from one broker, which has kept the tombstones that they need.
     private bool isFreshCopy = tail.Log.LogEndOffset == tail.Log.LogStartOffset;
     private int offeredBy = -1;
+    private bool isOfferUncompared;
 
     /// <inheritdoc/>
     public (long Offset, long End)? Wanted => tail.Open.Count > 0 ? (tail.Log.LogEndOffset.Value, long.MaxValue) : null;
@@ -83,14 +84,15 @@ internal sealed class TailTarget(
             if (read.Error == ErrorCode.CorruptMessage)
                 tail.Postpone(source.Broker);
             TailVerdict verdict = tail.Judge(source.Broker, read, hadRoom);
-            switch (verdict == TailVerdict.Lacking && await TakesCompactedAsync(read.Records, source.Broker) ? TailVerdict.Append : verdict)
+            switch (verdict == TailVerdict.Lacking && await TryAllowGapsAsync(read.Records, source.Broker) ? TailVerdict.Append : verdict)
             {
-                case TailVerdict.Append when offeredBy != source.Broker && await IsOtherHistoryAsync(source, cancellation):
+                case TailVerdict.Append
+                    when offeredBy != source.Broker && await IsOtherHistoryAsync(source, read.IsUncompared is true, cancellation):
                 case TailVerdict.Nothing:
                     tail.Close(source.Broker);
                     break;
                 case TailVerdict.Append:
-                    (isFreshCopy, offeredBy) = (IsFreshCopyOf(source.Broker), source.Broker);
+                    (isFreshCopy, offeredBy, isOfferUncompared) = (IsFreshCopyOf(source.Broker), source.Broker, read.IsUncompared is true);
                     return RepairRead.Of(read.Records);
                 case TailVerdict.Lacking:
                     Lack ??= $"broker {source.Broker} has later records, but not the next ones";
@@ -110,7 +112,7 @@ internal sealed class TailTarget(
     }
 
     // As a follower does. The log needs the settings of its topic, or its gaps would be damage.
-    private async Task<bool> TakesCompactedAsync(ReadOnlyMemory<byte> records, int broker)
+    private async Task<bool> TryAllowGapsAsync(ReadOnlyMemory<byte> records, int broker)
     {
         if (records.IsEmpty || new RecordBatchHeader(records.Span).BaseOffset < tail.Log.LogEndOffset)
             return false;
@@ -123,12 +125,21 @@ internal sealed class TailTarget(
     private bool IsFreshCopyOf(int broker) => isFreshCopy && (!HasGrown || broker == offeredBy);
 
     // Its records would make both logs end alike, and hide that they differ (docs/adr/0042). Without proof, they may be acknowledged ones.
-    private async Task<bool> IsOtherHistoryAsync(TailSource source, CancellationToken cancellation)
+    private async Task<bool> IsOtherHistoryAsync(TailSource source, bool isUncompared, CancellationToken cancellation)
     {
-        LastBatch? last = await LastBatch.ReadAsync(tail.Log, threads);
+        PartitionLog log = tail.Log;
+        LastBatch? last = await LastBatch.ReadAsync(log, threads);
         while (last is not null && !limits.IsTimeOver && await source.AskAsync(last.Range, limits, cancellation) is var (answer, hadRoom))
-            if (last.Judge(answer, hadRoom) is var verdict && (verdict != HistoryVerdict.Again || answer.Error != ErrorCode.None))
+        {
+            HistoryVerdict verdict = last.Judge(answer, hadRoom);
+            if (verdict is HistoryVerdict.Same or HistoryVerdict.Other)
                 return verdict == HistoryVerdict.Other;
+            if (verdict == HistoryVerdict.Unknown || answer.Error != ErrorCode.None)
+                break;
+        }
+
+        if ((isUncompared || node.Uncompared.Includes(log.TopicId, log.Partition.Partition)) && log.LogEndOffset > log.LocalStartOffset)
+            node.Logger.HistoryNotCompared(log.Partition.ToString(), "this broker", source.Broker);
         return false;
     }
 
@@ -175,12 +186,14 @@ internal sealed class TailTarget(
         AppendResult result = default;
         try
         {
+            if (isOfferUncompared)
+                await node.Uncompared.MarkAsync(tail.Log);
             await threads.RunAsync(tail.Log.Directory.Path, () => result = tail.Log.AppendAsFollower(records, tail.Epoch));
             return result.Error == ErrorCode.None ? null : result.Error.KafkaName();
         }
-        catch (IOException damaged) when (damaged is RecordFormatException or UnexpectedAppendOffsetException)
+        catch (IOException failure)
         {
-            return damaged.Message;
+            return failure.Message;
         }
     }
 }

@@ -1,0 +1,200 @@
+using System.Text;
+using Moldau.Metadata.Features;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
+using Moldau.Simulation.Disk;
+using Moldau.Simulation.Tests.Clients;
+using static Moldau.Simulation.Tests.Rewinds.ForkedTopic;
+using static Moldau.Simulation.Tests.Rewinds.Remedies;
+
+namespace Moldau.Simulation.Tests.Rewinds;
+
+/// <summary>Only node 1 knows that its logs may be of another history. Other replicas take records from it in each of the three ways.</summary>
+[Trait("category", "full")]
+public sealed class OtherHistorySpreadTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void After_an_unclean_election_a_returning_replica_compares_its_log_with_any_leader(int leader) =>
+        Play(Three, isDynamic: false, async (cluster, business) =>
+        {
+            List<string> doubts = Doubts(cluster);
+            await ElectFirstHistoryAsync(cluster);
+            await AssignAsync(cluster, leader, 4 - leader, 2);
+            if (leader == 3)
+                await cluster.StopAsync(1);
+            await cluster.StartAsync(2);
+            await cluster.PauseAsync(TimeSpan.FromSeconds(5));
+            if (leader == 3)
+                await cluster.StartAsync(1);
+            await cluster.WholeAsync();
+
+            await cluster.PauseAsync(TimeSpan.FromSeconds(3));
+            for (int partition = 0; partition < Partitions; partition++)
+            {
+                await AssertServedAsync(business, First, partition);
+                AssertKept(cluster[2].Host.Disk, ValuesOf(Second, partition));
+            }
+
+            Assert.False(HasMark(cluster, Mark));
+            Assert.Empty(doubts);
+        });
+
+    [Fact]
+    public void A_broker_is_marked_before_its_start_copies_the_end_of_a_marked_log() =>
+        Play(Three, isDynamic: false, static async (cluster, business) =>
+        {
+            await CreateAsync(cluster);
+            await AssignAsync(cluster, 2, 1);
+            await WriteAsync(cluster, "common");
+            await cluster.ForkAsync(first: () => WriteAsync(cluster, First), second: static () => Task.CompletedTask);
+            await ReturnWithoutOpeningAsync(cluster);
+            Assert.False(HasMark(cluster, Mark));
+            await cluster.KillAsync(2);
+            await cluster.StartAsync(2);
+
+            await cluster.PauseAsync(TimeSpan.FromSeconds(3));
+            int[] copied = [.. Enumerable.Range(0, Partitions).Where(each => Find(cluster[2].Host.Disk, First, each) is not null)];
+            Assert.NotEmpty(copied);
+            Uuid topic = cluster.Image.Topics.Find(Topic)!.Id;
+            Assert.All(copied, each =>
+                Assert.Contains($"{Mark}{topic}.{each}", cluster[2].Host.Disk.Damage.ListFiles().Select(Path.GetFileName))
+            );
+            cluster[1].Host.Disk.Faults.Clear();
+        });
+
+    [Fact]
+    public void Damage_is_not_repaired_with_the_records_of_the_other_history() =>
+        Play(Three, isDynamic: false, static async (cluster, business) =>
+        {
+            await CreateAsync(cluster);
+            await ForkAsync(cluster);
+            await ReturnWithoutOpeningAsync(cluster);
+            SimulatedDisk[] disks = [cluster[2].Host.Disk, cluster[3].Host.Disk];
+            foreach (SimulatedDisk disk in disks)
+                for (int partition = 0; partition < Partitions; partition++)
+                {
+                    (string path, int position) = Find(disk, Second, partition)!.Value;
+                    disk.Damage.FlipBit(path, position, 0);
+                    disk.Damage.Evict(path);
+                }
+
+            await cluster.ForgetFilesAsync(2);
+            await cluster.ForgetFilesAsync(3);
+            await cluster.PauseAsync(TimeSpan.FromSeconds(10));
+            Assert.All(disks, static disk => Assert.All(Enumerable.Range(0, Partitions), each => Assert.Null(Find(disk, First, each))));
+            Assert.Equal(Partitions, cluster.DamageOf(2).Length);
+            await cluster.Client.Admin.Topics.DeleteAsync([Topic]);
+            cluster[1].Host.Disk.Faults.Clear();
+        });
+
+    [Fact]
+    public void A_marked_leader_names_the_replicas_on_brokers_that_do_not_compare_and_the_remedy_works() =>
+        Play(Three, isDynamic: false, static async (cluster, business) =>
+        {
+            cluster.Tamper(new(ApiKey.BrokerRegistration) { Asked = Downgrade });
+            TamperWithReplicaReads(cluster, static answer => answer.UnknownTags = null);
+            List<string> doubts = Doubts(cluster);
+            await ElectFirstHistoryAsync(cluster);
+            await cluster.StartAsync(2);
+            await AssignAsync(cluster, 1, 2, 3);
+
+            await FollowAdviceAsync(cluster, business, doubts, (2, "broker 2"), First);
+        });
+
+    [Fact]
+    public void A_follower_says_that_its_leader_has_refused_the_comparison_and_the_remedy_works() =>
+        Play(Three, isDynamic: false, static async (cluster, business) =>
+        {
+            TamperWithReplicaReads(cluster, static answer =>
+                (answer.ErrorCode, answer.Records, answer.UnknownTags) = ((short)ErrorCode.TopicAuthorizationFailed, default, null)
+            );
+            List<string> doubts = Doubts(cluster);
+            await CreateAsync(cluster);
+            await ForkAsync(cluster);
+            DiskCopy.Remove(cluster[1].Host.Disk, OperatedCluster.MetadataFolder);
+            await cluster.StartAsync(1);
+
+            await FollowAdviceAsync(cluster, business, doubts, (1, "this broker"), Second);
+        });
+
+    // Broker 2 has the second history, and is down.
+    private static async Task ElectFirstHistoryAsync(OperatedCluster cluster)
+    {
+        await CreateAsync(cluster);
+        await AssignAsync(cluster, 2, 1);
+        await ForkAsync(cluster);
+        await ReturnWithoutOpeningAsync(cluster);
+        await cluster.StopAsync(2);
+        cluster[1].Host.Disk.Faults.Clear();
+        await cluster.PauseAsync(TimeSpan.FromSeconds(10));
+        await cluster.ElectAsync();
+    }
+
+    // Does what event 806 advises.
+    private static async Task FollowAdviceAsync(
+        OperatedCluster cluster,
+        Business business,
+        List<string> doubts,
+        (int Id, string Name) broker,
+        string history
+    )
+    {
+        await cluster.WholeAsync();
+        await cluster.StopAsync(broker.Id);
+        for (int partition = 0; partition < Partitions; partition++)
+        {
+            Assert.Contains(doubts, each => each.Contains($"{Topic}-{partition} on {broker.Name} ", StringComparison.Ordinal));
+            foreach (string directory in cluster[broker.Id].Directories)
+                DiskCopy.Remove(cluster[broker.Id].Host.Disk, $"{directory}/{Topic}-{partition}");
+        }
+
+        await cluster.StartAsync(broker.Id);
+        await cluster.WholeAsync();
+        await cluster.PauseAsync(TimeSpan.FromSeconds(3));
+        for (int partition = 0; partition < Partitions; partition++)
+            await AssertServedAsync(business, history, partition);
+    }
+
+    // Returns the list that gets the texts of event 806.
+    private static List<string> Doubts(OperatedCluster cluster)
+    {
+        List<string> doubts = [];
+        foreach (int id in cluster.Ids)
+            cluster[id].Reports.Warned = text =>
+                doubts.AddRange(text.StartsWith("Metadata was lost", StringComparison.Ordinal) ? [text] : []);
+        return doubts;
+    }
+
+    private static void Downgrade(IRequest request)
+    {
+        foreach (
+            var feature in ((BrokerRegistrationRequest)request).Features.Where(static each => each.Name == FeatureCatalog.MoldauVersion)
+        )
+            feature.MaxSupportedVersion = FeatureCatalog.MoldauWithTiering;
+    }
+
+    private static void TamperWithReplicaReads(OperatedCluster cluster, Action<FetchResponse.PartitionData> change) =>
+        cluster.Tamper(
+            new(ApiKey.Fetch)
+            {
+                Answered = (request, response) =>
+                {
+                    if (Broker.Replication.ReplicaReader.IsRead((FetchRequest)request))
+                        foreach (var partition in ((FetchResponse)response).Responses.SelectMany(static topic => topic.Partitions))
+                            change(partition);
+                },
+            }
+        );
+
+    // Returns where the first record of a history is in a segment; null if it is in none.
+    private static (string Path, int Position)? Find(SimulatedDisk disk, string history, int partition) =>
+        (
+            from path in disk.Damage.ListFiles()
+            where path.Contains($"/{Topic}-{partition}/", StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal)
+            let position = disk.Damage.Read(path).AsSpan().IndexOf(Encoding.UTF8.GetBytes(ValuesOf(history, partition)[0]))
+            where position >= 0
+            select ((string, int)?)(path, position)
+        ).FirstOrDefault();
+}
