@@ -9,25 +9,28 @@ namespace Moldau.Broker.Quorum;
 /// <summary>
 /// Delivers the metadata log to one listener: the latest snapshot if there is one, then every committed batch, and leader changes in their
 /// place between them. Batches are read from the log at the listener's pace, so that a slow listener costs no memory.
+/// It calls <paramref name="failed"/> and stops if the disk fails, or a snapshot is damaged while the listener reads it.
 /// </summary>
-internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
+internal sealed class ListenerFeed(
+    IRaftListener listener,
+    RaftLog log,
+    SnapshotStore snapshots,
+    DamageSuspicions suspicions,
+    Action<IOException> failed,
+    IScheduler scheduler
+) : BackgroundLoop(scheduler, "raft-listener")
 {
     /// <summary>Pause between attempts to read the metadata log while descriptors or memory are missing, or during a repair.</summary>
-    private static readonly TimeSpan MetadataReadRetry = TimeSpan.FromMilliseconds(100);
+    private static readonly NextTurn ReadAgain = NextTurn.WithinMs(100);
 
-    private readonly Signal changed = new(scheduler.Time);
     private readonly Lock gate = new();
     private readonly List<LeaderTransition> transitions = [];
-    private RaftLog log = null!;
-    private SnapshotStore snapshots = null!;
-    private DamageSuspicions suspicions = null!;
     private OffsetAndEpoch latestSnapshot;
     private long highWatermark = -1;
     private int knownLeader = -1;
 
     // The offset of the next batch to deliver; -1 before the first. Used by the feed's own loop only.
     private long nextOffset = -1;
-    private bool isStopping;
 
     /// <summary>Reports the state of the log after a step of the raft loop. Wakes the feed only if there is something to deliver.</summary>
     /// <param name="committed">The high watermark. It decreases when a damaged log is discarded.</param>
@@ -54,46 +57,37 @@ internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
             }
         }
 
-        changed.Set();
+        Wake();
     }
 
-    /// <summary>Ends the feed after the call in progress.</summary>
-    public void Stop()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        lock (gate)
-            isStopping = true;
-        changed.Set();
-    }
-
-    /// <summary>Runs until <see cref="Stop"/>.</summary>
-    /// <exception cref="MetadataLogFailedException">The disk failed.</exception>
-    /// <exception cref="MetadataLogCorruptException">A snapshot was damaged while the listener read it.</exception>
-    public async Task RunAsync(RaftLog source, SnapshotStore snapshotSource, DamageSuspicions damage)
-    {
-        (log, snapshots, suspicions) = (source, snapshotSource, damage);
-        while (true)
+        (long committed, OffsetAndEpoch snapshot) = Observe();
+        bool needsSnapshot = nextOffset < committed && NeedsSnapshot(snapshot);
+        try
         {
-            (long committed, OffsetAndEpoch snapshot, bool stop) = Observe();
-            bool needsSnapshot = nextOffset < committed && NeedsSnapshot(snapshot);
-            if (stop)
-                return;
             if (TakeTransition(needsSnapshot ? snapshot.Offset : nextOffset) is { } change)
                 await listener.HandleLeaderChangeAsync(change.LeaderId, change.Epoch);
             else if (needsSnapshot)
-                await LoadAsync(snapshot);
+                return await LoadAsync(snapshot);
             else if (nextOffset < 0 && committed >= 0)
                 nextOffset = 0;
-            else if (nextOffset >= 0 && nextOffset < committed)
-                await CommitAsync(committed);
             else
-                await changed.WaitAsync();
+                return nextOffset >= 0 && nextOffset < committed ? await CommitAsync(committed) : NextTurn.WhenWoken;
         }
+        catch (IOException failure)
+        {
+            _ = StopAsync();
+            failed(failure);
+        }
+
+        return NextTurn.Now;
     }
 
     private bool NeedsSnapshot(OffsetAndEpoch snapshot) =>
         snapshot.Offset > nextOffset && snapshot != OffsetAndEpoch.Bootstrap && (nextOffset < 0 || nextOffset < log.StartOffset);
 
-    private async Task LoadAsync(OffsetAndEpoch id)
+    private async Task<NextTurn> LoadAsync(OffsetAndEpoch id)
     {
         SnapshotReader? reader;
         try
@@ -107,24 +101,23 @@ internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
         }
         catch (DiskException shortage) when (shortage.Failure is DiskFailure.Exhausted or DiskFailure.InUse)
         {
-            await PauseAsync();
-            return;
+            return ReadAgain;
         }
 
         // Damaged, or just deleted in favour of a newer one: the raft loop can tell.
         if (reader is null)
         {
             suspicions.Raise(stopsReplay: true);
-            await PauseAsync();
-            return;
+            return ReadAgain;
         }
 
         using (reader)
             await listener.HandleSnapshotAsync(reader);
         nextOffset = id.Offset;
+        return NextTurn.Now;
     }
 
-    private async Task CommitAsync(long committed)
+    private async Task<NextTurn> CommitAsync(long committed)
     {
         List<ReadOnlyMemory<byte>>? batches;
         try
@@ -135,37 +128,31 @@ internal sealed class ListenerFeed(IRaftListener listener, IScheduler scheduler)
         {
             if (failure is MetadataLogCorruptException)
                 suspicions.Raise(nextOffset, stopsReplay: true);
-            await PauseAsync();
-            return;
+            return ReadAgain;
         }
 
         // The log start has moved past nextOffset, or the log was discarded. The raft loop reports that at the end of its step.
         if (batches is null or [])
-        {
-            await changed.WaitAsync();
-            return;
-        }
-
+            return NextTurn.WhenWoken;
         foreach (ReadOnlyMemory<byte> bytes in batches)
         {
             CommittedBatch batch = MetadataBatches.Decode(bytes);
             if (batch.LastOffset >= committed)
-                return;
+                break;
             await listener.HandleCommitAsync(batch);
             nextOffset = batch.LastOffset + 1;
             lock (gate)
-                if (isStopping || (transitions is [var next, ..] && next.Offset <= nextOffset))
-                    return;
+                if (IsStopped || (transitions is [var next, ..] && next.Offset <= nextOffset))
+                    break;
         }
+
+        return NextTurn.Now;
     }
 
-    // Ends early when the feed is stopped.
-    private Task PauseAsync() => changed.WaitAsync(MetadataReadRetry);
-
-    private (long HighWatermark, OffsetAndEpoch Snapshot, bool IsStopping) Observe()
+    private (long HighWatermark, OffsetAndEpoch Snapshot) Observe()
     {
         lock (gate)
-            return (highWatermark, latestSnapshot, isStopping);
+            return (highWatermark, latestSnapshot);
     }
 
     // Leadership is gained only after the listener has seen everything before it. Its loss also comes before a snapshot that covers its

@@ -57,7 +57,6 @@ public sealed class RaftNode
     private readonly MetadataDisk disk;
     private readonly DamageSuspicions suspicions;
     private readonly List<ListenerFeed> feeds = [];
-    private readonly List<Task> feedLoops = [];
     private readonly TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private RaftCore core = null!;
     private RaftLog log = null!;
@@ -134,8 +133,6 @@ public sealed class RaftNode
         core.Start(NowMs);
         await effects.RunAsync();
         await CompleteStepAsync();
-        foreach (ListenerFeed feed in feeds)
-            StartFeed(feed);
         isRunning = true;
         store.FileChecks.Enqueue(CheckFiles);
         if (log.Damage.Count > 0)
@@ -144,25 +141,17 @@ public sealed class RaftNode
     }
 
     /// <summary>Adds a listener. It receives the latest snapshot, or the log from its start.</summary>
-    public void Register(IRaftListener listener)
-    {
-        if (core is null)
-            feeds.Add(new ListenerFeed(listener, scheduler));
-        else
+    public void Register(IRaftListener listener) =>
+        commands.Post(() =>
         {
-            commands.Post(() =>
-            {
-                ListenerFeed feed = new(listener, scheduler);
-                // The listener learns of the present leader after everything that is committed so far.
-                LeaderTransition[] current = lastTransition is null
-                    ? []
-                    : [lastTransition with { Offset = Math.Max(lastTransition.Offset, core.HighWatermark) }];
-                feed.Advance(core.HighWatermark, snapshots.Latest?.Id, current);
-                feeds.Add(feed);
-                StartFeed(feed);
-            });
-        }
-    }
+            ListenerFeed feed = new(listener, log, snapshots, suspicions, Fail, scheduler);
+            // The listener learns of the present leader after everything that is committed so far.
+            LeaderTransition[] current = lastTransition is null
+                ? []
+                : [lastTransition with { Offset = Math.Max(lastTransition.Offset, core.HighWatermark) }];
+            feed.Advance(core.HighWatermark, snapshots.Latest?.Id, current);
+            feeds.Add(feed);
+        });
 
     /// <inheritdoc cref="BatchAccumulator.HasRoom"/>
     internal bool HasRoom => accumulator.HasRoom;
@@ -288,8 +277,8 @@ public sealed class RaftNode
         }
 
         await voters.CloseAsync();
-        foreach (Task loop in feedLoops)
-            await loop;
+        foreach (ListenerFeed feed in feeds)
+            await feed.StopAsync();
     }
 
     private void Recover(LogStore store)
@@ -440,7 +429,7 @@ public sealed class RaftNode
             messenger.Close();
             replica.Promises.Dispose();
             foreach (ListenerFeed feed in feeds)
-                feed.Stop();
+                _ = feed.StopAsync();
             completion.TrySetException(new InvariantViolationException("the raft loop broke"));
         }
     }
@@ -541,21 +530,6 @@ public sealed class RaftNode
                     }
                 ),
         ];
-
-    private void StartFeed(ListenerFeed feed) => feedLoops.Add(scheduler.Start("raft-listener", () => FeedAsync(feed)));
-
-    // A disk failure that the feed meets first must stop the node too.
-    private async Task FeedAsync(ListenerFeed feed)
-    {
-        try
-        {
-            await feed.RunAsync(log, snapshots, suspicions);
-        }
-        catch (IOException failure)
-        {
-            Fail(failure);
-        }
-    }
 
     private void Fail(IOException failure)
     {

@@ -38,16 +38,10 @@ public sealed class ListenerFeedTests
             var snapshots = new SnapshotStore(world.Driver.Files, host.MetadataFolder);
             snapshots.Load();
             var listener = new RecordingListener();
-            var feed = new ListenerFeed(listener, world.Driver.Scheduler);
+            ListenerFeed feed = FeedOf(listener, new RaftLog(store.Find(RaftNode.Partition)!), snapshots, world);
             feed.Advance(6, snapshot, changes);
-            Task running = feed.RunAsync(
-                new RaftLog(store.Find(RaftNode.Partition)!),
-                snapshots,
-                new DamageSuspicions(new Signal(world.Driver.Scheduler.Time))
-            );
             await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(1));
-            feed.Stop();
-            await running;
+            await feed.StopAsync();
             await store.CloseAsync(true);
             Assert.Equal(expected, listener.Events);
         });
@@ -77,19 +71,14 @@ public sealed class ListenerFeedTests
             log.SetHighWatermark(6);
             log.DeleteBefore(5);
             var listener = new RecordingListener();
-            var feed = new ListenerFeed(listener, world.Driver.Scheduler);
+            ListenerFeed feed = FeedOf(listener, log, new SnapshotStore(world.Driver.Files, host.MetadataFolder), world);
             feed.Advance(6, null, []);
-            Task running = feed.RunAsync(
-                log,
-                new SnapshotStore(world.Driver.Files, host.MetadataFolder),
-                new DamageSuspicions(new Signal(world.Driver.Scheduler.Time))
-            );
+            await feed.Idle;
             Assert.Empty(listener.Events);
             feed.Advance(6, id, []);
             await listener.CommittedAsync(5);
             Assert.Equal(["snapshot 5", "commit 5-5"], listener.Events);
-            feed.Stop();
-            await running;
+            await feed.StopAsync();
             await store.CloseAsync(true);
         });
     }
@@ -120,5 +109,15 @@ public sealed class ListenerFeedTests
             new OffsetAndEpoch(5, 1),
             [Gained, Lost, Regained],
             ["snapshot 5", "leader 1 in 1", "leader 2 in 2", "commit 5-5", "leader 1 in 3"]
+        );
+
+    private static ListenerFeed FeedOf(RecordingListener listener, RaftLog log, SnapshotStore snapshots, SimulatedWorld world) =>
+        new(
+            listener,
+            log,
+            snapshots,
+            new DamageSuspicions(new Signal(world.Driver.Scheduler.Time)),
+            static failure => throw failure,
+            world.Driver.Scheduler
         );
 }
