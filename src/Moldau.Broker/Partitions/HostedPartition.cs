@@ -93,8 +93,11 @@ internal sealed class HostedPartition : IPartition
     /// <summary>Gets whether the log may be of another history than the other replicas.</summary>
     public bool IsHistoryUnknown => Uncompared?.Find(TopicId, Name.Partition) is not null;
 
-    /// <summary>Gets or sets the offset from which this run knows the records of a marked log to be kept elsewhere; -1 if a leader has all.</summary>
+    /// <summary>Gets or sets the offset from which this run knows the records of a marked log to be kept elsewhere.</summary>
     public long KeptFrom { get; set; } = long.MaxValue;
+
+    /// <summary>Gets or sets whether this run has reported that a comparison of the log proves nothing.</summary>
+    public bool IsDoubtReported { get; set; }
 
     /// <summary>Gets whether only the schema registry may produce.</summary>
     public bool IsOfRegistry { get; init; }

@@ -230,7 +230,7 @@ internal sealed class PartitionApplier(
         if (AreAllInSync(change))
             store.Uncompared.Find(change.TopicId, change.Partition)?.Remove();
         foreach (int follower in beginsToLead && hosted.IsHistoryUnknown ? change.After.Replicas.Except(change.After.Isr) : [])
-            if (image.Cluster.Broker(follower) is { ComparesHistories: false })
+            if (image.Cluster.Broker(follower) is { ComparesHistories: false } broker && broker.IncarnationId != Uuid.Zero)
                 logger.HistoryNotCompared(hosted.Name.ToString(), $"broker {follower}", options.NodeId);
         if (isNew)
         {

@@ -150,9 +150,6 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
 
     private async Task<bool> TryAsync(FollowedPartition followed, Func<Task<ErrorCode>> change)
     {
-        // The leader that has accepted the log before may be of another history than this one.
-        if (followed.Partition.KeptFrom < 0)
-            followed.Partition.KeptFrom = long.MaxValue;
         try
         {
             return await change() == ErrorCode.None;
@@ -196,8 +193,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     )
     {
         HostedPartition partition = followed.Partition;
-        // The leader has found no divergence, so it has all records of this log.
-        partition.KeptFrom = -1;
+        (followed.IsAccepted, partition.KeptFrom) = (true, long.MaxValue);
         if (Truncations.StartInDamagedEnd(records, partition.Log) is { } overlap)
             return await TruncateAsync(followed, overlap);
         if (partition.Log.LogEndOffset == Offset.Zero)
@@ -295,7 +291,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     {
         (long end, long highWatermark) = (followed.Partition.Log.LogEndOffset, followed.Partition.HighWatermark);
         bool isUnknown = followed.Partition.IsHistoryUnknown;
-        if (to < highWatermark && !(isUnknown && followed.Partition.KeptFrom > to))
+        if (to < highWatermark && (!isUnknown || followed.IsAccepted))
             logger.ReplicaCutBelowHighWatermark(followed.ToString(), followed.Leader, followed.Epoch, end, to, highWatermark);
         else if (to < end)
             logger.ReplicaCut(followed.ToString(), followed.Leader, followed.Epoch, to, end - 1);
@@ -325,7 +321,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         {
             if (followed.IsRemoved)
                 return;
-            if (IsKeptWhenCut(followed.Partition))
+            if (IsKeptWhenCut(followed.Partition) && !followed.IsAccepted)
                 KeepAside(followed.Partition, to);
             error = change(to, followed.Epoch);
         });

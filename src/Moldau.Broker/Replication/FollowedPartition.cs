@@ -48,11 +48,11 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
         set;
     }
 
-    /// <summary>Gets or sets whether the leader may have a mark that this log lacks. Those of its ISR have its history.</summary>
+    /// <summary>Gets or sets whether the leader may have a mark that this log lacks. That of a new partition has none.</summary>
     public bool MustAskLeader { get; set; }
 
-    /// <summary>Gets or sets whether the log has said that the comparison has proved nothing.</summary>
-    public bool IsDoubtReported { get; set; }
+    /// <summary>Gets or sets whether the leader has found no divergence, so that it has all records of this log.</summary>
+    public bool IsAccepted { get; set; }
 
     /// <summary>Gets or sets whether this node could not apply what the leader has sent.</summary>
     public bool IsFailed { get; set; }

@@ -16,7 +16,7 @@ internal sealed class HistoryComparison(
     Action<FollowedPartition, FetchOutcome, ErrorCode> delay
 )
 {
-    // The other partitions of the fetcher wait while both brokers read the batches.
+    // The other partitions of the fetcher wait while logs are marked, and while both brokers read the batches.
     private const int PartitionsAtOnce = 64;
 
     private readonly DirectoryThreads threads = new(services.Scheduler);
@@ -43,10 +43,16 @@ internal sealed class HistoryComparison(
         ReplicaRecords[] answers = await reader.ReadAsync([
             .. due.Select(static each => new ReplicaRange(each.Partition.Name, each.Key.TopicId, From: -1, LastEpoch: 0, MaxBytes: 0)),
         ]);
+        int marked = 0;
         foreach ((FollowedPartition followed, ReplicaRecords answer) in due.Zip(answers))
         {
-            if (answer.IsUncompared is not null && answer.LeadsIn != followed.Epoch)
+            // The leader has taken this broker for a consumer.
+            if (answer.IsUncompared is null)
+                delay(followed, FetchOutcome.BackOff, ErrorCode.ClusterAuthorizationFailed);
+            else if (answer.LeadsIn != followed.Epoch)
                 delay(followed, FetchOutcome.RetrySoon, answer.LogStart < 0 ? answer.Error : ErrorCode.NotLeaderOrFollower);
+            else if (answer.IsUncompared is true && ++marked > PartitionsAtOnce)
+                continue;
             else if (answer.IsUncompared is true && !await services.Logs.TryMarkAsync(followed))
                 delay(followed, FetchOutcome.Failed, ErrorCode.None);
             else
@@ -64,7 +70,8 @@ internal sealed class HistoryComparison(
         {
             ReplicaRecords answer = last is null ? default : answers[answered++];
             PartitionLog log = followed.Partition.Log;
-            HistoryVerdict verdict = last?.Judge(answer, hadRoom) ?? HistoryVerdict.Unknown;
+            // In the ISR, this replica would be trusted for the repair of the very batch that could not be compared.
+            HistoryVerdict? verdict = answer.Error == ErrorCode.CorruptMessage ? HistoryVerdict.Again : last?.Judge(answer, hadRoom);
             // A log that the leader's cleaner has passed is copied again. No election counts on one that ends below the high watermark.
             bool isOvertaken = log.Config.Compact && answer.Error == ErrorCode.None && log.LogEndOffset < answer.HighWatermark;
             Offset? dropped = verdict switch
@@ -80,15 +87,8 @@ internal sealed class HistoryComparison(
                 delay(followed, FetchOutcome.Failed, ErrorCode.None);
             else if (verdict == HistoryVerdict.Again && answer.Error != ErrorCode.None)
                 delay(followed, FetchOutcome.RetrySoon, answer.Error);
-            else if (
-                verdict == HistoryVerdict.Unknown
-                && followed is { IsCompared: true, IsDoubtReported: false }
-                && log.LogEndOffset > log.LocalStartOffset
-            )
-            {
-                followed.IsDoubtReported = true;
-                services.Logger.HistoryNotCompared(followed.ToString(), "this broker", followed.Leader);
-            }
+            else if (verdict is HistoryVerdict.Unknown or null && followed.IsCompared && log.LogEndOffset > log.LocalStartOffset)
+                services.Logger.HistoryNotCompared(followed.Partition, followed.Leader);
         }
     }
 }

@@ -141,9 +141,10 @@ internal sealed class ReplicaFetcherPool(
             return;
         var partition = new FollowedPartition(hosted!, next.Leader, next.LeaderEpoch)
         {
-            MustAskLeader = !hosted!.IsInSync(nodeId) && !hosted.IsHistoryUnknown,
+            MustAskLeader =
+                next.LeaderEpoch > 0 && !hosted!.IsHistoryUnknown && metadata.Cluster.Broker(next.Leader) is { ComparesHistories: true },
         };
-        ReplicaFetcher fetcher = FetcherOf(next.Leader, FetcherNumbers.Of(hosted.Name, spread));
+        ReplicaFetcher fetcher = FetcherOf(next.Leader, FetcherNumbers.Of(hosted!.Name, spread));
         followed.Add(key, (partition, fetcher));
         byLog[hosted.Log] = (partition, fetcher);
         fetcher.Add(partition);

@@ -55,7 +55,7 @@ public sealed class OtherHistorySpreadTests
             await cluster.StartAsync(2);
 
             await cluster.PauseAsync(TimeSpan.FromSeconds(3));
-            int[] copied = [.. Enumerable.Range(0, Partitions).Where(each => Find(cluster[2].Host.Disk, First, each) is not null)];
+            int[] copied = [.. Enumerable.Range(0, Partitions).Where(each => Find(cluster[2].Host.Disk, each, First) is not null)];
             Assert.NotEmpty(copied);
             Uuid topic = cluster.Image.Topics.Find(Topic)!.Id;
             Assert.All(copied, each =>
@@ -64,29 +64,45 @@ public sealed class OtherHistorySpreadTests
             cluster[1].Host.Disk.Faults.Clear();
         });
 
-    [Fact]
-    public void Damage_is_not_repaired_with_the_records_of_the_other_history() =>
-        Play(Three, isDynamic: false, static async (cluster, business) =>
+    /// <summary>With all records of the second history damaged, no batch shows the difference. Broker 3 has them, and does not answer.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Damage_is_not_repaired_with_the_records_of_the_other_history(bool hasIntactEnd) =>
+        Play(Three, isDynamic: false, async (cluster, business) =>
         {
+            bool isSilent = false;
+            TamperWithReplicaReads(cluster, answer =>
+            {
+                if (isSilent && answer.Records.ToMemory().Span.IndexOf("second"u8) >= 0)
+                    (answer.ErrorCode, answer.Records) = ((short)ErrorCode.KafkaStorageError, default);
+            });
             await CreateAsync(cluster);
+            await AssignAsync(cluster, 2, 3, 1);
             await ForkAsync(cluster);
             await ReturnWithoutOpeningAsync(cluster);
-            SimulatedDisk[] disks = [cluster[2].Host.Disk, cluster[3].Host.Disk];
-            foreach (SimulatedDisk disk in disks)
-                for (int partition = 0; partition < Partitions; partition++)
+            await LeadAsync(cluster, static _ => 2);
+            SimulatedDisk disk = cluster[2].Host.Disk;
+            for (int partition = 0; partition < Partitions; partition++)
+                foreach (string value in ValuesOf(Second, partition).Take(hasIntactEnd ? 1 : int.MaxValue))
                 {
-                    (string path, int position) = Find(disk, Second, partition)!.Value;
+                    (string path, int position) = Find(disk, partition, value)!.Value;
                     disk.Damage.FlipBit(path, position, 0);
                     disk.Damage.Evict(path);
                 }
 
+            isSilent = true;
             await cluster.ForgetFilesAsync(2);
-            await cluster.ForgetFilesAsync(3);
             await cluster.PauseAsync(TimeSpan.FromSeconds(10));
-            Assert.All(disks, static disk => Assert.All(Enumerable.Range(0, Partitions), each => Assert.Null(Find(disk, First, each))));
-            Assert.Equal(Partitions, cluster.DamageOf(2).Length);
-            await cluster.Client.Admin.Topics.DeleteAsync([Topic]);
+            Assert.All(Enumerable.Range(0, Partitions), each => Assert.Null(Find(disk, each, First)));
+            Assert.InRange(cluster.DamageOf(2).Length, Partitions, int.MaxValue);
+            isSilent = false;
             cluster[1].Host.Disk.Faults.Clear();
+            await cluster.WholeAsync();
+
+            await cluster.PauseAsync(TimeSpan.FromSeconds(20));
+            for (int partition = 0; partition < Partitions; partition++)
+                await AssertServedAsync(business, Second, partition);
         });
 
     [Fact]
@@ -94,7 +110,6 @@ public sealed class OtherHistorySpreadTests
         Play(Three, isDynamic: false, static async (cluster, business) =>
         {
             cluster.Tamper(new(ApiKey.BrokerRegistration) { Asked = Downgrade });
-            TamperWithReplicaReads(cluster, static answer => answer.UnknownTags = null);
             List<string> doubts = Doubts(cluster);
             await ElectFirstHistoryAsync(cluster);
             await cluster.StartAsync(2);
@@ -108,8 +123,10 @@ public sealed class OtherHistorySpreadTests
         Play(Three, isDynamic: false, static async (cluster, business) =>
         {
             TamperWithReplicaReads(cluster, static answer =>
-                (answer.ErrorCode, answer.Records, answer.UnknownTags) = ((short)ErrorCode.TopicAuthorizationFailed, default, null)
-            );
+            {
+                if (answer.ErrorCode == 0)
+                    (answer.ErrorCode, answer.Records) = ((short)ErrorCode.TopicAuthorizationFailed, default);
+            });
             List<string> doubts = Doubts(cluster);
             await CreateAsync(cluster);
             await ForkAsync(cluster);
@@ -143,12 +160,18 @@ public sealed class OtherHistorySpreadTests
     {
         await cluster.WholeAsync();
         await cluster.StopAsync(broker.Id);
-        for (int partition = 0; partition < Partitions; partition++)
-        {
-            Assert.Contains(doubts, each => each.Contains($"{Topic}-{partition} on {broker.Name} ", StringComparison.Ordinal));
-            foreach (string directory in cluster[broker.Id].Directories)
-                DiskCopy.Remove(cluster[broker.Id].Host.Disk, $"{directory}/{Topic}-{partition}");
-        }
+        int[] named =
+        [
+            .. Enumerable
+                .Range(0, Partitions)
+                .Where(partition =>
+                    doubts.Exists(each => each.Contains($"{Topic}-{partition} on {broker.Name} ", StringComparison.Ordinal))
+                ),
+        ];
+        Assert.NotEmpty(named);
+        foreach (int partition in named)
+        foreach (string directory in cluster[broker.Id].Directories)
+            DiskCopy.Remove(cluster[broker.Id].Host.Disk, $"{directory}/{Topic}-{partition}");
 
         await cluster.StartAsync(broker.Id);
         await cluster.WholeAsync();
@@ -188,12 +211,12 @@ public sealed class OtherHistorySpreadTests
             }
         );
 
-    // Returns where the first record of a history is in a segment; null if it is in none.
-    private static (string Path, int Position)? Find(SimulatedDisk disk, string history, int partition) =>
+    // Returns where a text is in a segment of a partition; null if it is in none.
+    private static (string Path, int Position)? Find(SimulatedDisk disk, int partition, string text) =>
         (
             from path in disk.Damage.ListFiles()
             where path.Contains($"/{Topic}-{partition}/", StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal)
-            let position = disk.Damage.Read(path).AsSpan().IndexOf(Encoding.UTF8.GetBytes(ValuesOf(history, partition)[0]))
+            let position = disk.Damage.Read(path).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text))
             where position >= 0
             select ((string, int)?)(path, position)
         ).FirstOrDefault();

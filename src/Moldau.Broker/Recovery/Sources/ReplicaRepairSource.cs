@@ -46,32 +46,34 @@ internal sealed class ReplicaRepairSource(
             failure = (scheduler.Time.MonotonicMs + (isLate ? PauseMs : 0), read);
             return read;
         }
-        catch (IOException unmarked)
-        {
-            return RepairRead.Unreachable($"its records cannot be taken: {unmarked.Message}");
-        }
     }
 
     /// <summary>Closes the connection for good. A read that is in flight ends.</summary>
     public Task CloseAsync() => reader.CloseAsync();
 
-    // A repair takes equal epochs for equal records. After a loss of metadata, the batch beside the damage has to confirm that (docs/adr/0042).
+    // A repair takes equal epochs for equal records. After a loss of metadata only an equal batch behind the damage proves that, or the ISR.
+    // Batches without proof go with the refusal, so that a leader takes them if no other source has any (docs/adr/0042).
     private async Task<RepairRead> AskAsync(HostedPartition partition, long offset, int maxBytes)
     {
         ReplicaRecords found = await reader.ReadAsync(new ReplicaRange(partition.Name, partition.TopicId, offset, LastEpoch: -1, maxBytes));
         if (found.Records.IsEmpty || !(found.IsUncompared is true || partition.IsHistoryUnknown))
             return ResultOf(found, offset);
         long next = partition.Log.Damage.FirstOrDefault(each => each.To > offset)?.To ?? offset;
-        LastBatch? own = await LastBatch.ReadAsync(partition.Log, new DirectoryThreads(scheduler), below: next + 1);
-        ReplicaRecords other = own is null ? default : await reader.ReadAsync(own.Range);
-        HistoryVerdict verdict = own?.Judge(other, hadRoom: true) ?? HistoryVerdict.Unknown;
-        if (verdict == HistoryVerdict.Other)
-            return RepairRead.Absent("its log is of another history");
-        if ((verdict != HistoryVerdict.Same || other.Records.IsEmpty) && !isInSync(partition))
-            logger.HistoryNotCompared(partition.Name.ToString(), "this broker", connection.Id);
-        if (found.IsUncompared is true)
-            await partition.Uncompared!.MarkAsync(partition.Log);
-        return ResultOf(found, offset);
+        foreach (long below in (long[])[next + 1, offset])
+        {
+            if (await LastBatch.ReadAsync(partition.Log, new DirectoryThreads(scheduler), below) is not { } own)
+                continue;
+            ReplicaRecords other = await reader.ReadAsync(own.Range);
+            if (own.Identity.LastOffset >= next && BatchIdentity.Of(other.Records.Span) == own.Identity)
+                return ResultOf(found, offset);
+            if (own.Judge(other, hadRoom: true) is (HistoryVerdict.Other or HistoryVerdict.Again) and var verdict)
+                return verdict == HistoryVerdict.Other ? RepairRead.Absent("its log is of another history") : ResultOf(other, offset);
+        }
+
+        if (isInSync(partition))
+            return ResultOf(found, offset);
+        logger.HistoryNotCompared(partition, connection.Id);
+        return RepairRead.Absent("its log may be of another history") with { Batches = found.Records };
     }
 
     private static RepairRead ResultOf(in ReplicaRecords found, long offset) =>
