@@ -21,16 +21,13 @@ namespace Moldau.Broker.Tiering.Metadata;
 /// A write is repeated until it is acknowledged, so a record may be there twice, and its second copy may follow later records of the
 /// segment. The states of a segment only advance, so that readers, Kafka's too, ignore that copy.
 /// </remarks>
-internal sealed class RemoteLogTopic : IRemoteLogMetadata, IMetadataObserver, IAsyncDisposable
+internal sealed class RemoteLogTopic : BackgroundLoop, IRemoteLogMetadata, IMetadataObserver, IAsyncDisposable
 {
     private readonly RemoteLogTopicOptions options;
     private readonly Func<Task> create;
-    private readonly IScheduler scheduler;
     private readonly RemoteLogRetries retries;
     private readonly RemoteLogShardTable shards;
-    private readonly CancellationTokenSource stopping = new();
     private volatile bool hasMetadata;
-    private int isCreating;
 
     /// <summary>Initializes the topic of a node. Nothing is read before it has observed the metadata.</summary>
     /// <param name="nodeId">This node.</param>
@@ -47,10 +44,10 @@ internal sealed class RemoteLogTopic : IRemoteLogMetadata, IMetadataObserver, IA
         IScheduler scheduler,
         ILogger logger
     )
+        : base(scheduler, "remote log metadata creation")
     {
         this.options = options;
         this.create = create;
-        this.scheduler = scheduler;
         retries = new RemoteLogRetries(options.FirstRetry, scheduler, logger);
         shards = new RemoteLogShardTable(nodeId, connect, retries, partition => Changed?.Invoke(partition), scheduler, logger);
     }
@@ -88,7 +85,7 @@ internal sealed class RemoteLogTopic : IRemoteLogMetadata, IMetadataObserver, IA
     public Task WriteAsync(RemoteSegment segment, int leaderEpoch, CancellationToken cancellation)
     {
         using var builder = new RecordBatchBuilder(new RecordBatchOptions());
-        builder.Append(scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(), NullableBytes.Null, SegmentRecords.Encode(segment));
+        builder.Append(Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(), NullableBytes.Null, SegmentRecords.Encode(segment));
         byte[] batch = builder.BuildArray();
         RemoteLogShard? writtenTo = null;
         return RunAsync(segment.Partition, "written", AppendAndReadAsync, cancellation);
@@ -114,7 +111,7 @@ internal sealed class RemoteLogTopic : IRemoteLogMetadata, IMetadataObserver, IA
 
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
-        if (stopping.IsCancellationRequested)
+        if (IsStopped)
             return;
         shards.Update(image.Topics.Find(TopicNames.RemoteLogMetadata));
         hasMetadata = true;
@@ -124,7 +121,7 @@ internal sealed class RemoteLogTopic : IRemoteLogMetadata, IMetadataObserver, IA
     /// <summary>Ends all reads and writes, and closes the connections.</summary>
     public ValueTask DisposeAsync()
     {
-        stopping.Cancel();
+        _ = StopAsync();
         return new ValueTask(shards.CloseAsync());
     }
 
@@ -132,15 +129,14 @@ internal sealed class RemoteLogTopic : IRemoteLogMetadata, IMetadataObserver, IA
 
     private void CreateIfNeeded()
     {
-        if (hasMetadata && !stopping.IsCancellationRequested && shards.NeedsTopic && Interlocked.Exchange(ref isCreating, 1) == 0)
-            _ = scheduler.Start("remote log metadata creation", CreateAsync);
+        if (hasMetadata && shards.NeedsTopic)
+            Wake();
     }
 
-    private async Task CreateAsync()
+    protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        await retries.RunAsync(TryAsync, stopping.Token);
-        Interlocked.Exchange(ref isCreating, 0);
-        CreateIfNeeded();
+        await retries.RunAsync(TryAsync, stopped);
+        return NextTurn.WhenWoken;
 
         async Task TryAsync()
         {
@@ -160,18 +156,18 @@ internal sealed class RemoteLogTopic : IRemoteLogMetadata, IMetadataObserver, IA
     )
     {
         using IDisposable following = Follow(partition);
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping.Token);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Stopping);
         CancellationToken token = over.Token;
         var result = new TaskCompletionSource<RemoteLog?>(TaskCreationOptions.RunContinuationsAsynchronously);
         using CancellationTokenRegistration registration = token.Register(() => result.TrySetResult(null));
         TierException? failure = null;
-        _ = scheduler.Start("remote log metadata request", () => retries.RunAsync(TryAsync, token, e => failure = e));
-        await result.Task.EndsWithinAsync(options.Wait, scheduler);
+        _ = Scheduler.Start("remote log metadata request", () => retries.RunAsync(TryAsync, token, e => failure = e));
+        await result.Task.EndsWithinAsync(options.Wait, Scheduler);
         over.Cancel();
         if (await result.Task is { } log)
             return log;
         cancellation.ThrowIfCancellationRequested();
-        string reason = stopping.IsCancellationRequested ? "the node stops" : failure?.Message ?? "its leader has not answered";
+        string reason = IsStopped ? "the node stops" : failure?.Message ?? "its leader has not answered";
         throw new TierException($"The metadata of {partition} could not be {verb} in {TopicNames.RemoteLogMetadata}: {reason}", failure);
 
         async Task TryAsync()
