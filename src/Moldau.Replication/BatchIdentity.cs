@@ -44,6 +44,14 @@ public readonly record struct BatchIdentity(Offset LastOffset, LeaderEpoch Epoch
             : null;
     }
 
+    /// <summary>Returns whether the first batches of some replicas could be of one history, and are of one epoch.</summary>
+    public static bool Agree(IReadOnlyList<ReadOnlyMemory<byte>> firsts) =>
+        firsts.DistinctBy(static each => new RecordBatchHeader(each.Span).LeaderEpoch).Count() == 1
+        && firsts
+            .Where(static each => Of(each.Span) is not null)
+            .GroupBy(static each => new RecordBatchHeader(each.Span).BaseOffset)
+            .All(static alike => alike.DistinctBy(static each => Of(each.Span)).Count() == 1);
+
     /// <summary>Judges the batches from <see cref="LastOffset"/> on of a replica in which <see cref="Epoch"/> does not end earlier.</summary>
     public HistoryVerdict Judge(ReadOnlySpan<byte> records) =>
         Of(records) is not { } other || new RecordBatchHeader(records).BaseOffset > LastOffset ? HistoryVerdict.Unknown

@@ -80,4 +80,18 @@ public static class FetchedBatches
 
         return plausible;
     }
+
+    /// <summary>Returns the batches up to the first that reaches an offset.</summary>
+    public static ReadOnlyMemory<byte> Through(ReadOnlyMemory<byte> records, long offset)
+    {
+        int bytes = 0;
+        for (var batches = new RecordBatchEnumerator(records.Span); batches.MoveNext(); )
+        {
+            bytes += batches.CurrentBytes.Length;
+            if (batches.Current.LastOffset >= offset)
+                return records[..bytes];
+        }
+
+        return records;
+    }
 }

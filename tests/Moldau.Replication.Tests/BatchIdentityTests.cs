@@ -51,6 +51,27 @@ public sealed class BatchIdentityTests
         }
     }
 
+    [Fact]
+    public void Replicas_agree_unless_their_epochs_or_their_whole_batches_differ()
+    {
+        byte[] whole = Batch(Options, 1, 2);
+        Assert.True(BatchIdentity.Agree([whole, whole, Batch(Options with { LastOffsetDelta = 1 }, 1)]));
+        Assert.True(BatchIdentity.Agree([whole, Batch(Options with { BaseOffset = (Offset)12 }, 9)]));
+        Assert.False(BatchIdentity.Agree([whole, Batch(Options, 1, 9)]));
+        Assert.False(BatchIdentity.Agree([whole, Batch(Options with { LeaderEpoch = (LeaderEpoch)4 }, 1, 2)]));
+    }
+
+    [Theory]
+    [InlineData(11, 1)]
+    [InlineData(12, 2)]
+    [InlineData(99, 3)]
+    public void A_proof_covers_the_batches_through_its_offset(long offset, int count)
+    {
+        byte[][] batches = [.. Enumerable.Range(5, 3).Select(static each => Batch(Options with { BaseOffset = (Offset)(2 * each) }, 1, 2))];
+        byte[] all = [.. batches.SelectMany(static each => each)];
+        Assert.Equal(count * batches[0].Length, FetchedBatches.Through(all, offset).Length);
+    }
+
     private static byte[] Abort(long timeMs) =>
         ControlBatch.EndTxnMarker(new ProducerId(1), 0, committed: false, 0, timeMs, (Offset)11, Options.LeaderEpoch);
 

@@ -128,6 +128,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
     {
         PartitionLog log = followed.Partition.Log;
         long start = Math.Max(log.Epochs.LastOrDefault(each => each.StartOffset <= offset).StartOffset, log.LocalStartOffset);
+        followed.IsAccepted = false;
         return TryAsync(followed, () => TruncateAsync(followed, (Offset)start));
     }
 

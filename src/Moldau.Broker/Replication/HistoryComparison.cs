@@ -47,9 +47,9 @@ internal sealed class HistoryComparison(
         foreach ((FollowedPartition followed, ReplicaRecords answer) in due.Zip(answers))
         {
             // The leader has taken this broker for a consumer.
-            if (answer.IsUncompared is null)
+            if (answer is { IsUncompared: null, Error: ErrorCode.OffsetOutOfRange or ErrorCode.TopicAuthorizationFailed })
                 delay(followed, FetchOutcome.BackOff, ErrorCode.ClusterAuthorizationFailed);
-            else if (answer.LeadsIn != followed.Epoch)
+            else if (answer.IsUncompared is null || answer.LeadsIn != followed.Epoch)
                 delay(followed, FetchOutcome.RetrySoon, answer.LogStart < 0 ? answer.Error : ErrorCode.NotLeaderOrFollower);
             else if (answer.IsUncompared is true && ++marked > PartitionsAtOnce)
                 continue;

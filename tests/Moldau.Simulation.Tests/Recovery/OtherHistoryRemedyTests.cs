@@ -58,6 +58,21 @@ public sealed class OtherHistoryRemedyTests
         });
 
     [Fact]
+    public void A_broker_says_that_it_starts_without_asking_the_backup() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            await incident.StopAsync(1);
+            incident.Store.IsDown = true;
+
+            await incident.StartAsync(1);
+
+            Assert.True(incident.HasLogged("starts without checking that the backup is no newer"));
+            incident.Store.IsDown = false;
+            await incident.AssertGoesOnAndIsSavedAsync(30);
+        });
+
+    [Fact]
     public void An_eligible_replica_starts_although_the_next_leader_has_saved_a_later_log_start() =>
         Play(static async incident =>
         {

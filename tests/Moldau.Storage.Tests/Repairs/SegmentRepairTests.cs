@@ -237,6 +237,9 @@ public sealed class SegmentRepairTests
         Assert.Empty(new LocalPart(log).AbortedFrom(0, beganBefore: 2, out ErrorCode decided));
         new LocalPart(log).AbortedFrom(0, beganBefore: 3, out ErrorCode undecided);
         Assert.Equal((ErrorCode.None, ErrorCode.CorruptMessage), (decided, undecided));
+        // The markers that have decided the first transactions may be among those that are cut off.
+        Assert.Equal(ErrorCode.None, log.TruncateTo((Offset)2));
+        Assert.Equal(0, log.DecidedEnd(Offset.Zero));
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Moldau.Broker.Recovery.Sources;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
+using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Repairs;
 
@@ -56,17 +57,13 @@ internal sealed class ReplicaTarget(
     }
 
     /// <inheritdoc/>
-    /// <remarks>A leader takes a batch that all sources with a batch have in the same epoch. They cannot join the ISR before the repair.</remarks>
+    /// <remarks>A leader takes a batch on which all sources with one agree. They cannot join the ISR before the repair.</remarks>
     public async Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals, bool isCertain) =>
         IsLeader
-        && isCertain
-        && refusals
-            .Where(static each => !FirstBatchOf(each.Read).IsEmpty)
-            .DistinctBy(static each => new RecordBatchHeader(each.Read.Batches.Span).LeaderEpoch)
-            .ToArray()
-            is [var only]
-        && await OnDiskAsync(() => repair.Add(FirstBatchOf(only.Read), 0, CopyStanding.Unanimous))
-            ? only
+        && refusals.Where(static each => !FirstBatchOf(each.Read).IsEmpty).ToArray() is [var first, ..] offers
+        && BatchIdentity.Agree([.. offers.Select(static each => each.Read.Batches)])
+        && await OnDiskAsync(() => repair.Add(FirstBatchOf(first.Read), 0, CopyStanding.Unanimous))
+            ? first
             : null;
 
     /// <inheritdoc/>
