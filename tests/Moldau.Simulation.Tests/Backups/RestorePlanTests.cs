@@ -301,6 +301,8 @@ public sealed class RestorePlanTests
                 await cluster.CreateAsync("lines", 1);
                 await cluster.Nodes[0].StopForGoodAsync();
                 long sinceMs = await cluster.PointAsync();
+                // A point that is due in the instant of the hand-over is missed, and recorded as an outage.
+                await cluster.PauseAsync(TimeSpan.FromMilliseconds(750));
 
                 await cluster.StartAgainAsync(cluster.Nodes[0]);
 

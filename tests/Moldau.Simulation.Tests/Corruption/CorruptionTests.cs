@@ -73,9 +73,9 @@ public sealed class CorruptionTests
     [Theory]
     [Trait("category", "full")]
     [InlineData("refused-repairs", 6)]
-    [InlineData("emptied-repairs", 201)]
+    [InlineData("emptied-repairs", 1)]
     [InlineData("forged-repairs", 1)]
-    [InlineData("blind-scrubber", 7)]
+    [InlineData("blind-scrubber", 9)]
     [InlineData("false-alarms", 1)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(CorruptionLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => CorruptionScenario.Play(seed, lie));

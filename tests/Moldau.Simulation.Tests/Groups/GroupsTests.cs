@@ -41,7 +41,7 @@ public sealed class GroupsTests
     [InlineData("unheard-revocations", 11)]
     [InlineData("earlier-offsets", 1)]
     [InlineData("lost-acceptances", 2)]
-    [InlineData("accepted-releases", 7)]
+    [InlineData("accepted-releases", 212)]
     [InlineData("shared-records", 207)]
     [InlineData("endless-deliveries", 2)]
     [Trait("category", "full")]

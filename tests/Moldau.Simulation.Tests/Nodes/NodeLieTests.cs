@@ -7,10 +7,10 @@ namespace Moldau.Simulation.Tests.Nodes;
 public sealed class NodeLieTests
 {
     [Fact]
-    public void Lost_records_are_found() => Find(NodeLies.LostRecords, 1);
+    public void Lost_records_are_found() => Find(NodeLies.LostRecords, 210);
 
     [Fact]
-    public void A_log_that_ends_too_early_is_found() => Find(NodeLies.ShorterLog, 117);
+    public void A_log_that_ends_too_early_is_found() => Find(NodeLies.ShorterLog, 232);
 
     [Fact]
     public void A_damaged_log_is_found() => Find(NodeLies.DamagedLog, 1);
@@ -21,7 +21,7 @@ public sealed class NodeLieTests
     [Fact]
     public void Lost_commits_are_found() => FindLostCommits();
 
-    internal static ulong FindLostCommits() => Find(NodeLies.LostCommits, 202);
+    internal static ulong FindLostCommits() => Find(NodeLies.LostCommits, 210);
 
     private static ulong Find(Lie lie, ulong kept) => LieSearch.Find(lie, kept, static (seed, lie) => NodeScenario.Play(seed, lie)).Seed;
 }

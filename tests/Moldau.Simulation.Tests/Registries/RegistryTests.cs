@@ -24,7 +24,7 @@ public sealed class RegistryTests
     public void The_ledger_notices_a_registry_that_decides_before_a_late_marker()
     {
         Lie careless = Lie.None with { Name = "careless-registry", Finding = "stands for two schemas" };
-        (_, Exception failure) = LieSearch.Find(careless, 6, (seed, lie) => RegistryScenario.Play(seed, isCareless: lie == careless));
+        (_, Exception failure) = LieSearch.Find(careless, 208, (seed, lie) => RegistryScenario.Play(seed, isCareless: lie == careless));
         Assert.Contains(careless.Finding, failure.Message, StringComparison.Ordinal);
     }
 

@@ -10,10 +10,10 @@ public sealed class UpkeepLieTests
     public void Cleaned_segments_that_are_not_durable_are_found() => Find(UpkeepLies.LostCleanedSegments, 9);
 
     [Fact]
-    public void Tombstones_that_are_removed_early_are_found() => Find(UpkeepLies.EarlyTombstoneRemoval, 1);
+    public void Tombstones_that_are_removed_early_are_found() => Find(UpkeepLies.EarlyTombstoneRemoval, 201);
 
     [Fact]
-    public void Index_entries_that_lead_to_other_batches_are_found() => Find(UpkeepLies.MisleadingIndexes, 6);
+    public void Index_entries_that_lead_to_other_batches_are_found() => Find(UpkeepLies.MisleadingIndexes, 1);
 
     [Fact]
     public void Records_that_a_search_by_time_skips_are_found() => Find(UpkeepLies.SkippedRecords, 1);
