@@ -43,8 +43,11 @@ internal sealed class BrokerSession(TimeProvider time, ConfigValues values)
     /// </summary>
     public bool MayGetOldRequests => IsInterrupted || time.GetTimestamp() < Volatile.Read(ref oldUntil);
 
-    /// <summary>Gets or sets what is called when another broker seems to have crashed, whose successors the controller waits to hear.</summary>
-    public Action PeerLost { get; set; } = static () => { };
+    /// <summary>Occurs when another broker seems to have crashed, whose successors the controller waits to hear.</summary>
+    public event Action? PeerLost;
+
+    /// <summary>Raises <see cref="PeerLost"/>.</summary>
+    public void ReportLostPeer() => PeerLost?.Invoke();
 
     private TimeSpan Interruption => isWatched ? ShortInterruption : certain;
 

@@ -41,9 +41,8 @@ internal sealed class LeadershipCheck(
     // A round that has used up a head start. Until it ends no other check waits for one, or a series of checks would add them up.
     private volatile Task overdue = Task.CompletedTask;
 
-    /// <summary>Gets or sets what asks the ISR of a partition. It returns null for a confirmation, or why there is none.</summary>
-    public Func<TopicPartition, LeaderEpoch, Task<string?>> AskIsr { get; set; } =
-        static (_, _) => Task.FromResult<string?>("this node is no broker");
+    /// <summary>Gets what asks the ISR of a partition. It returns null for a confirmation, or why there is none.</summary>
+    public required Func<TopicPartition, LeaderEpoch, Task<string?>> AskIsr { get; init; }
 
     /// <summary>Gets what tells whether this node is the whole cluster, so that nobody can replace it.</summary>
     public Func<bool> IsAlone { get; init; } = static () => false;

@@ -119,7 +119,7 @@ internal sealed class BrokerLifecycle(
         if (BeforeFirstHeartbeat is not null)
             await BeforeFirstHeartbeat(cancellation);
         isBeating = true;
-        node.Session.PeerLost = () => _ = IsWatched ? node.Scheduler.Start("early heartbeat", HurryAsync) : null;
+        node.Session.PeerLost += () => _ = IsWatched ? node.Scheduler.Start("early heartbeat", HurryAsync) : null;
         DirectoriesChanged();
         await node.Purgatory.WaitAsync(unfenced, long.MaxValue, cancellation);
         // The metadata batch that unfences the broker also returns its leaderships. Before it is published, clients would find partitions

@@ -174,6 +174,9 @@ internal sealed class NodeContext(
     /// <summary>Gets or sets what watches the other brokers while no controller answers; null on a node that is no broker.</summary>
     public PeerWatch? Peers { get; set; }
 
+    /// <summary>Gets or sets what asks the ISR of a partition meanwhile; null on a node that is no broker.</summary>
+    public Partitions.IsrCheck? Isr { get; set; }
+
     /// <summary>Gets or sets the epoch of the broker's registration; -1 before the registration.</summary>
     public long BrokerEpoch
     {

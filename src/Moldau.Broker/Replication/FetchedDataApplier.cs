@@ -253,17 +253,12 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         followed.IsSavingStart = true;
         _ = scheduler.Start("log start of a follower", async () =>
         {
-            ErrorCode error = ErrorCode.None;
-            do
-            {
-                // The volume may be full for a while.
-                if (error != ErrorCode.None)
-                    await scheduler.Delay(LogStartRetry);
-                await scheduler.RunBlockingOn(log.Directory.Path, () => error = log.PersistLogStart());
-            } while (error == ErrorCode.KafkaStorageError && !log.Directory.IsOffline && !followed.IsRemoved);
+            // The volume may be full for a while.
+            while (await scheduler.ComputeOn(log.Directory.Path, log.PersistLogStart) == ErrorCode.KafkaStorageError)
+                if (log.Directory.IsOffline || followed.IsRemoved || !await followed.Fetcher!.PauseAsync(NextTurn.After(LogStartRetry)))
+                    break;
             followed.IsSavingStart = false;
-            // The call reads whether the fetcher waits. Without the barrier the processor may read that before others see the change
-            // above.
+            // The call reads whether the fetcher waits. Without the barrier, it may read that before others see the change above.
             Interlocked.MemoryBarrier();
             followed.Fetcher?.Flushed(followed);
         });

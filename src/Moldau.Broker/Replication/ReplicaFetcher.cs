@@ -41,10 +41,8 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     /// <summary>How long a fetch waits at the leader within that interval, and so how long a new partition waits for the next one.</summary>
     private const int ExpeditedWaitMs = 50;
 
-    /// <summary>
-    /// Pause before a follower first asks a leader again that has not applied the latest metadata. Doubles with each further attempt.
-    /// </summary>
-    private const int ReplicaFirstRetryMs = 10;
+    /// <summary>Pause before a follower first asks a leader again that has not applied the latest metadata. Doubles with each attempt.</summary>
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Number of such attempts before a follower waits for <c>replica.fetch.backoff.ms</c>.</summary>
     private const int ReplicaQuickRetries = 6;
@@ -273,12 +271,12 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     private void Delay(FollowedPartition followed, FetchOutcome outcome, ErrorCode error)
     {
         bool isSoon = outcome == FetchOutcome.RetrySoon && followed.Errors < ReplicaQuickRetries;
-        int delayMs = isSoon ? Math.Min(options.BackoffMs, ReplicaFirstRetryMs << followed.Errors) : options.BackoffMs;
+        var longest = TimeSpan.FromMilliseconds(options.BackoffMs);
         if (!isSoon && error != ErrorCode.None && warnings.ShouldLog(out _))
             services.Logger.ReplicaFetchRefused(followed.ToString(), followed.Leader, followed.Epoch, NodeRefusals.Explain(error));
-        followed.Errors++;
         followed.IsFailed = outcome == FetchOutcome.Failed;
-        followed.RetryAtMs = services.NowMs + delayMs;
+        followed.RetryAtMs =
+            services.NowMs + (long)Backoff.WithoutJitter(isSoon ? FirstRetry : longest, longest, followed.Errors++).TotalMilliseconds;
     }
 
     private void BackOff(string reason)

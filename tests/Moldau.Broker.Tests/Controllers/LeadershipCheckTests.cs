@@ -19,13 +19,18 @@ public sealed class LeadershipCheckTests : IDisposable
     private readonly LoggedLines log = new();
     private readonly BrokerSession session;
     private readonly LeadershipCheck check;
+    private Func<TopicPartition, LeaderEpoch, Task<string?>> askIsr = static (_, _) => Task.FromResult<string?>("this node is no broker");
 
     public LeadershipCheckTests()
     {
         NodeOptions options = NodeOptions.Parse([new("node.id", "1"), new("log.dirs", "/data"), new("broker.session.timeout.ms", "60000")]);
         session = new BrokerSession(world.Driver.Scheduler.Time, options.Values);
         session.Prolong(world.Driver.Scheduler.Time.GetTimestamp());
-        check = new LeadershipCheck(Ask, metadata, session, 1, world.Driver.Scheduler) { Logger = log };
+        check = new LeadershipCheck(Ask, metadata, session, 1, world.Driver.Scheduler)
+        {
+            AskIsr = (partition, epoch) => askIsr(partition, epoch),
+            Logger = log,
+        };
         Publish(9);
     }
 
@@ -96,7 +101,7 @@ public sealed class LeadershipCheckTests : IDisposable
     public void The_isr_is_not_asked_while_the_quorum_answers() =>
         world.Run(async () =>
         {
-            check.AskIsr = static (_, _) => throw new InvalidOperationException("the ISR was asked");
+            askIsr = static (_, _) => throw new InvalidOperationException("the ISR was asked");
             Task<bool> checking = check.IsLatestAsync(Partition, Epoch, default);
             await AnswerAsync(0, 10);
             // The metadata have no such partition.
@@ -109,7 +114,7 @@ public sealed class LeadershipCheckTests : IDisposable
     public void The_isr_confirms_if_the_quorum_does_not_answer_or_the_session_has_lapsed(int secondsWithoutHeartbeat) =>
         world.Run(async () =>
         {
-            check.AskIsr = static (_, _) => Task.FromResult<string?>(null);
+            askIsr = static (_, _) => Task.FromResult<string?>(null);
             await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(secondsWithoutHeartbeat));
             Assert.True(await check.IsLatestAsync(Partition, Epoch, default));
             Assert.Empty(log.Of(9501));
@@ -120,7 +125,7 @@ public sealed class LeadershipCheckTests : IDisposable
         world.Run(async () =>
         {
             int asked = 0;
-            check.AskIsr = (_, _) =>
+            askIsr = (_, _) =>
             {
                 asked++;
                 return Task.FromResult<string?>(null);
@@ -145,7 +150,7 @@ public sealed class LeadershipCheckTests : IDisposable
     public void A_check_that_nobody_confirms_ends_in_time_and_logs_why(int secondsWithoutHeartbeat, string? doubt) =>
         world.Run(async () =>
         {
-            check.AskIsr = (_, _) => doubt is null ? new TaskCompletionSource<string?>().Task : Task.FromResult<string?>(doubt);
+            askIsr = (_, _) => doubt is null ? new TaskCompletionSource<string?>().Task : Task.FromResult<string?>(doubt);
             await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(secondsWithoutHeartbeat));
             Task<bool> checking = check.IsLatestAsync(Partition, Epoch, default);
             await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(6));

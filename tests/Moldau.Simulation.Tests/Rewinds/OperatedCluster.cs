@@ -264,12 +264,18 @@ internal sealed partial class OperatedCluster
         [.. this[id].Running!.Part<IntegrityPart>().Reporter.Report().Damage.Where(static entry => entry.IsOpen)];
 
     /// <summary>Runs <c>moldau cluster scrub --forget-files</c>, and leaves the pass some time.</summary>
-    public async Task ForgetFilesAsync(int id)
+    public Task ForgetFilesAsync(int id) =>
+        OrderAsync(
+            id,
+            new()
+            {
+                Scrub = new() { ForgetsFiles = true, BytesPerSecond = 0 },
+            }
+        );
+
+    /// <summary>Sends an order about damage to a broker, and leaves it some time.</summary>
+    public async Task OrderAsync(int id, IntegrityOrder order)
     {
-        var order = new IntegrityOrder
-        {
-            Scrub = new() { ForgetsFiles = true, BytesPerSecond = 0 },
-        };
         await RepeatAsync(async () =>
             await (await Client.Cluster.BrokerAsync(id, LinkPurpose.Reports, default)).SendAsync(InsightTag.Ask(InsightParts.None, order))
         );

@@ -85,11 +85,7 @@ public sealed class OtherHistorySpreadTests
             SimulatedDisk disk = cluster[2].Host.Disk;
             for (int partition = 0; partition < Partitions; partition++)
                 foreach (string value in ValuesOf(Second, partition).Take(hasIntactEnd ? 1 : int.MaxValue))
-                {
-                    (string path, int position) = Find(disk, partition, value)!.Value;
-                    disk.Damage.FlipBit(path, position, 0);
-                    disk.Damage.Evict(path);
-                }
+                    Damage(disk, partition, value);
 
             isSilent = true;
             await cluster.ForgetFilesAsync(2);
@@ -103,6 +99,42 @@ public sealed class OtherHistorySpreadTests
             await cluster.PauseAsync(TimeSpan.FromSeconds(20));
             for (int partition = 0; partition < Partitions; partition++)
                 await AssertServedAsync(business, Second, partition);
+        });
+
+    /// <summary>Broker 1 has only lost its metadata. Its log is the only other copy while broker 3 is silent.</summary>
+    [Fact]
+    public void A_marked_copy_is_taken_with_proof_and_without_it_only_for_the_offsets_of_a_forced_gap() =>
+        Play(Three, isDynamic: false, static async (cluster, business) =>
+        {
+            List<string> doubts = Doubts(cluster);
+            await CreateAsync(cluster);
+            await AssignAsync(cluster, 2, 3, 1);
+            await WriteAsync(cluster, "common");
+            await WriteAsync(cluster, First);
+            await cluster.PauseAsync(TimeSpan.FromSeconds(3));
+            await cluster.StopAsync(1);
+            await ReturnWithoutOpeningAsync(cluster);
+            await LeadAsync(cluster, static _ => 2);
+            await cluster.KillAsync(3);
+            (SimulatedDisk disk, string[] values) = (cluster[2].Host.Disk, ValuesOf(First, 1));
+            Damage(disk, 0, ValuesOf(First, 0)[0]);
+            Damage(disk, 1, values[^2]);
+            Damage(disk, 1, values[^1]);
+
+            await cluster.ForgetFilesAsync(2);
+            await cluster.PauseAsync(TimeSpan.FromSeconds(10));
+            Assert.NotNull(Find(disk, 0, ValuesOf(First, 0)[0]));
+            Assert.Contains($"{Topic}-1 on this broker", Assert.Single(doubts), StringComparison.Ordinal);
+            Assert.Null(Find(disk, 1, values[^2]));
+
+            await cluster.OrderAsync(2, new() { Gap = new(Topic, 1, From: 6, To: 7, IsForced: true) });
+            Assert.NotNull(Find(disk, 1, values[^2]));
+            Assert.Null(Find(disk, 1, values[^1]));
+
+            await cluster.StartAsync(3);
+            cluster[1].Host.Disk.Faults.Clear();
+            await cluster.WholeAsync();
+            await AssertGoesOnAsync(cluster, business, First);
         });
 
     [Fact]
@@ -175,9 +207,29 @@ public sealed class OtherHistorySpreadTests
 
         await cluster.StartAsync(broker.Id);
         await cluster.WholeAsync();
-        await cluster.PauseAsync(TimeSpan.FromSeconds(3));
+        await AssertGoesOnAsync(cluster, business, history);
+    }
+
+    private static async Task AssertGoesOnAsync(OperatedCluster cluster, Business business, string history)
+    {
+        await WriteAsync(cluster, "later");
+        await cluster.PauseAsync(TimeSpan.FromSeconds(10));
         for (int partition = 0; partition < Partitions; partition++)
-            await AssertServedAsync(business, history, partition);
+        {
+            string[] expected = [.. new[] { "common", history, "later" }.SelectMany(each => ValuesOf(each, partition))];
+            foreach (int broker in cluster.Ids)
+                Assert.Equal(expected, await business.ValuesAsync(broker, new Partition(Topic, partition)));
+        }
+    }
+
+    private static void Damage(SimulatedDisk disk, int partition, string value)
+    {
+        // The key has the same text.
+        while (Find(disk, partition, value) is var (path, position))
+        {
+            disk.Damage.FlipBit(path, position, 0);
+            disk.Damage.Evict(path);
+        }
     }
 
     // Returns the list that gets the texts of event 806.

@@ -16,7 +16,7 @@ internal sealed class PeersPart(NodeContext node, StoragePart storage) : NodePar
         node.Peers = new PeerWatch(Connect, probe, node.Metadata, node.Session, self, node.Scheduler, node.Logger);
         node.Peers.Changed += WakeRequests;
         node.Metadata.BrokersChanged += node.Peers.Wake;
-        node.Leadership.AskIsr = new IsrCheck(storage.Partitions, node.Peers.Brokers, self).FindDoubtAsync;
+        node.Isr = new IsrCheck(storage.Partitions, node.Peers.Brokers, self);
         return Task.CompletedTask;
     }
 

@@ -56,6 +56,7 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
         reads = new ReadIndexClient(Raft, options, node.Transport, node.Scheduler);
         node.Leadership = new LeadershipCheck(reads.AskAsync, node.Metadata, node.Session, node.Options.NodeId, node.Scheduler)
         {
+            AskIsr = (partition, epoch) => node.Isr?.FindDoubtAsync(partition, epoch) ?? Task.FromResult<string?>("this node is no broker"),
             IsAlone = IsAlone,
             Logger = node.Logger,
         };

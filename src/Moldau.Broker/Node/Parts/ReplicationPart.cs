@@ -46,7 +46,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
         )
         {
             TierStarts = TierStarts,
-            LeaderLost = () => node.Session.PeerLost(),
+            LeaderLost = node.Session.ReportLostPeer,
             Memory = node.Memory.Replication,
         };
         fetchers = new ReplicaFetcherPool(

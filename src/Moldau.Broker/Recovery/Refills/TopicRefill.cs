@@ -3,10 +3,10 @@ using System.Runtime.CompilerServices;
 using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Partitions;
-using Moldau.Broker.Scheduling;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 using Moldau.Replication.Opening;
 using Moldau.Storage;
 using Moldau.Tiering;
@@ -29,8 +29,7 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
 
     private readonly ConditionalWeakTable<PartitionLog, Refill> begun = [];
     private readonly Tiering.Slots slots = new(static () => 8);
-    private readonly CancellationTokenSource stopping = new();
-    private readonly WorkCounter work = new();
+    private volatile bool isStopped;
 
     /// <summary>Gets what adds records to the partitions of a topic; null for none.</summary>
     public Func<string, ILogSupplement?>? SupplementOf { get; init; }
@@ -44,21 +43,10 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
     /// <inheritdoc cref="IReplicaBackup.Fill"/>
     public void Begin(PartitionLog log, PartitionChange partition, Func<bool> isWanted)
     {
-        var refill = new Refill(log, partition, isWanted);
+        var refill = new Refill(this, services.Scheduler, log, partition, isWanted);
         begun.Add(log, refill);
-        work.Begin();
-        _ = services.Scheduler.Start("restore of a partition", async () =>
-        {
-            try
-            {
-                while (isWanted() && !await TryAsync(refill))
-                    await services.Scheduler.Delay(Retry, stopping.Token);
-            }
-            finally
-            {
-                work.End();
-            }
-        });
+        if (!isStopped)
+            refill.Wake();
     }
 
     /// <summary>Returns the refills of a topic since the start of the node, as far as it still has their logs.</summary>
@@ -71,21 +59,22 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
     /// <summary>Ends the work. The next start begins it again.</summary>
     public Task StopAsync()
     {
-        stopping.Cancel();
-        return work.IdleAsync();
+        isStopped = true;
+        return Task.WhenAll(begun.Select(static each => each.Value.StopAsync()));
     }
 
-    private async Task<bool> TryAsync(Refill refill)
+    private async Task<NextTurn> TurnAsync(Refill refill, CancellationToken stopped)
     {
         try
         {
-            await FillAsync(refill, stopping.Token);
-            return true;
+            if (refill.IsWanted())
+                await FillAsync(refill, stopped);
+            return NextTurn.WhenWoken;
         }
         catch (Exception failure) when (BackupServices.IsFailure(failure))
         {
             Report(refill, failure);
-            return false;
+            return NextTurn.After(Retry);
         }
     }
 
@@ -215,16 +204,25 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         }
     }
 
-    private sealed record Refill(PartitionLog Log, PartitionChange Change, Func<bool> IsWanted)
+    private sealed class Refill(TopicRefill owner, IScheduler scheduler, PartitionLog log, PartitionChange change, Func<bool> isWanted)
+        : BackgroundLoop(scheduler, "restore of a partition")
     {
-        private volatile RefillProgress progress = new(Change.Partition, RefillState.Running);
+        private volatile RefillProgress progress = new(change.Partition, RefillState.Running);
 
-        public RemotePartition Name => new(Change.TopicId, Change.Topic, Change.Partition);
+        public PartitionLog Log => log;
+
+        public PartitionChange Change => change;
+
+        public Func<bool> IsWanted => isWanted;
+
+        public RemotePartition Name => new(change.TopicId, change.Topic, change.Partition);
 
         public RefillProgress Progress
         {
             get => progress;
             set => progress = value;
         }
+
+        protected override Task<NextTurn> TurnAsync(CancellationToken stopped) => owner.TurnAsync(this, stopped);
     }
 }

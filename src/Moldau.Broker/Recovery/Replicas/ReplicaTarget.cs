@@ -58,13 +58,16 @@ internal sealed class ReplicaTarget(
 
     /// <inheritdoc/>
     /// <remarks>A leader takes a batch on which all sources with one agree. They cannot join the ISR before the repair.</remarks>
-    public async Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals, bool isCertain) =>
-        IsLeader
-        && refusals.Where(static each => !FirstBatchOf(each.Read).IsEmpty).ToArray() is [var first, ..] offers
-        && BatchIdentity.Agree([.. offers.Select(static each => each.Read.Batches)])
-        && await OnDiskAsync(() => repair.Add(FirstBatchOf(first.Read), 0, CopyStanding.Unanimous))
-            ? first
-            : null;
+    public async Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals, bool isCertain)
+    {
+        Refusal[] offers = [.. refusals.Where(static each => !FirstBatchOf(each.Read).IsEmpty)];
+        bool mayTake = IsLeader && (isCertain || (Accepted?.From <= repair.NextOffset && repair.NextOffset < Accepted.To));
+        if (mayTake && BatchIdentity.Agree([.. offers.Select(static each => each.Read.Batches)]))
+            foreach (Refusal offer in offers.OrderBy(static each => BatchIdentity.Of(each.Read.Batches.Span) is null))
+                if (await OnDiskAsync(() => repair.Add(FirstBatchOf(offer.Read), 0, CopyStanding.Unanimous)))
+                    return offer;
+        return null;
+    }
 
     /// <inheritdoc/>
     public Task<bool> HasDoubtfulBatchesAsync() => OnDiskAsync(repair.HasDoubtfulBatches);

@@ -22,8 +22,7 @@ internal sealed class ReplicaRepairSource(
 
     // A broker that does not answer must not cost that time for every damaged range.
     private const long PauseMs = 2_000;
-
-    private static readonly RepairRead Unproven = RepairRead.Absent("its log may be of another history");
+    private const string Unproven = "its log may be of another history";
 
     private readonly ReplicaReader reader = new(connection);
     private (long UntilMs, RepairRead Read) failure = (long.MinValue, default);
@@ -53,30 +52,33 @@ internal sealed class ReplicaRepairSource(
     /// <summary>Closes the connection for good. A read that is in flight ends.</summary>
     public Task CloseAsync() => reader.CloseAsync();
 
-    // A repair takes equal epochs for equal records. After a loss of metadata only the ISR proves that, or an equal batch behind the damage
-    // for the offsets up to it. Without proof the batches go with the refusal, for a leader that finds no others (docs/adr/0042).
+    // A repair takes equal epochs for equal records. After a loss of metadata only the ISR proves that, or an equal batch for the offsets
+    // up to it. Without proof the batches go with the refusal, for a leader that finds no others (docs/adr/0042).
     private async Task<RepairRead> AskAsync(HostedPartition partition, long offset, int maxBytes)
     {
         ReplicaRecords found = await reader.ReadAsync(new ReplicaRange(partition.Name, partition.TopicId, offset, LastEpoch: -1, maxBytes));
         if (found.Records.IsEmpty || !(found.IsUncompared is true || partition.IsHistoryUnknown))
             return ResultOf(found, offset);
-        if (partition.Log.Damage.FirstOrDefault(each => each.From <= offset && offset < each.To)?.To is not { } next)
-            return isInSync(partition) ? ResultOf(found, offset) : Unproven;
-        foreach (long below in (long[])[next + 1, offset])
+        long next = partition.Log.Damage.FirstOrDefault(each => each.From <= offset && offset < each.To)?.To ?? offset;
+        bool differs = false;
+        foreach (long below in (long[])[found.HighWatermark, next + 1, offset])
         {
             if (await LastBatch.ReadAsync(partition.Log, new DirectoryThreads(scheduler), below) is not { } own)
                 continue;
             ReplicaRecords other = await reader.ReadAsync(own.Range);
-            if (own.Identity.LastOffset >= next && BatchIdentity.Of(other.Records.Span) == own.Identity)
-                return ResultOf(found with { Records = FetchedBatches.Through(found.Records, next) }, offset);
-            if (own.Judge(other, hadRoom: true) is (HistoryVerdict.Other or HistoryVerdict.Again) and var verdict)
-                return verdict == HistoryVerdict.Other ? RepairRead.Absent("its log is of another history") : ResultOf(other, offset);
+            if (own.Identity.LastOffset >= offset && BatchIdentity.Of(other.Records.Span) == own.Identity)
+                return ResultOf(found with { Records = FetchedBatches.Through(found.Records, own.Identity.LastOffset) }, offset);
+            if (own.Judge(other, hadRoom: true) == HistoryVerdict.Again)
+                return ResultOf(other, offset);
+            differs |= own.Judge(other, hadRoom: true) == HistoryVerdict.Other;
         }
 
-        if (isInSync(partition))
-            return ResultOf(found, offset);
+        if (differs || isInSync(partition))
+            return differs ? RepairRead.Absent("its log is of another history") : ResultOf(found, offset);
         logger.HistoryNotCompared(partition, connection.Id);
-        return Unproven with { Batches = found.Records };
+        // Of intact offsets the batches would condemn this log's, and a remote segment has no leader to weigh them.
+        RepairRead doubt = offset < partition.Log.LocalStartOffset ? RepairRead.Unreachable(Unproven) : RepairRead.Absent(Unproven);
+        return next > offset ? doubt with { Batches = found.Records } : doubt;
     }
 
     private static RepairRead ResultOf(in ReplicaRecords found, long offset) =>
