@@ -52,6 +52,10 @@ public readonly record struct BatchIdentity(Offset LastOffset, LeaderEpoch Epoch
             .GroupBy(static each => new RecordBatchHeader(each.Span).BaseOffset)
             .All(static alike => alike.DistinctBy(static each => Of(each.Span)).Count() == 1);
 
+    /// <summary>Orders the first batches of replicas: those with records before gaps, then the earliest, then whole ones.</summary>
+    public static (bool, long, bool) RankOf(ReadOnlySpan<byte> records) =>
+        (new RecordBatchHeader(records).Count == 0, new RecordBatchHeader(records).BaseOffset, Of(records) is null);
+
     /// <summary>Judges the batches from <see cref="LastOffset"/> on of a replica in which <see cref="Epoch"/> does not end earlier.</summary>
     public HistoryVerdict Judge(ReadOnlySpan<byte> records) =>
         Of(records) is not { } other || new RecordBatchHeader(records).BaseOffset > LastOffset ? HistoryVerdict.Unknown

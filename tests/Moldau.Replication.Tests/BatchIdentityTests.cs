@@ -61,6 +61,21 @@ public sealed class BatchIdentityTests
         Assert.False(BatchIdentity.Agree([whole, Batch(Options with { LeaderEpoch = (LeaderEpoch)4 }, 1, 2)]));
     }
 
+    [Fact]
+    public void The_batch_that_skips_the_fewest_records_comes_first()
+    {
+        byte[] emptied = new byte[RecordBatchLayout.HeaderBytes];
+        RecordBatchWriter.WriteEmptied(emptied, new RecordBatchHeader(Batch(Options, 1, 2)));
+        byte[][] best =
+        [
+            Batch(Options, 1, 2),
+            Batch(Options with { LastOffsetDelta = 1 }, 1),
+            Batch(Options with { BaseOffset = (Offset)12 }, 9),
+            emptied,
+        ];
+        Assert.Equal(best, Enumerable.Reverse(best).OrderBy(static each => BatchIdentity.RankOf(each)));
+    }
+
     [Theory]
     [InlineData(11, 1)]
     [InlineData(12, 2)]

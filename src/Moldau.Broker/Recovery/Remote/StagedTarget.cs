@@ -54,6 +54,8 @@ internal sealed class StagedTarget(StagedSegment staged, IReadOnlyList<long> bou
     /// <inheritdoc/>
     public async Task<RepairRead> OfferAsync(long offset, RepairRead read)
     {
+        if (read.IsUnproven)
+            return RepairRead.Unreachable(read.Reason);
         wasCompacted |= CountGaps(read.Batches.Span, offset) > 1;
         return read.Outcome != RepairOutcome.Read || await TryAddAsync(read.Batches, passesGaps: false)
             ? read

@@ -63,7 +63,7 @@ internal sealed class ReplicaTarget(
         Refusal[] offers = [.. refusals.Where(static each => !FirstBatchOf(each.Read).IsEmpty)];
         bool mayTake = IsLeader && (isCertain || (Accepted?.From <= repair.NextOffset && repair.NextOffset < Accepted.To));
         if (mayTake && BatchIdentity.Agree([.. offers.Select(static each => each.Read.Batches)]))
-            foreach (Refusal offer in offers.OrderBy(static each => BatchIdentity.Of(each.Read.Batches.Span) is null))
+            foreach (Refusal offer in offers.OrderBy(static each => BatchIdentity.RankOf(each.Read.Batches.Span)))
                 if (await OnDiskAsync(() => repair.Add(FirstBatchOf(offer.Read), 0, CopyStanding.Unanimous)))
                     return offer;
         return null;

@@ -22,7 +22,6 @@ internal sealed class ReplicaRepairSource(
 
     // A broker that does not answer must not cost that time for every damaged range.
     private const long PauseMs = 2_000;
-    private const string Unproven = "its log may be of another history";
 
     private readonly ReplicaReader reader = new(connection);
     private (long UntilMs, RepairRead Read) failure = (long.MinValue, default);
@@ -76,8 +75,8 @@ internal sealed class ReplicaRepairSource(
         if (differs || isInSync(partition))
             return differs ? RepairRead.Absent("its log is of another history") : ResultOf(found, offset);
         logger.HistoryNotCompared(partition, connection.Id);
-        // Of intact offsets the batches would condemn this log's, and a remote segment has no leader to weigh them.
-        RepairRead doubt = offset < partition.Log.LocalStartOffset ? RepairRead.Unreachable(Unproven) : RepairRead.Absent(Unproven);
+        RepairRead doubt = RepairRead.Absent("its log may be of another history") with { IsUnproven = true };
+        // Of intact offsets, the batches would condemn those of this log.
         return next > offset ? doubt with { Batches = found.Records } : doubt;
     }
 

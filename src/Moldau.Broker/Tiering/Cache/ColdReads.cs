@@ -71,9 +71,6 @@ internal sealed class ColdReads : IAsyncDisposable
     /// <summary>Gets the number of reads that wait for a download.</summary>
     public int PendingReads => downloader.PendingReads;
 
-    /// <summary>Gets the size of the records and indexes that were downloaded, before compression.</summary>
-    public long DownloadedBytes => downloader.Bytes;
-
     /// <inheritdoc cref="BlockCache.ReadsAllowed"/>
     public int ReadsAllowed(int most) => blocks.ReadsAllowed(most);
 

@@ -18,7 +18,6 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
     private int tasks = 1; // one until the stop
     private int isStopping;
     private int pendingReads;
-    private long bytes;
 
     /// <summary>Gets the token that is cancelled at the stop.</summary>
     public CancellationToken Stopping => stop.Token;
@@ -27,9 +26,6 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
 
     /// <summary>Gets the number of reads that wait for a download.</summary>
     public int PendingReads => Volatile.Read(ref pendingReads);
-
-    /// <summary>Gets the size of the records and indexes that were downloaded, before compression.</summary>
-    public long Bytes => Interlocked.Read(ref bytes);
 
     /// <summary>Gets or sets whether the next download waits for room in the cache.</summary>
     public bool IsCacheFull { get; set; }
@@ -73,7 +69,6 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
         using MemoryLease memory = await options.Memory.ColdReads.TakeAsync(bufferBytes, null, Stopping);
         T result = default!;
         await turns.RunAsync(async () => result = await AttemptAsync(part, download), Stopping);
-        Interlocked.Add(ref bytes, sizeBytes);
         return result;
     }
 

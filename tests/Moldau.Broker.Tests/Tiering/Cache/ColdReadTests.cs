@@ -37,10 +37,8 @@ public sealed class ColdReadTests
             double bytes = 128.0 * (first.Log.Length + second.Log.Length);
             Assert.InRange(bytes / (cold.Now - start).TotalSeconds, 200e6, double.MaxValue);
             Assert.InRange(cold.Gets, 1, bytes / (4 << 20));
-            Assert.Equal(
-                first.Log.Length + second.Log.Length + first.OffsetIndex.Length + second.OffsetIndex.Length,
-                cold.Reads.DownloadedBytes
-            );
+            long stored = first.Log.Length + second.Log.Length + first.OffsetIndex.Length + second.OffsetIndex.Length;
+            Assert.InRange(cold.BytesRead, compresses ? stored / 2 : stored, compresses ? stored * 2 / 3 : stored);
         });
 
     [Fact]
