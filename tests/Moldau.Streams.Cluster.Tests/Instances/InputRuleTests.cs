@@ -183,6 +183,11 @@ public sealed class InputRuleTests
                 new ConfigResource(ConfigResourceType.Topic, "customers"),
                 [new("delete.retention.ms", ConfigOperation.Set, "15000")]
             );
+            // The output has the event time of 1970.
+            await kafka.Client.Admin.Configs.AlterAsync(
+                new(ConfigResourceType.Topic, "out"),
+                [new("retention.ms", ConfigOperation.Set, "-1")]
+            );
             (int reads, Machine one) = (0, null!);
             one = new(kafka, "one", app => app.Table<string, string>("customers", time: Count).ToStream().SelectAsync(SlowAsync).To("out"));
             await one.Start().OutputAsync("out", 1);
