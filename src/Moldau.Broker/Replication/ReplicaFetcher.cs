@@ -32,10 +32,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     /// <summary>How long a fetcher waits for a flush that it expects to be quick. A shorter timer would keep the thread pool awake.</summary>
     private const int QuickFlushWaitMs = 50;
 
-    /// <summary>
-    /// Minimum interval at which a fetcher closes its connection for new partitions, so that the creation of many topics does not cause as
-    /// many connections.
-    /// </summary>
+    /// <summary>Minimum interval at which a fetcher reconnects for new partitions, or many new topics would cause as many connections.</summary>
     private const int ReplicaExpediteIntervalMs = 1000;
 
     /// <summary>How long a fetch waits at the leader within that interval, and so how long a new partition waits for the next one.</summary>

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Quorum.Network;
 using Moldau.Protocol;
 using Moldau.Raft;
+using static Moldau.Replication.FetchedBatches;
 
 namespace Moldau.Broker.Quorum.Healing;
 
@@ -101,13 +102,19 @@ internal sealed class LogHealing(
                 core.Told(clock.NowMs, other.Id, told);
             if (
                 response is RaftFetchResponse { Error: ErrorCode.None, Check.IsValid: true, Records: { } records }
-                && core.Heal(clock.NowMs, end, records)
+                && core.Heal(clock.NowMs, end, UpToSalvage(records, end))
             )
                 nextAskMs = clock.NowMs;
             else
                 asked = (asked + 1) % others.Length;
         });
     }
+
+    // Beyond that, another voter may have records that a later leader has replaced, after which the salvage would no longer fit.
+    private FetchedRecords UpToSalvage(FetchedRecords records, OffsetAndEpoch end) =>
+        replica.Salvage.Pieces.Where(piece => piece.From > end.Offset).Min(static piece => (long?)piece.From) is { } own
+            ? ControlRecordCodec.OutlineAll(Through(records.Bytes, own - 1))
+            : records;
 
     private void Announce()
     {
