@@ -116,7 +116,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         }
     }
 
-    /// <summary>Gives the log the mark of its leader's, so that what it cuts off is kept. Returns false if that fails.</summary>
+    /// <summary>Marks the log as uncompared, like the leader's, so that what it cuts off is kept. Returns false if that fails.</summary>
     public Task<bool> TryMarkAsync(FollowedPartition followed) => TryAsync(followed, async () =>
         {
             await followed.Partition.Uncompared!.MarkAsync(followed.Partition.Log);

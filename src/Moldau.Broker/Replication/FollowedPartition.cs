@@ -48,7 +48,7 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
         set;
     }
 
-    /// <summary>Gets or sets whether the leader may have a mark that this log lacks. That of a new partition has none.</summary>
+    /// <summary>Gets or sets whether the leader has yet to be asked if its log is marked as uncompared.</summary>
     public bool MustAskLeader { get; set; }
 
     /// <summary>Gets or sets whether the leader has found no divergence, so that it has all records of this log.</summary>

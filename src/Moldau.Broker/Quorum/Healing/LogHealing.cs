@@ -110,7 +110,7 @@ internal sealed class LogHealing(
         });
     }
 
-    // Beyond that, another voter may have records that a later leader has replaced, after which the salvage would no longer fit.
+    // Stops where the salvage begins. The other voter may go on with records of an earlier leader, which the salvage would not continue.
     private FetchedRecords UpToSalvage(FetchedRecords records, OffsetAndEpoch end) =>
         replica.Salvage.Pieces.Where(piece => piece.From > end.Offset).Min(static piece => (long?)piece.From) is { } own
             ? ControlRecordCodec.OutlineAll(Through(records.Bytes, own - 1))

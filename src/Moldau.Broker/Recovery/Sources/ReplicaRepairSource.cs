@@ -76,7 +76,7 @@ internal sealed class ReplicaRepairSource(
             return differs ? RepairRead.Absent("its log is of another history") : ResultOf(found, offset);
         logger.HistoryNotCompared(partition, connection.Id);
         RepairRead doubt = RepairRead.Absent("its log may be of another history") with { IsUnproven = true };
-        // Of intact offsets, the batches would condemn those of this log.
+        // Only for damaged offsets: elsewhere, differing batches would get this log's intact ones rejected.
         return next > offset ? doubt with { Batches = found.Records } : doubt;
     }
 
