@@ -10,7 +10,6 @@ using Moldau.Insight;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
-using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Backups;

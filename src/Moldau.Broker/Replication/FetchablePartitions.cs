@@ -1,5 +1,4 @@
 using Moldau.Broker.Partitions;
-using Moldau.Protocol;
 
 namespace Moldau.Broker.Replication;
 

@@ -1,6 +1,5 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
-using Moldau.Broker.Quorum;
 using Moldau.Client;
 using Moldau.Client.Connections;
 using Moldau.Protocol;

@@ -1,4 +1,3 @@
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Moldau.Client;
-using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
 

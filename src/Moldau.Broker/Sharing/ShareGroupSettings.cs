@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata;
-using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
 

@@ -1,4 +1,3 @@
-using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Transport;

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Moldau.Protocol;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Directories;

@@ -1,4 +1,3 @@
-using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Logs;
 

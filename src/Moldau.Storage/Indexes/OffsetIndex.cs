@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Moldau.Protocol;
 using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Indexes;

@@ -1,4 +1,3 @@
-using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Storage.Files;
 

@@ -1,4 +1,3 @@
-using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;

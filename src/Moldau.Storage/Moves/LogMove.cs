@@ -1,4 +1,3 @@
-using Moldau.Protocol;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 

@@ -1,4 +1,3 @@
-using Moldau.Protocol;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;

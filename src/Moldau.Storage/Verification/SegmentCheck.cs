@@ -1,4 +1,3 @@
-using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
