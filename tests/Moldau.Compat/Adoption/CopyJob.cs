@@ -90,13 +90,19 @@ internal sealed class CopyJob(ConfluentClient client, string source, int partiti
     private string[][] Read(string topic) =>
         [.. Enumerable.Range(0, partitions).Select(partition => ConfluentClient.Text(client.ReadAll(topic, partition)))];
 
+    // If the group coordinator has left the metadata since the last transaction, SendOffsetsToTransaction ignores its timeout and waits
+    // until some connection opens or closes (librdkafka's issues 5456 and 5511). With the last two settings, one does every few seconds.
+    private static void Configure(ProducerConfig config)
+    {
+        (config.TransactionalId, config.ReconnectBackoffMaxMs) = ("copier", 500);
+        (config.ConnectionsMaxIdleMs, config.TopicMetadataRefreshIntervalMs) = (3000, 5000);
+    }
+
     private void Run()
     {
         while (!_stopped.IsCancellationRequested)
         {
-            using IProducer<byte[]?, byte[]?> producer = client.Producer(static config =>
-                (config.TransactionalId, config.ReconnectBackoffMaxMs) = ("copier", 500)
-            );
+            using IProducer<byte[]?, byte[]?> producer = client.Producer(Configure);
             using IConsumer<byte[], byte[]> consumer = client
                 .Consumer("copier", static config => config.ReconnectBackoffMaxMs = 500)
                 .Build();
