@@ -114,14 +114,6 @@ internal static partial class ReplicationLogMessages
     )]
     public static partial void HistoryNotCompared(this ILogger logger, string partition, string replica, int other);
 
-    /// <summary>Logs the event for a replica on this broker, once in a run.</summary>
-    public static void HistoryNotCompared(this ILogger logger, Partitions.HostedPartition partition, int other)
-    {
-        if (!partition.IsDoubtReported)
-            logger.HistoryNotCompared(partition.Name.ToString(), "this broker", other);
-        partition.IsDoubtReported = true;
-    }
-
     [LoggerMessage(
         9206,
         LogLevel.Warning,

@@ -96,9 +96,6 @@ internal sealed class HostedPartition : IPartition
     /// <summary>Gets or sets the offset from which this run knows the records of a marked log to be kept elsewhere.</summary>
     public long KeptFrom { get; set; } = long.MaxValue;
 
-    /// <summary>Gets or sets whether this run has reported that a comparison of the log proves nothing.</summary>
-    public bool IsDoubtReported { get; set; }
-
     /// <summary>Gets whether only the schema registry may produce.</summary>
     public bool IsOfRegistry { get; init; }
 

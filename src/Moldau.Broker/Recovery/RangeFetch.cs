@@ -86,7 +86,7 @@ internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource>
         {
             long offset = present == end ? Math.Min(absent + step, end - 1) : absent + ((present - absent) / 2);
             RepairRead read = await refusal.Source.ReadAsync(offset, 1, cancellation);
-            if (read.Outcome == RepairOutcome.Unreachable)
+            if (read is { Outcome: RepairOutcome.Unreachable, Batches.IsEmpty: true })
                 return (present, refusal with { Read = read });
             if (BeginsWithOwnBatch(read.Batches.Span, absent))
                 present = offset;

@@ -48,6 +48,9 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
         set;
     }
 
+    /// <summary>Gets or sets how many comparisons have proven nothing. Each refused fetch is followed by one.</summary>
+    public int VainComparisons { get; set; }
+
     /// <summary>Gets or sets whether the leader has yet to be asked if its log is marked as uncompared.</summary>
     public bool MustAskLeader { get; set; }
 

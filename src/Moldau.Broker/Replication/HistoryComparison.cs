@@ -87,8 +87,9 @@ internal sealed class HistoryComparison(
                 delay(followed, FetchOutcome.Failed, ErrorCode.None);
             else if (verdict == HistoryVerdict.Again && answer.Error != ErrorCode.None)
                 delay(followed, FetchOutcome.RetrySoon, answer.Error);
-            else if (verdict is HistoryVerdict.Unknown or null && followed.IsCompared && log.LogEndOffset > log.LocalStartOffset)
-                services.Logger.HistoryNotCompared(followed.Partition, followed.Leader);
+            bool isVain = verdict is HistoryVerdict.Unknown or null && followed.IsCompared && log.LogEndOffset > log.LocalStartOffset;
+            if (isVain && ++followed.VainComparisons == 1)
+                services.Logger.HistoryNotCompared(log.Partition.ToString(), "this broker", followed.Leader);
         }
     }
 }

@@ -323,7 +323,7 @@ public static class EventCatalog
         1072,
         "repair-waiting",
         $"The repair of {{subject}}-{{partition}} in {WhichRange} waits: {{reason}}",
-        "A replica or object store that may have an intact copy does not answer, or the copy cannot be written. The node keeps trying."
+        "A replica or object store that may have an intact copy does not answer, or the copy is not proven or cannot be written. The node keeps trying."
     ) with
     {
         IsWarning = true,

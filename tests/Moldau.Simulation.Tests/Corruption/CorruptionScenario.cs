@@ -11,6 +11,9 @@ internal readonly record struct CorruptionOutcome(ulong Hash, IReadOnlyList<stri
 {
     /// <summary>Gets whether the seed has ended early, because it has left the premise of the promise.</summary>
     public bool IsVoid { get; init; }
+
+    /// <summary>Gets whether a repair has waited until the operator let it take a copy without proof.</summary>
+    public bool WasForced { get; init; }
 }
 
 /// <summary>
@@ -28,6 +31,7 @@ internal sealed class CorruptionScenario
     private readonly Workload workload;
     private readonly Damager damager;
     private readonly Healing healing;
+    private readonly DoubtfulQuorum quorum;
 
     private CorruptionScenario(SimulatedWorld world, Lie lie)
     {
@@ -38,6 +42,7 @@ internal sealed class CorruptionScenario
         workload = new Workload(world, cluster, plan);
         damager = new Damager(world, cluster) { IsSecret = lie.HidesDamage };
         healing = new Healing(world, cluster, workload.Checks);
+        quorum = new DoubtfulQuorum(cluster);
         SimulatedObjectStore? store = plan.IsTiered ? new(world.Driver.Scheduler, world.Random.Next()) : null;
         foreach (SimulatedNode node in cluster.Nodes)
             (node.Store, node.Host.Disk.Lie) = (store, lie.Disk);
@@ -56,13 +61,14 @@ internal sealed class CorruptionScenario
         {
             world.Run(scenario.RunAsync, TimeSpan.FromMinutes(20));
         }
-        catch (SimulationException failure) when (scenario.damager.Tails.Explain(failure) || scenario.IsRetryIntoGap(failure))
+        catch (SimulationException failure)
+            when (scenario.damager.Tails.Explain(failure) || scenario.IsRetryIntoGap(failure) || scenario.quorum.Explain(failure))
         {
             isVoid = true;
         }
 
         int reports = scenario.cluster.Nodes.Sum(static node => node.Reports.Count);
-        return new(world.Trace.Hash, scenario.damager.Struck, reports) { IsVoid = isVoid };
+        return new(world.Trace.Hash, scenario.damager.Struck, reports) { IsVoid = isVoid, WasForced = scenario.healing.HasForced };
     }
 
     // A batch that was given up before it was acknowledged cannot be sent again once its successors are in the log.
@@ -114,7 +120,10 @@ internal sealed class CorruptionScenario
         await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(3));
         damager.Disarm();
         await healing.RunAsync();
+        if (healing.HasForced && !damager.Struck.Exists(static kind => kind.StartsWith("metadata", StringComparison.Ordinal)))
+            throw new BrokenPromiseException("a repair has doubted a copy, although no metadata was damaged");
         damager.Exposure.Clear();
+        quorum.Reset();
     }
 
     private string? FindOpenTransaction() =>

@@ -13,11 +13,13 @@ public sealed class CorruptionTests
     public void A_cluster_repairs_damaged_files_and_loses_nothing_acknowledged()
     {
         ConcurrentBag<string> struck = [];
-        ConcurrentBag<ulong> voided = [];
+        ConcurrentBag<ulong> voided = [],
+            forced = [];
         (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
             ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
             : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
-        string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail; {voided.Count} end early";
+        string summary =
+            $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail; {voided.Count} end early, {forced.Count} need --force";
         IEnumerable<string> blows = FileKind.All.Select(kind => $"{kind.Name} {struck.Count(name => name == kind.Name)}");
         TestContext.Current.TestOutputHelper?.WriteLine($"{summary}. Damaged files: {string.Join(", ", blows)}");
         IEnumerable<string> lines = failures
@@ -30,6 +32,8 @@ public sealed class CorruptionTests
             CorruptionOutcome outcome = CorruptionScenario.Play(seed, Lie.None);
             if (outcome.IsVoid)
                 voided.Add(seed);
+            if (outcome.WasForced)
+                forced.Add(seed);
             foreach (string kind in outcome.Struck)
                 struck.Add(kind);
         }
@@ -58,6 +62,11 @@ public sealed class CorruptionTests
     [Fact]
     [Trait("category", "long")]
     public void A_raised_epoch_in_the_only_batch_is_found_after_a_second_crash() => CorruptionScenario.Play(800092, Lie.None);
+
+    [Fact]
+    [Trait("category", "long")]
+    public void A_quorum_that_cannot_tell_whether_a_lost_record_was_committed_ends_the_seed() =>
+        Assert.True(CorruptionScenario.Play(1220007, Lie.None).IsVoid);
 
     [Theory]
     [Trait("category", "long")]

@@ -10,15 +10,22 @@ using Moldau.Storage.Scrubbing;
 
 namespace Moldau.Simulation.Tests.Corruption;
 
-/// <summary>Waits for a cluster to heal by itself. The operator only starts a scrub pass, and gives up records that were never replicated.</summary>
+/// <summary>
+/// Waits for a cluster to heal by itself. The operator only starts a scrub pass, gives up records that were never replicated, and consents
+/// where a repair asks for it.
+/// </summary>
 internal sealed class Healing(SimulatedWorld world, SimulatedCluster cluster, RecordChecks checks)
 {
     // More offsets than the clients of a seed write.
     private const int UnreplicatedMax = 1000;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2),
+        ConsentAfter = TimeSpan.FromSeconds(60);
 
     private readonly HashSet<(SimulatedNode, int, Uuid, long)> accepted = [];
+
+    /// <summary>Gets whether the operator has let a leader take a copy without proof.</summary>
+    public bool HasForced { get; private set; }
 
     /// <summary>Returns the replicas on the nodes that serve.</summary>
     public static IEnumerable<(SimulatedNode Node, HostedPartition Replica)> Replicas(SimulatedCluster cluster) =>
@@ -68,12 +75,19 @@ internal sealed class Healing(SimulatedWorld world, SimulatedCluster cluster, Re
     /// <summary>Waits until nothing is wrong, and fails if that takes too long.</summary>
     public async Task UntilAsync(Func<string?> findTrouble, TimeSpan? limit = null)
     {
-        long end = world.NowTicks + (limit ?? Limit).Ticks;
+        long end = world.NowTicks + (limit ?? Limit).Ticks,
+            consentAt = world.NowTicks + ConsentAfter.Ticks;
         while (findTrouble() is { } trouble)
         {
             if (world.NowTicks > end)
                 throw new BrokenPromiseException($"{(limit ?? Limit).TotalMinutes} minutes after the last fault, {trouble}");
             AcceptUnreplicated();
+            if (world.NowTicks > consentAt && cluster.Nodes.All(IsUp))
+            {
+                ForceUnproven();
+                consentAt = world.NowTicks + ConsentAfter.Ticks / 6;
+            }
+
             await world.Driver.Scheduler.Delay(TimeSpan.FromMilliseconds(100));
         }
     }
@@ -97,6 +111,23 @@ internal sealed class Healing(SimulatedWorld world, SimulatedCluster cluster, Re
                 continue;
             checks.Accepted.Add((replica.Name.Topic, lost.From, lost.To));
             _ = node.Running!.Part<RepairPart>().Repair.AcceptAsync(replica.Name, new AcceptedGap(lost.From, lost.To, IsForced: false));
+        }
+    }
+
+    // Followers get the order too. The checks are not told of it, so that the repair has to get every record.
+    private void ForceUnproven()
+    {
+        foreach ((SimulatedNode node, HostedPartition replica) in Replicas(cluster))
+        foreach (DamageStatus damage in node.Running!.Context.Damage.Open.Where(each => each.Partition == replica.Name))
+        {
+            if (!damage.Reason.Contains("accept-gap --force", StringComparison.Ordinal))
+                continue;
+            long copied = Replicas(cluster)
+                .Where(other => other.Node != node && other.Replica.TopicId == replica.TopicId)
+                .Max(static other => other.Replica.Log.LogEndOffset.Value);
+            var gap = new AcceptedGap(damage.Range.From, Math.Min(damage.Range.To, copied), IsForced: true);
+            _ = node.Running.Part<RepairPart>().Repair.AcceptAsync(replica.Name, gap);
+            HasForced = true;
         }
     }
 

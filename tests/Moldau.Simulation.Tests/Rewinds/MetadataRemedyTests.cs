@@ -1,5 +1,6 @@
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Client.Admin;
+using Moldau.Simulation.Disk;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Recovery;
 using Moldau.Storage.Checkpoints;
@@ -263,6 +264,39 @@ public sealed class MetadataRemedyTests
             Assert.Equal(3, (await cluster.QuorumAsync()).Voters.Count);
         });
 
+    /// <summary>The voter without promises may have acknowledged the lost records too, which would have committed them.</summary>
+    [Fact]
+    public void Voters_that_cannot_tell_whether_lost_records_were_committed_refuse_and_one_of_them_recovers_the_cluster() =>
+        Play(Three, isDynamic: true, static async (cluster, business) =>
+        {
+            await business.WorkAsync();
+            int leader = (await cluster.QuorumAsync()).LeaderId;
+            int[] others = [.. cluster.Ids.Where(id => id != leader)];
+            // Closed connections would make the leader resign before it appends.
+            Array.ForEach(others, id => cluster[id].Host.Pause());
+            DiskDamage disk = cluster[leader].Host.Disk.Damage;
+            string active = disk.ListFiles()
+                .Last(static path =>
+                    path.StartsWith(MetadataFolder, StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal)
+                );
+            int shared = disk.Read(active).Length;
+            await cluster.UntilAsync(() => disk.Read(active).Length > shared ? null : "the leader appends nothing");
+            await cluster.PauseAsync(TimeSpan.FromMilliseconds(100));
+            await cluster.KillAsync(cluster.Ids);
+            disk.Shorten(active, shared);
+            DiskCopy.Remove(cluster[others[0]].Host.Disk, $"{Data}/moldau.promises");
+
+            cluster.Launch(cluster.Ids);
+            Assert.Contains($"{Recover}=plan", await cluster.EndAsync(leader), StringComparison.Ordinal);
+            Assert.Contains($"{Recover}=plan", await cluster.EndAsync(others[0]), StringComparison.Ordinal);
+            await cluster.KillAsync(others[1]);
+            cluster.Agree(leader, await cluster.PlanAsync(leader));
+            await cluster.StartAsync(cluster.Ids);
+            await cluster.ElectAsync();
+            foreach (int id in others)
+                await cluster.AddVoterAsync(id);
+        });
+
     [Theory]
     [InlineData("__cluster_metadata-0/quorum-state")]
     [InlineData("__cluster_metadata-0/quorum-state", "moldau.promises")]
@@ -313,7 +347,7 @@ public sealed class MetadataRemedyTests
     // The last byte of a batch is covered by its checksum.
     private static void Flip(OperatedCluster cluster, int id, string path = FirstSegment)
     {
-        Simulation.Disk.DiskDamage damage = cluster[id].Host.Disk.Damage;
+        DiskDamage damage = cluster[id].Host.Disk.Damage;
         var batches = new Protocol.Batches.RecordBatchEnumerator(damage.Read(path));
         List<int> ends = [];
         while (batches.MoveNext())

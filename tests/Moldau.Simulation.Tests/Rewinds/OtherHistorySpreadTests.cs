@@ -1,4 +1,5 @@
 using System.Text;
+using Moldau.Insight;
 using Moldau.Metadata.Features;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -13,6 +14,9 @@ namespace Moldau.Simulation.Tests.Rewinds;
 [Trait("category", "full")]
 public sealed class OtherHistorySpreadTests
 {
+    // A partition whose two histories have the same length.
+    private const int AsLong = 6;
+
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
@@ -101,12 +105,105 @@ public sealed class OtherHistorySpreadTests
                 await AssertServedAsync(business, Second, partition);
         });
 
+    [Fact]
+    public void The_only_other_copy_is_not_taken_without_proof_until_the_operator_forces_it() =>
+        Play(Three, isDynamic: false, static async (cluster, business) =>
+        {
+            await CreateAsync(cluster);
+            await AssignAsync(cluster, 2, 1);
+            await ForkAsync(cluster);
+            await ReturnWithoutOpeningAsync(cluster);
+            SimulatedDisk disk = cluster[2].Host.Disk;
+            Array.ForEach(ValuesOf(Second, AsLong), value => Damage(disk, AsLong, value));
+
+            await cluster.ForgetFilesAsync(2);
+            await cluster.PauseAsync(TimeSpan.FromSeconds(20));
+            Assert.Null(Find(disk, AsLong, First));
+            await ForceAsync(cluster);
+
+            await WriteAsync(cluster, "later");
+            await cluster.PauseAsync(TimeSpan.FromSeconds(10));
+            string[] expected = [.. ValuesOf("common", AsLong), .. ValuesOf(First, AsLong), .. ValuesOf("later", AsLong)];
+            Assert.Equal(expected, await business.ValuesAsync(1, new Partition(Topic, AsLong)));
+            Assert.Equal(expected, await business.ValuesAsync(2, new Partition(Topic, AsLong)));
+        });
+
+    [Fact]
+    public void Force_gives_up_nothing_on_a_follower_or_while_the_source_of_a_copy_without_proof_fails() =>
+        Play(Three, isDynamic: false, static async (cluster, business) =>
+        {
+            bool fails = false;
+            TamperWithReplicaReads(cluster, answer =>
+            {
+                if (fails)
+                    (answer.ErrorCode, answer.Records) = ((short)ErrorCode.KafkaStorageError, default);
+            });
+            await cluster.StopAsync(2);
+            await cluster.StartAsync(2);
+            await cluster.WholeAsync();
+            await CreateAsync(cluster);
+            await AssignAsync(cluster, 2, 3, 1);
+            await WriteAsync(cluster, "common");
+            await WriteAsync(cluster, First);
+            await cluster.PauseAsync(TimeSpan.FromSeconds(3));
+            await cluster.StopAsync(1);
+            await ReturnWithoutOpeningAsync(cluster);
+            await LeadAsync(cluster, static _ => 2);
+            foreach (int broker in (int[])[2, 3])
+                Array.ForEach(ValuesOf(First, 0), value => Damage(cluster[broker].Host.Disk, 0, value));
+            await cluster.ForgetFilesAsync(2);
+            await cluster.ForgetFilesAsync(3);
+            await cluster.PauseAsync(TimeSpan.FromSeconds(10));
+
+            IntegrityOrder order = new() { Gap = new(Topic, 0, From: 4, To: 8, IsForced: true) };
+            await cluster.OrderAsync(3, order);
+            Assert.NotEmpty(cluster.DamageOf(3));
+            fails = true;
+            await cluster.PauseAsync(TimeSpan.FromSeconds(10));
+            await cluster.OrderAsync(2, order);
+            Assert.NotEmpty(cluster.DamageOf(2));
+
+            fails = false;
+            await cluster.PauseAsync(TimeSpan.FromSeconds(10));
+            await ForceAsync(cluster);
+            await AssertGoesOnAsync(cluster, business, First);
+        });
+
+    [Fact]
+    public void A_forced_repair_does_not_wait_for_the_compacted_segments_of_a_copy_without_proof() =>
+        Play(Three, isDynamic: false, static async (cluster, business) =>
+        {
+            await CreateAsync(
+                cluster,
+                ("cleanup.policy", "compact"),
+                ("min.cleanable.dirty.ratio", "0.01"),
+                ("internal.segment.bytes", "1024")
+            );
+            await AssignAsync(cluster, 2, 1);
+            for (int round = 0; round < 10; round++)
+                await WriteAsync(cluster, First);
+            await cluster.PauseAsync(TimeSpan.FromSeconds(30));
+            await cluster.StopAsync(1);
+            await ReturnWithoutOpeningAsync(cluster);
+            DiskDamage disk = cluster[2].Host.Disk.Damage;
+            foreach (string path in SegmentsOf(cluster[2].Host.Disk, 0).ToArray())
+                disk.Shorten(path, 0);
+
+            await cluster.ForgetFilesAsync(2);
+            await cluster.PauseAsync(TimeSpan.FromSeconds(20));
+            await ForceAsync(cluster);
+
+            await WriteAsync(cluster, "later");
+            await cluster.PauseAsync(TimeSpan.FromSeconds(10));
+            string[] values = await business.ValuesAsync(2, new Partition(Topic, 0));
+            Assert.Equal([.. ValuesOf(First, 0), .. ValuesOf("later", 0)], values.Distinct().Order(StringComparer.Ordinal));
+        });
+
     /// <summary>Broker 1 has only lost its metadata. Its log is the only other copy while broker 3 is silent.</summary>
     [Fact]
     public void A_marked_copy_is_taken_with_proof_and_without_it_only_for_the_offsets_of_a_forced_gap() =>
         Play(Three, isDynamic: false, static async (cluster, business) =>
         {
-            List<string> doubts = Doubts(cluster);
             await CreateAsync(cluster);
             await AssignAsync(cluster, 2, 3, 1);
             await WriteAsync(cluster, "common");
@@ -124,7 +221,7 @@ public sealed class OtherHistorySpreadTests
             await cluster.ForgetFilesAsync(2);
             await cluster.PauseAsync(TimeSpan.FromSeconds(10));
             Assert.NotNull(Find(disk, 0, ValuesOf(First, 0)[0]));
-            Assert.Contains($"{Topic}-1 on this broker", Assert.Single(doubts), StringComparison.Ordinal);
+            AssertWaitsForConsent(Assert.Single(cluster.DamageOf(2)));
             Assert.Null(Find(disk, 1, values[^2]));
 
             await cluster.OrderAsync(2, new() { Gap = new(Topic, 1, From: 6, To: 7, IsForced: true) });
@@ -179,6 +276,25 @@ public sealed class OtherHistorySpreadTests
         cluster[1].Host.Disk.Faults.Clear();
         await cluster.PauseAsync(TimeSpan.FromSeconds(10));
         await cluster.ElectAsync();
+    }
+
+    private static void AssertWaitsForConsent(DamageEntry damage)
+    {
+        Assert.Equal(DamageStates.Waiting, damage.State);
+        Assert.Contains("accept-gap --force", damage.Reason, StringComparison.Ordinal);
+    }
+
+    // Does what the repairs of broker 2 advise.
+    private static async Task ForceAsync(OperatedCluster cluster)
+    {
+        DamageEntry[] damage = cluster.DamageOf(2);
+        Assert.NotEmpty(damage);
+        Assert.All(damage, AssertWaitsForConsent);
+        foreach (DamageEntry each in damage)
+            await cluster.OrderAsync(2, new() { Gap = new(Topic, each.Partition, each.From, each.To, IsForced: true) });
+        Assert.Empty(cluster.DamageOf(2));
+        cluster[1].Host.Disk.Faults.Clear();
+        await cluster.WholeAsync();
     }
 
     // Does what event 806 advises.
@@ -263,11 +379,15 @@ public sealed class OtherHistorySpreadTests
             }
         );
 
+    private static IEnumerable<string> SegmentsOf(SimulatedDisk disk, int partition) =>
+        from path in disk.Damage.ListFiles()
+        where path.Contains($"/{Topic}-{partition}/", StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal)
+        select path;
+
     // Returns where a text is in a segment of a partition; null if it is in none.
     private static (string Path, int Position)? Find(SimulatedDisk disk, int partition, string text) =>
         (
-            from path in disk.Damage.ListFiles()
-            where path.Contains($"/{Topic}-{partition}/", StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal)
+            from path in SegmentsOf(disk, partition)
             let position = disk.Damage.Read(path).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text))
             where position >= 0
             select ((string, int)?)(path, position)

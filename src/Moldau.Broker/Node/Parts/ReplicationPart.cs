@@ -26,8 +26,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
     public LeaderConnection ConnectTo(BrokerId broker) => ConnectionTo(broker, 0, Options, node.Transport);
 
     /// <summary>Creates the sources for one loop of repairs. A source is used by one caller at a time.</summary>
-    public RepairSources NewRepairSources() =>
-        new(node.Options.NodeId, node.Metadata, ConnectTo, node.RepairSources, node.Scheduler, node.Logger);
+    public RepairSources NewRepairSources() => new(node.Options.NodeId, node.Metadata, ConnectTo, node.RepairSources, node.Scheduler);
 
     private ReplicaFetcherOptions Options => ReplicaFetcherOptions.From(node.Options) with { Security = () => node.PeerSecurity.ToBrokers };
 

@@ -26,19 +26,24 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     // A replica that is damaged in the same place may be about to repair its own copy.
     private const long LostAfterMs = 3_000;
 
+    // The source of a copy without proof may fail while the operator reads the question, or while its records are being taken.
+    private const long UnprovenMs = 600_000;
+
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250),
         LongestRetry = TimeSpan.FromSeconds(5);
 
     private readonly DamageAccount account = new(partition.Log, services.Table, services.Scheduler.Time);
     private long foundMs;
+    private long? unprovenAtMs;
     private int attempts;
+
+    // The gap that the running attempt may give up.
+    private AcceptedGap? accepted;
 
     public HostedPartition Partition => partition;
 
     /// <summary>Gets the time of the next attempt on the monotonic clock.</summary>
     public long DueMs { get; private set; }
-
-    private IReadOnlyList<DamageStatus> Open => account.Open;
 
     private PartitionLog Log => partition.Log;
 
@@ -56,18 +61,18 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     }
 
     /// <summary>Repairs what can be repaired now, and sets <see cref="DueMs"/>.</summary>
-    /// <param name="accepted">The gap that may be given up; null if none may.</param>
+    /// <param name="gap">The gap that may be given up; null if none may.</param>
     /// <param name="cancellation">Ends the attempt when the node stops.</param>
-    public async Task AttemptAsync(AcceptedGap? accepted, CancellationToken cancellation)
+    public async Task AttemptAsync(AcceptedGap? gap, CancellationToken cancellation)
     {
-        (DueMs, attempts) = (long.MaxValue, attempts + 1);
+        (DueMs, attempts, accepted) = (long.MaxValue, attempts + 1, gap);
         try
         {
             // The loop would hang with the disk, and repair no other directory.
             if (Log.IsBlocked || partition.IsHanging)
                 throw new LogUnavailableException(partition.Name, new IOException("the disk does not answer"));
             foreach (long segment in Log.Damage.Select(static range => range.SegmentBase).Distinct().ToArray())
-                await RepairAsync(segment, accepted, mayMix: false, cancellation);
+                await RepairAsync(segment, mayMix: false, cancellation);
             await services.Scheduler.RunBlockingOn(Log.Directory.Path, Log.FinishRepairs);
         }
         catch (LogUnavailableException failure)
@@ -85,13 +90,14 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         DueMs = Math.Min(DueMs, NowMs + (long)Backoff.WithoutJitter(FirstRetry, LongestRetry, attempts - 1).TotalMilliseconds);
     }
 
-    private async Task RepairAsync(long segment, AcceptedGap? accepted, bool mayMix, CancellationToken cancellation)
+    private async Task RepairAsync(long segment, bool mayMix, CancellationToken cancellation)
     {
         RangeSource[] sources = services.Sources.Of(partition);
         await CheckHeadAsync(segment, sources, cancellation);
         if (await OnDiskAsync(() => SegmentRepair.Begin(Log, segment)) is not { } repair)
             return;
-        var target = new ReplicaTarget(partition, repair, Answered, services.Scheduler) { Accepted = accepted };
+        bool hadUnproven = NowMs - unprovenAtMs < UnprovenMs;
+        var target = new ReplicaTarget(partition, repair, Answered, services.Scheduler) { Accepted = accepted, HadUnproven = hadUnproven };
         var fetch = new RangeFetch(target, sources, accepted is { IsForced: true });
         long? wholeEnd;
         try
@@ -110,7 +116,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         if (wholeEnd is null)
             await JudgeAsync(fetch.Missing);
         else if (await CopyCompactedAsync(segment, wholeEnd.Value, fetch.Used[0], cancellation))
-            await RepairAsync(segment, accepted, mayMix: true, cancellation);
+            await RepairAsync(segment, mayMix: true, cancellation);
     }
 
     // Adds the head of a segment to its damage if a source has other batches there, and none has the same.
@@ -160,7 +166,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         return await CopyAsync(damaged, damaged, source, cancellation) == RepairOutcome.Absent;
     }
 
-    // Returns Unreachable if the copy is worth another attempt.
+    // Returns Unreachable if the copy is worth another attempt. With force, segments without proof count as absent.
     private async Task<RepairOutcome> CopyAsync(long segment, long damaged, RangeSource source, CancellationToken cancellation)
     {
         if (await OnDiskAsync(() => SegmentRepair.Begin(Log, segment, isWhole: true)) is not { } repair)
@@ -168,11 +174,17 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         try
         {
             // A follower may have emptied its log since the copy was decided. From here on, the commit notices that.
-            if (!Log.Damage.Any(range => range.SegmentBase == damaged))
+            if (!DamageIn(damaged).Any())
                 return RepairOutcome.Unreachable;
             var copy = new RangeCopy(new ReplicaTarget(partition, repair, Answered, services.Scheduler), [source]);
-            if (await copy.RunAsync(cancellation) is [var refusal])
-                return refusal.Read.Outcome;
+            if (await copy.RunAsync(cancellation) is [{ Read: var refusal }])
+            {
+                foreach (DamagedRange range in refusal.IsUnproven ? DamageIn(damaged) : [])
+                    account.Judge(range.From, range.To, DamageState.Waiting, $"{source.Name}: {refusal.Reason}");
+                bool isForced = accepted is { IsForced: true } gap && DamageIn(damaged).Any(range => range.Overlaps(gap.From, gap.To));
+                return refusal.IsUnproven && isForced ? RepairOutcome.Absent : refusal.Outcome;
+            }
+
             // The segment is larger than one repair takes.
             if (repair.Range is not null)
                 return RepairOutcome.Absent;
@@ -188,12 +200,17 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         }
     }
 
+    private IEnumerable<DamagedRange> DamageIn(long segment) => Log.Damage.Where(range => range.SegmentBase == segment);
+
     private async Task JudgeAsync(List<MissingRecords> all)
     {
         if (all is [var first, ..] && await DropStartAsync(first))
             return;
         bool mayChange = NowMs - foundMs < LostAfterMs && partition.HasOtherReplicas;
-        foreach (MissingRecords missing in all.Where(each => !each.IsCertain || !mayChange))
+        // A range has one state: it is not lost while any of its records may come.
+        DamagedRange[] waiting = [.. Log.Damage.Where(range => all.Exists(each => !each.IsCertain && range.Overlaps(each.From, each.To)))];
+        all.RemoveAll(each => each.IsCertain && (mayChange || waiting.Any(range => range.Overlaps(each.From, each.To))));
+        foreach (MissingRecords missing in all)
             account.Judge(missing.From, missing.To, missing.IsCertain ? DamageState.Lost : DamageState.Waiting, missing.Reason);
         Publish();
     }
@@ -232,6 +249,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     // A replica in the ISR that lacks uncommitted records can lead too. It is the only way on for followers that cannot fetch past them.
     private void Answered(long offset, RepairRead read)
     {
+        unprovenAtMs = read.IsUnproven ? NowMs : unprovenAtMs;
         bool hasCopy = read.Outcome == RepairOutcome.Read && NowMs - foundMs >= HandOverMs;
         bool isUncommitted = read.IsAtEnd && offset >= partition.HighWatermark && NowMs - foundMs >= HandOverMs;
         if (!read.IsInSync || !(hasCopy || isUncommitted) || partition.CheckLeader(-1) != ErrorCode.None)
@@ -251,8 +269,8 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
 
     private void Publish()
     {
-        partition.Damage.Lost = [.. Open.Where(static each => each.State == DamageState.Lost).Select(static each => each.Range)];
-        if (Open.Count == 0 || partition.CheckLeader(-1) != ErrorCode.None)
+        partition.Damage.Lost = [.. from each in account.Open where each.State == DamageState.Lost select each.Range];
+        if (account.Open.Count == 0 || partition.CheckLeader(-1) != ErrorCode.None)
             partition.Damage.WantsOtherLeader = false;
     }
 

@@ -24,8 +24,14 @@ internal sealed class ReplicaTarget(
     IScheduler scheduler
 ) : IRangeTarget
 {
+    // The last offset for which sources had batches without proof, and the nearest one at which another of their batches begins.
+    private (long From, long To) offered = (-1, -1);
+
     /// <summary>Gets the gap that may be given up; null if none may.</summary>
     public AcceptedGap? Accepted { get; init; }
+
+    /// <summary>Gets whether a source has recently had a copy without proof.</summary>
+    public bool HadUnproven { get; init; }
 
     /// <summary>Gets whether records were given up.</summary>
     public bool HasGivenUp { get; private set; }
@@ -52,8 +58,14 @@ internal sealed class ReplicaTarget(
             : CopyStanding.InSync;
         if (read.Outcome == RepairOutcome.Read && !await OnDiskAsync(() => repair.Add(read.Batches, read.CommittedEnd, standing)))
             read = Refuse(offset, read);
+        if (read.IsUnproven && FirstBatchOf(read) is { IsEmpty: false } bytes && new RecordBatchHeader(bytes.Span) is var first)
+        {
+            long next = Math.Max(offset + 1, first.BaseOffset > offset ? first.BaseOffset : first.LastOffset + 1);
+            offered = (offset, offered.From == offset ? Math.Min(offered.To, next) : next);
+        }
+
         answered(offset, read);
-        return read;
+        return read.IsUnproven ? read with { Reason = $"{read.Reason}; 'moldau topic accept-gap --force' ends the wait" } : read;
     }
 
     /// <inheritdoc/>
@@ -81,11 +93,13 @@ internal sealed class ReplicaTarget(
     /// <inheritdoc/>
     public async Task<MissingRecords?> PassAsync(MissingRecords missing)
     {
-        AcceptedGap? gap =
-            Accepted is { } accepted && (missing.IsCertain || accepted.IsForced) && missing.From < accepted.To ? accepted : null;
+        // With a copy without proof, force is the consent to take it. It then gives up only a batch that the leader could not use.
+        bool isOffered = offered.From == missing.From,
+            mayForce = isOffered ? IsLeader : !HadUnproven && offered.From < 0;
+        AcceptedGap? gap = missing.From < Accepted?.To && (missing.IsCertain || (Accepted.IsForced && mayForce)) ? Accepted : null;
         if (gap?.From <= missing.From)
         {
-            long end = Math.Min(missing.To, gap.To);
+            long end = Math.Min(Math.Min(missing.To, gap.To), isOffered ? offered.To : long.MaxValue);
             if (end > partition.HighWatermark)
                 partition.Damage.GiveUp(missing.From, end, partition.Leadership.Epoch);
             await scheduler.RunBlockingOn(Log.Directory.Path, () => repair.GiveUp(end));

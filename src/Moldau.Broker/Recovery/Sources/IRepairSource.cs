@@ -36,7 +36,7 @@ internal readonly record struct RepairRead(RepairOutcome Outcome, ReadOnlyMemory
     /// <summary>Gets whether the source is a replica in the ISR.</summary>
     public bool IsInSync { get; init; }
 
-    /// <summary>Gets whether the source is refused only because nothing proves that it is of this history.</summary>
+    /// <summary>Gets whether the source counts as unreachable only because nothing proves that it is of this history.</summary>
     public bool IsUnproven { get; init; }
 
     public static RepairRead Of(ReadOnlyMemory<byte> batches) => new(RepairOutcome.Read, batches, "");

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Replication;
@@ -14,14 +13,12 @@ namespace Moldau.Broker.Recovery.Sources;
 /// <param name="connect">Creates a connection to another broker.</param>
 /// <param name="stores">The sources in object storage, which the parts of the node add as they start.</param>
 /// <param name="scheduler">The scheduler.</param>
-/// <param name="logger">The logger.</param>
 internal sealed class RepairSources(
     int nodeId,
     MetadataCache metadata,
     Func<BrokerId, LeaderConnection> connect,
     IReadOnlyList<IRepairSource> stores,
-    IScheduler scheduler,
-    ILogger logger
+    IScheduler scheduler
 )
 {
     private readonly Lock gate = new();
@@ -60,8 +57,7 @@ internal sealed class RepairSources(
                 brokers[id] = broker = new ReplicaRepairSource(
                     connect(new BrokerId(id)),
                     partition => RegistrationOf(partition)?.Isr.Contains(id) == true,
-                    scheduler,
-                    logger
+                    scheduler
                 );
             return broker;
         }

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
 using Moldau.Broker.Scheduling;
@@ -10,12 +9,8 @@ using Moldau.Replication;
 namespace Moldau.Broker.Recovery.Sources;
 
 /// <summary>Reads records for a repair from the replicas on another broker, which may be one of Apache Kafka.</summary>
-internal sealed class ReplicaRepairSource(
-    LeaderConnection connection,
-    Func<HostedPartition, bool> isInSync,
-    IScheduler scheduler,
-    ILogger logger
-) : IRepairSource
+internal sealed class ReplicaRepairSource(LeaderConnection connection, Func<HostedPartition, bool> isInSync, IScheduler scheduler)
+    : IRepairSource
 {
     // The broker may have to validate a whole segment before it knows what it has.
     private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(5);
@@ -24,6 +19,7 @@ internal sealed class ReplicaRepairSource(
     private const long PauseMs = 2_000;
 
     private readonly ReplicaReader reader = new(connection);
+    private readonly DirectoryThreads threads = new(scheduler);
     private (long UntilMs, RepairRead Read) failure = (long.MinValue, default);
 
     public string Name { get; } = $"broker {connection.Id}";
@@ -52,7 +48,7 @@ internal sealed class ReplicaRepairSource(
     public Task CloseAsync() => reader.CloseAsync();
 
     // A repair takes equal epochs for equal records. After a loss of metadata only the ISR proves that, or an equal batch for the offsets
-    // up to it. Without proof the batches go with the refusal, for a leader that finds no others (docs/adr/0042).
+    // up to it. Without proof the repair waits, and the batches go with the refusal for a forced gap (docs/adr/0042).
     private async Task<RepairRead> AskAsync(HostedPartition partition, long offset, int maxBytes)
     {
         ReplicaRecords found = await reader.ReadAsync(new ReplicaRange(partition.Name, partition.TopicId, offset, LastEpoch: -1, maxBytes));
@@ -62,7 +58,7 @@ internal sealed class ReplicaRepairSource(
         bool differs = false;
         foreach (long below in (long[])[found.HighWatermark, next + 1, offset])
         {
-            if (await LastBatch.ReadAsync(partition.Log, new DirectoryThreads(scheduler), below) is not { } own)
+            if (await LastBatch.ReadAsync(partition.Log, threads, below) is not { } own)
                 continue;
             ReplicaRecords other = await reader.ReadAsync(own.Range);
             if (own.Identity.LastOffset >= offset && BatchIdentity.Of(other.Records.Span) == own.Identity)
@@ -74,10 +70,9 @@ internal sealed class ReplicaRepairSource(
 
         if (differs || isInSync(partition))
             return differs ? RepairRead.Absent("its log is of another history") : ResultOf(found, offset);
-        logger.HistoryNotCompared(partition, connection.Id);
-        RepairRead doubt = RepairRead.Absent("its log may be of another history") with { IsUnproven = true };
+        RepairRead doubt = RepairRead.Unreachable("metadata was lost, and nothing proves that its records are of this history");
         // Only for damaged offsets: elsewhere, differing batches would get this log's intact ones rejected.
-        return next > offset ? doubt with { Batches = found.Records } : doubt;
+        return doubt with { IsUnproven = true, Batches = next > offset ? found.Records : default };
     }
 
     private static RepairRead ResultOf(in ReplicaRecords found, long offset) =>

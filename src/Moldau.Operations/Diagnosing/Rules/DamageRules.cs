@@ -122,7 +122,7 @@ internal static class DamageRules
                 new Remedy(
                     waiting is null
                         ? "Wait: the broker copies the records from another replica or the object store."
-                        : "Remove that cause, such as by starting a broker that is down. The repair goes on by itself. "
+                        : "Remove that cause, such as by starting a broker that is down. The repair then goes on by itself. "
                             + $"Do not delete the {(first.Entry.IsInTier ? "objects: they" : "replica: it")} may have the only intact copy of other records.",
                     Status
                 ),

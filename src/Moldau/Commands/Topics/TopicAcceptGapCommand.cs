@@ -28,7 +28,7 @@ internal static class TopicAcceptGapCommand
     };
     private static readonly Option<bool> Force = new("--force")
     {
-        Description = "Also while a replica or the object store, which may have an intact copy, does not answer.",
+        Description = "Also while a replica or the object store, which may have an intact copy, does not answer, or has one without proof.",
     };
 
     private static readonly Option<bool> Backup = new("--backup")
@@ -113,6 +113,7 @@ internal static class TopicAcceptGapCommand
             : throw new UsageException($"--offsets {text}: expected FIRST-LAST, for example 1200-1299");
     }
 
+    // The leader comes first: only it may take records without proof, which the others then copy.
     private static async Task<Dictionary<TopicPartition, IReadOnlyList<int>>> ReplicasAsync(Session session)
     {
         List<TopicPartition> partitions = await PartitionArguments.ResolveAsync(session, [session.Parsed.GetValue(Topic)!]);
@@ -122,8 +123,9 @@ internal static class TopicAcceptGapCommand
             .ToDictionary(
                 static id => id,
                 id =>
-                    topic.Partitions.FirstOrDefault(each => each.Number == id.Partition)?.Replicas
-                    ?? throw new Client.KafkaException(ErrorCode.UnknownTopicOrPartition, $"there is no partition {id}")
+                    topic.Partitions.FirstOrDefault(each => each.Number == id.Partition) is { } partition
+                        ? (IReadOnlyList<int>)[.. partition.Replicas.OrderBy(replica => replica != partition.LeaderId)]
+                        : throw new Client.KafkaException(ErrorCode.UnknownTopicOrPartition, $"there is no partition {id}")
             );
     }
 
