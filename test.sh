@@ -3,7 +3,7 @@
 #
 #   ./test.sh                  some tests of every project (tests/quick.txt); needs only the .NET SDK
 #   ./test.sh --full           all tests but the category "long", on the published program; installs the third-party programs that they use
-#   ./test.sh --long           also the category "long", and twenty times the seeds
+#   ./test.sh --long           also the category "long", and forty times the seeds
 #   ./test.sh --no-install     with --full or --long: uses only what is installed
 #
 #   MOLDAU_REQUIRE_CLIENTS=1   a skipped test fails, unless it needs a peer such as Apache Kafka, or what this machine does not allow
@@ -22,7 +22,7 @@ for argument in "$@"; do
     *) say "unknown argument '$argument'; usage: ./test.sh [--full | --long] [--no-install]"; exit 2 ;;
   esac
 done
-export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : full ? 20 : 10))}
+export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : 10))}
 hang_seconds=${MOLDAU_HANG_SECONDS:-$((long ? 14400 : full ? 900 : 120))}
 cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 
@@ -30,11 +30,13 @@ cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 only_full='^(bench/|examples/|tests/Moldau\.(Compat|Load\.Tests))'
 
 logs=$(mktemp -d)
-watchdog=
-trap '[ -z "$watchdog" ] || kill "$watchdog"; rm -rf "$logs"' EXIT
+watchdog='' publisher=''
+trap '[ -z "$watchdog" ] || kill "$watchdog"; [ ! -e "$logs/publishing" ] || kill_tree "$publisher"; rm -rf "$logs"' EXIT
 trap 'exit 130' INT
 # A program that ends by a signal leaves the stacks of its threads here.
 export DOTNET_DbgEnableMiniDump=1 DOTNET_EnableCrashReportOnly=1 DOTNET_DbgMiniDumpName="$logs/%e.%p"
+# Tests run thousands of commands, and no debugger attaches to one.
+export DOTNET_EnableDiagnostics_Debugger=0 DOTNET_EnableDiagnostics_IPC=0
 
 # The tools end before profiles and a small heap pay off: this saves a quarter of the compiler's time. The compiler server is used also where
 # the environment turns it off: without it, each project starts the compiler and the analyzers again, which takes longer than most compile.
@@ -49,14 +51,12 @@ build_quick() {
   sdk build artifacts/Quick.slnx -clp:NoSummary
 }
 
-# Tests start the program as it is published: it starts faster, and what the linker removes is missing there, too.
-build_full() {
-  if [ -z "${MOLDAU_EXE:-}" ]; then
-    export MOLDAU_EXE=$PWD/artifacts/published/moldau
-    sdk publish src/Moldau -o artifacts/published || return
-    echo "published in $SECONDS s"
-  fi
-  sdk build Moldau.slnx -clp:NoSummary
+# Tests start the program as it is published: it starts faster, and what the linker removes is missing there, too. The linker uses only one
+# core, so the tests that only compute begin meanwhile.
+publish() {
+  sdk publish src/Moldau -o artifacts/published >&2 || touch "$logs/unpublished"
+  echo "published after $SECONDS s"
+  rm "$logs/publishing"
 }
 
 prepare_tools() {
@@ -123,7 +123,10 @@ run_job() {
 
 # Tests that only compute get the processors while the others wait for nodes and timeouts.
 run_computing() { for job in "${computing[@]}"; do run_job "$job" $((full ? 15 : 0)); done; }
-run_waiting() { for job in "${waiting[@]}"; do run_job "$job" 0; done; }
+run_waiting() {
+  while [ -e "$logs/publishing" ]; do sleep 1; done
+  [ -e "$logs/unpublished" ] || for job in "${waiting[@]}"; do run_job "$job" 0; done
+}
 
 # A worker runs its own kind of jobs, and then helps with the other.
 work() {
@@ -161,7 +164,7 @@ watch_for_hangs() {
 
 if [ $full = 1 ]; then
   prepare_tools &
-  build_full >&2
+  sdk build Moldau.slnx -clp:NoSummary >&2
 else
   build_quick >&2
 fi
@@ -169,6 +172,12 @@ built=$?
 wait
 [ $built = 0 ] || { say "the build failed"; echo "0 passed, 1 failed"; exit 1; }
 echo "built in $SECONDS s"
+if [[ $full = 1 && -z ${MOLDAU_EXE:-} ]]; then
+  export MOLDAU_EXE=$PWD/artifacts/published/moldau
+  touch "$logs/publishing"
+  publish &
+  publisher=$!
+fi
 
 # The programs of the tests find the runtime also where it is not installed in the usual place.
 DOTNET_ROOT=${DOTNET_ROOT:-$(dotnet --list-runtimes | sed -n 's|^Microsoft.NETCore.App .* \[\(.*\).shared.Microsoft.NETCore.App\]$|\1|p' | tail -1)}
@@ -190,9 +199,9 @@ for file in tests/Moldau.*/*.csproj examples/Shop.*/*.csproj examples/{Bookshop,
   fi
   case ${project#tests/Moldau.} in
     *Fixtures | Processes) ;; # libraries
-    Compat | Client.Tests | Testing.Tests) waiting=("$job" ${waiting[@]+"${waiting[@]}"}) ;; # the longest come first
-    Simulation.Tests) computing=("$job" ${computing[@]+"${computing[@]}"}) ;;
-    Api.* | Coordinators.* | House.* | Load.* | Metadata.* | Mirroring.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Storage.* | Streams.Tests | Tables.* | Tiering.*)
+    Cli.Tests | Client.Tests | Compat | Testing.Tests) waiting=("$job" ${waiting[@]+"${waiting[@]}"}) ;; # the longest come first
+    Simulation.Tests | Storage.Tests) computing=("$job" ${computing[@]+"${computing[@]}"}) ;;
+    Api.* | Coordinators.* | House.* | Load.* | Metadata.* | Mirroring.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Streams.Tests | Tables.* | Tiering.*)
       computing+=("$job") ;;
     *) waiting+=("$job") ;;
   esac
@@ -202,6 +211,7 @@ watch_for_hangs >/dev/null 2>&1 &
 watchdog=$!
 # Each test program also has a thread for each core.
 run_workers $(((cores > 16 ? 16 : cores + 3) / 4)) 3>&1
+[ ! -e "$logs/unpublished" ] || { say "the program could not be published"; echo "0 passed, 1 failed"; exit 1; }
 
 [ $full = 1 ] || echo "./test.sh --full runs the other tests, with third-party clients"
 [ $long = 1 ] || echo "./test.sh --long runs all tests"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks that the benchmarks run: each microbenchmark, and some of the published program (MOLDAU_EXE, or a new one); with --long most of them.
 # No figure of it means anything.
-# Meanwhile a program with the client and a stream application is published with Native AOT, and runs at the end, with --long also the node.
+# With --long, the node and a program with the client and a stream application are also published with Native AOT, and run.
 set -eu
 cd "$(dirname "$0")/.."
 log=$(mktemp)
@@ -15,6 +15,15 @@ if [ -z "$node" ]; then
   node=$published/moldau
 fi
 
+dotnet run -c Release --no-build --project bench/Moldau.Benchmarks -- --filter '*' --job dry --inProcess >"$log" 2>&1 || { tail -50 "$log" >&2; exit 1; }
+if grep -A20 'Benchmarks with issues' "$log" >&2; then exit 1; fi
+ran=$(grep -c '^// Benchmark: ' "$log" || true)
+[ "$ran" -gt 0 ] || { echo "no benchmark ran" >&2; exit 1; }
+echo "$ran benchmarks ran once"
+dotnet run -c Release --no-build --project bench/Load -- startup --quick --node "$node"
+dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --driver wire --cells produce-small,consume-big --node "$node"
+[ "${1:-}" = --long ] || exit 0
+
 # Native programs are the same source under other rules. They are linked by the C compiler of the distribution.
 has_linker() { command -v clang >/dev/null 2>&1 || command -v gcc >/dev/null 2>&1; }
 if ! has_linker && command -v apt-get >/dev/null 2>&1 && [ "$(id -u)" = 0 ]; then
@@ -26,25 +35,14 @@ export RunAnalyzersDuringBuild=false
 nice dotnet publish examples/Native -c Release -o "$published/client" -p:PublishAot=true -p:NativeDebugSymbols=false -p:BuildProjectReferences=false -v q --nologo >&2 &
 compiler=$!
 
-dotnet run -c Release --no-build --project bench/Moldau.Benchmarks -- --filter '*' --job dry --inProcess >"$log" 2>&1 || { tail -50 "$log" >&2; exit 1; }
-if grep -A20 'Benchmarks with issues' "$log" >&2; then exit 1; fi
-ran=$(grep -c '^// Benchmark: ' "$log" || true)
-[ "$ran" -gt 0 ] || { echo "no benchmark ran" >&2; exit 1; }
-echo "$ran benchmarks ran once"
-dotnet run -c Release --no-build --project bench/Load -- startup --quick --node "$node"
-dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --driver wire --cells produce-small,consume-big --node "$node"
-if [ "${1:-}" = --long ]; then
-  dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --driver wire --cells end-to-end-1k,t1-latency,tls,console --node "$node"
-  dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --cells rebalance,first-records-4ms --node "$node"
-  dotnet run -c Release --no-build --project bench/Load -- tier --quick --node "$node"
-  dotnet run -c Release --no-build --project bench/Load -- tables --quick --node "$node"
-  MOLDAU_EXE=$node dotnet run -c Release --no-build --project bench/Streams -- --scale 0.005 --queries q3,state
-fi
+dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --driver wire --cells end-to-end-1k,t1-latency,tls,console --node "$node"
+dotnet run -c Release --no-build --project bench/Load -- compare --quick --busy-ok --cells rebalance,first-records-4ms --node "$node"
+dotnet run -c Release --no-build --project bench/Load -- tier --quick --node "$node"
+dotnet run -c Release --no-build --project bench/Load -- tables --quick --node "$node"
+MOLDAU_EXE=$node dotnet run -c Release --no-build --project bench/Streams -- --scale 0.005 --queries q3,state
 
 wait $compiler
 dotnet run -c Release --no-build --project bench/Load -- client "$published/client/Native" "$node"
-if [ "${1:-}" = --long ]; then
-  dotnet publish src/Moldau -c Release -o "$published/native" -p:PublishAot=true -v q --nologo >&2
-  dotnet run -c Release --no-build --project bench/Load -- startup --quick --node "$published/native/moldau"
-  echo "the native program starts and takes a record"
-fi
+dotnet publish src/Moldau -c Release -o "$published/native" -p:PublishAot=true -v q --nologo >&2
+dotnet run -c Release --no-build --project bench/Load -- startup --quick --node "$published/native/moldau"
+echo "the native program starts and takes a record"

@@ -9,7 +9,7 @@ namespace Moldau.Cli.Tests;
 public sealed class DevTests(MoldauCli cli)
 {
     [Fact]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     public async Task Nodes_of_a_development_cluster_stop_and_start_by_their_number_and_keep_their_data()
     {
         string data = cli.PathOf(MoldauCli.NewName("dev"));

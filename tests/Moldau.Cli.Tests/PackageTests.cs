@@ -108,6 +108,7 @@ public sealed partial class PackageTests : IDisposable
     }
 
     [Fact]
+    [Trait("category", "long")]
     public async Task Packages_pin_each_other_and_have_symbols_and_no_relative_links()
     {
         await PackAsync("Moldau.Client");

@@ -164,6 +164,7 @@ public sealed class AutoBalancerTests(MoldauCli cli)
     }
 
     [Fact]
+    [Trait("category", "long")]
     public Task The_program_balances_once_the_setting_is_on_and_does_not_fill_a_drained_broker_again()
     {
         int port = FreePorts.NextForDev(2);

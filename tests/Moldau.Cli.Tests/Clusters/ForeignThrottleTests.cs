@@ -6,6 +6,7 @@ namespace Moldau.Cli.Tests.Clusters;
 public sealed class ForeignThrottleTests(MoldauCli cli)
 {
     [Theory]
+    [Trait("category", "long")]
     [InlineData("rebalance")]
     [InlineData("drain", "1")]
     public Task Limits_of_others_stay(params string[] command) => TwoBrokers.UseAsync(cli, async cluster =>

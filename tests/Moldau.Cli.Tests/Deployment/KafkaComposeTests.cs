@@ -13,6 +13,7 @@ public sealed class KafkaComposeTests(MoldauCli cli)
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("category", "long")]
     public async Task The_variables_of_each_image_continue_a_directory_of_Apache_Kafka()
     {
         KafkaPeer kafka = KafkaPeer.Require();

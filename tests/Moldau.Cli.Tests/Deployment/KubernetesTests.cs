@@ -45,7 +45,7 @@ public sealed class KubernetesTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     public async Task An_update_that_waits_for_readiness_never_refuses_a_write()
     {
         foreach (NodeProcess pod in pods)

@@ -82,6 +82,7 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
     }
 
     [Fact]
+    [Trait("category", "long")]
     public async Task A_stop_shows_its_command_which_continues_with_consent_and_lists_the_gap()
     {
         await clusters.CreateAtSourceAsync("clicks", 2);
@@ -158,6 +159,7 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
     }
 
     [Fact]
+    [Trait("category", "long")]
     public async Task Apply_leaves_the_topics_of_a_mirror_to_it_and_does_not_undo_a_promotion()
     {
         await clusters.CreateAtSourceAsync("git-a", 1);

@@ -52,6 +52,7 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
         );
 
     [Theory]
+    [Trait("category", "long")]
     [MemberData(nameof(Commands))]
     public Task A_command_gets_the_result_of_a_super_user_or_names_the_missing_ACL(string command) =>
         TryAsync(ward, command, Documented[command]);

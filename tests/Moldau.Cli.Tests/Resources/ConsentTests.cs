@@ -11,6 +11,7 @@ public sealed class ConsentTests
         PruneBilling = ["--prune", "--scope", "billing-*"];
 
     [Fact]
+    [Trait("category", "long")]
     public async Task Files_and_consent_are_tied_to_one_cluster_and_one_plan()
     {
         await using ManagedNode staging = await ManagedNode.StartAsync(),
@@ -100,6 +101,7 @@ public sealed class ConsentTests
     }
 
     [Fact]
+    [Trait("category", "long")]
     public async Task A_KafkaUser_owns_its_ACLs_and_quotas()
     {
         await using ManagedNode node = await ManagedNode.StartAsync();
@@ -179,6 +181,7 @@ public sealed class ConsentTests
     }
 
     [Fact]
+    [Trait("category", "long")]
     public async Task The_global_level_is_exported_and_a_reverted_schema_is_drift()
     {
         await using ManagedNode node = await ManagedNode.StartAsync();

@@ -23,7 +23,7 @@ public sealed class AddedNodeTests : IAsyncDisposable
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     public async Task Every_service_works_through_a_node_that_is_added_and_its_removal_leaves_no_ACL()
     {
         string addresses = string.Join(',', Enumerable.Range(0, 3).Select(static _ => ServiceCluster.NextAddress()));

@@ -31,6 +31,7 @@ public sealed class TableWorkerTests(MoldauCli cli) : IClassFixture<MoldauCli>
     }
 
     [Fact]
+    [Trait("category", "long")]
     public async Task A_table_without_a_worker_is_reported_and_then_written_by_one_that_runs_alone()
     {
         string lake = cli.PathOf("a,lake");

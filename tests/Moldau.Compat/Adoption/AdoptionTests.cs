@@ -10,6 +10,7 @@ public sealed class AdoptionTests
     private readonly MoldauProgram _moldau = new(MoldauProgram.BuiltExecutable());
 
     [Fact]
+    [Trait("category", "long")]
     public async Task A_directory_moves_between_Kafka_and_Moldau_without_loss_after_stops_and_kills()
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

@@ -30,6 +30,7 @@ public sealed class ExportTests
     };
 
     [Fact]
+    [Trait("category", "long")]
     public async Task An_export_of_Kafka_applied_to_Moldau_exports_the_same()
     {
         await using TemporaryNode kafka = new(),

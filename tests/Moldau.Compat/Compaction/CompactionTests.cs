@@ -7,6 +7,7 @@ namespace Moldau.Compat.Compaction;
 public sealed class CompactionTests(CompactionNodes nodes) : IClassFixture<CompactionNodes>
 {
     [Theory]
+    [Trait("category", "long")]
     [InlineData(CompressionType.None, 86_400_000, -1)]
     [InlineData(CompressionType.None, 0, 1000)]
     [InlineData(CompressionType.Gzip, 0, -1)]

@@ -107,6 +107,7 @@ public sealed class BrowserTests
     }
 
     [Fact]
+    [Trait("category", "long")]
     public async Task A_user_logs_in_sees_schemas_and_is_refused_an_action()
     {
         const string Password = "the password";

@@ -78,6 +78,7 @@ public sealed class JavaDataToolTests(NodeFixture node)
     }
 
     [Fact]
+    [Trait("category", "long")]
     public async Task The_performance_tools_send_and_read_every_record()
     {
         string topic = NodeFixture.Name("java-perf");

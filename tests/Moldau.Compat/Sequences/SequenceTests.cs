@@ -29,6 +29,7 @@ public sealed class SequenceTests(SequencePair pair) : IClassFixture<SequencePai
 
     // More at a time, because they mostly wait: for records that do not come, and for those of closed sessions.
     [Fact]
+    [Trait("category", "long")]
     public Task Share_groups_are_answered_alike() =>
         AnswersAreAlikeAsync(
             "share",

@@ -7,6 +7,7 @@ namespace Moldau.Simulation.Tests.Clusters;
 public sealed class ClusterLieTests
 {
     [Theory]
+    [Trait("category", "long")]
     [InlineData("lost-records", 213)]
     [InlineData("lost-commits", 210)]
     [InlineData("lost-metadata", 15)]

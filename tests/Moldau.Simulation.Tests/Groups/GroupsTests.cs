@@ -20,6 +20,7 @@ public sealed class GroupsTests
 
     /// <summary>Plays seeds that have found a fault.</summary>
     [Theory]
+    [Trait("category", "long")]
     [InlineData(10322)] // an acceptance after the last lock had expired was confirmed before the end of the record was written
     [InlineData(18196)] // a start offset that the next leader had passed at its load was not written
     [InlineData(21094)] // a static member restarted between the rounds of a cooperative rebalance
@@ -44,7 +45,7 @@ public sealed class GroupsTests
     [InlineData("accepted-releases", 212)]
     [InlineData("shared-records", 207)]
     [InlineData("endless-deliveries", 2)]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(GroupLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => GroupsScenario.Play(seed, lie));
 }

@@ -33,7 +33,7 @@ public sealed class RewindTests
     }
 
     [Theory]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     [InlineData(700022)] // A leader's folder was from before an epoch began, and it had the other replicas truncated.
     [InlineData(700111)]
     [InlineData(800099)] // A snapshot of the last leader led although it could not copy the committed records of a compacted log.

@@ -54,7 +54,7 @@ public sealed class TierTests
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     [InlineData("dropped-puts", 2)]
     [InlineData("other-segments", 2)]
     [InlineData("forged-records", 1)]

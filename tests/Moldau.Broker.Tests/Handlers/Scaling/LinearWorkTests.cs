@@ -48,7 +48,7 @@ public sealed class LinearWorkTests
     ];
 
     [Fact]
-    [Trait("category", "full")]
+    [Trait("category", "long")]
     public void Ten_times_the_elements_cost_at_most_twenty_times_the_work()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "reads the processor time of a thread as Linux has it");
