@@ -33,10 +33,17 @@ internal sealed class KeyWriter(SimulatedProcess process, SimulatedCluster clust
             await using KafkaClient client = ManagedClient.On(process, cluster.Servers);
             if (life > 1)
                 await TopicKeeper.DeleteAsync(process, client, CorruptionPlan.Passing.Topic);
-            await TopicKeeper.CreateAsync(process, client, plan.Topic(CorruptionPlan.Passing));
-            // A node that still has the former topic would acknowledge records for that one.
-            while (cluster.FindTrouble() is not null)
-                await process.Scheduler.Delay(TimeSpan.FromMilliseconds(200));
+            // A node that was paused may forward the deletion once more, which names no topic id and takes the new topic too.
+            do
+            {
+                await TopicKeeper.CreateAsync(process, client, plan.Topic(CorruptionPlan.Passing));
+                // A node that still has the former topic would acknowledge records for that one.
+                while (cluster.FindTrouble() is not null)
+                    await process.Scheduler.Delay(TimeSpan.FromMilliseconds(200));
+            } while (
+                life > 1
+                && cluster.Nodes.Any(static node => node.Running!.Context.Metadata.Image.Topics.Find(CorruptionPlan.Passing.Topic) is null)
+            );
             int writes = 1 + Random.Below(12);
             Life = new KeyLedger(CorruptionPlan.Passing, keepsTombstones: true);
             await WriteAsync(CorruptionPlan.Passing, Life, i => i < writes, i => ($"key{i}", $"life {life}"));
