@@ -144,12 +144,13 @@ internal static class EpochCheck
         }
     }
 
-    // The manifest does not confirm the first entry, which moves with the log start.
+    // The manifest does not confirm the first entry, which moves with the log start. Its last batch does, unless that is damaged.
     private static bool AgreesAtBoundaries(LogState log) =>
-        log.Epochs.Entries.Where((entry, index) => index == 0 || entry.StartOffset >= log.Damage.Opening!.Recorded.EpochsEnd)
-            .All(entry =>
-                entry.StartOffset <= log.LocalStartOffset || (AgreesAt(log, entry.StartOffset - 1) && AgreesAt(log, entry.StartOffset))
-            ) && AgreesAt(log, log.End.Offset - 1);
+        log
+            .Epochs.Entries.Where((entry, index) => index == 0 || entry.StartOffset >= log.Damage.Opening!.Recorded.EpochsEnd)
+            .SelectMany(entry => entry.StartOffset > log.LocalStartOffset ? (long[])[entry.StartOffset - 1, entry.StartOffset] : [])
+            .Concat(log.Damage.Exists ? [log.LocalStartOffset, log.End.Offset - 1] : [log.End.Offset - 1])
+            .All(offset => AgreesAt(log, offset));
 
     private static bool AgreesAt(LogState log, long offset)
     {

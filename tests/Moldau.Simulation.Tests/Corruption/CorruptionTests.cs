@@ -77,6 +77,7 @@ public sealed class CorruptionTests
     [InlineData(1110227)] // An empty log led, because the records that it lacked had been compacted and were not copied.
     [InlineData(1110294)] // An abort behind a missing marker was indexed from the start of an earlier, committed transaction.
     [InlineData(1220169)] // Two voters copied a replaced record from the third, after which their own salvaged ones did not fit.
+    [InlineData(1310352)] // The raised digit of the only epoch was believed, because the last batch was damaged too.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => CorruptionScenario.Play(seed, Lie.None);
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>

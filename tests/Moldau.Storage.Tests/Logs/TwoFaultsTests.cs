@@ -73,6 +73,19 @@ public sealed class TwoFaultsTests
     }
 
     [Fact]
+    public async Task A_raised_epoch_is_corrected_from_the_first_batches_if_the_last_ones_and_the_manifest_are_lost()
+    {
+        await WriteAsync();
+        disk.Damage.Shorten(PathOf(4), 0);
+        disk.Damage.Lose(disk.Damage.ListFiles().Single(static path => path.Contains("moldau.manifest", StringComparison.Ordinal)));
+        LeaderEpochCheckpointFile.Write(disk, Folder, [new((LeaderEpoch)4, Offset.Zero)]);
+
+        await using TestStore store = await TestStore.Open(disk, "/data");
+
+        Assert.Equal(0, store["t", 0].EpochForOffset(Offset.Zero).Value);
+    }
+
+    [Fact]
     public async Task Epochs_may_have_begun_among_the_records_that_a_log_lacks_at_its_end()
     {
         await WriteAsync();
