@@ -17,7 +17,6 @@ namespace Moldau.Broker.Partitions;
 /// <param name="brokerEpoch">Returns the broker epoch.</param>
 /// <param name="isSupported">Returns whether the metadata version has directories. Before 3.7-IV2, assignments wait for an upgrade.</param>
 /// <param name="scheduler">Runs the loop.</param>
-/// <param name="logger">The logger.</param>
 internal sealed class DirectoryAssignments(
     IControllerChannel controller,
     int nodeId,

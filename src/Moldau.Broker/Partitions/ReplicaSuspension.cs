@@ -25,7 +25,6 @@ namespace Moldau.Broker.Partitions;
 /// <param name="peers">Asks the other brokers.</param>
 /// <param name="nodeId">The id of this node.</param>
 /// <param name="scheduler">Runs the loop.</param>
-/// <param name="logger">The logger.</param>
 internal sealed class ReplicaSuspension(
     LogStore store,
     PartitionTable partitions,

@@ -269,17 +269,22 @@ public sealed class LogDirectory
     {
         if (Interlocked.CompareExchange(ref failure, cause, null) is not null)
             return;
+        // Before anything else can run out of memory, and again if it does: without the marker, the next start believes the page cache.
+        for (int attempt = 0; attempt < 100; attempt++)
+            try
+            {
+                MarkerFile.FailedFlush.Write(Files, Path);
+                break;
+            }
+            catch (OutOfMemoryException) { }
+            catch (IOException)
+            {
+                // A disk that refuses the marker will not let a node start either.
+                break;
+            }
+
         // The listener informs the operator. This message helps to find the cause.
         LogMessages.DirectoryFailed(Logger, cause, Path);
-        try
-        {
-            MarkerFile.FailedFlush.Write(Files, Path);
-        }
-        catch (IOException)
-        {
-            // A disk that refuses the marker will not let a node start either.
-        }
-
         Listener.Failed(this, cause);
     }
 

@@ -28,6 +28,10 @@ public sealed class MemoryTests
     }
 
     [Fact]
+    public void A_failed_flush_is_recorded_although_memory_runs_out_for_its_marker() =>
+        Assert.NotEqual(0, MemoryScenarios.Play(1360912).Failed);
+
+    [Fact]
     [Trait("category", "full")]
     public void A_node_that_goes_on_after_an_interrupted_append_is_found()
     {

@@ -146,7 +146,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         if (hasGivenUp)
             Update(DamageState.Accepted, "the operator has accepted the gap");
         else
-            Repaired(origin);
+            Update(DamageState.Repaired, $"from {origin}");
         // There may be more than one repair takes, and another source may have what follows.
         DueMs = NowMs;
     }
@@ -191,7 +191,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             Notice();
             if (!await OnDiskAsync(repair.Commit))
                 return RepairOutcome.Unreachable;
-            Repaired(source.Name);
+            Update(DamageState.Repaired, $"from {source.Name}");
             return RepairOutcome.Read;
         }
         finally
@@ -257,8 +257,6 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         partition.Damage.WantsOtherLeader = true;
         services.HandOver();
     }
-
-    private void Repaired(string source) => Update(DamageState.Repaired, $"from {source}");
 
     private void Update(DamageState end, string reason)
     {

@@ -12,7 +12,6 @@ namespace Moldau.Broker.Recovery.Sources;
 /// <param name="metadata">Names the replicas.</param>
 /// <param name="connect">Creates a connection to another broker.</param>
 /// <param name="stores">The sources in object storage, which the parts of the node add as they start.</param>
-/// <param name="scheduler">The scheduler.</param>
 internal sealed class RepairSources(
     int nodeId,
     MetadataCache metadata,

@@ -22,7 +22,6 @@ internal sealed record TailResponse(ReplicaRecords[] Results)
 /// </summary>
 /// <param name="broker">The node id.</param>
 /// <param name="connect">Creates a reader with a connection of its own.</param>
-/// <param name="scheduler">The scheduler.</param>
 internal sealed class TailSource(int broker, Func<ReplicaReader> connect, IScheduler scheduler)
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100),
