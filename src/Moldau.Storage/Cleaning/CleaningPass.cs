@@ -37,7 +37,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             LogSegment[] covered = [.. segments[..^1].Where(segment => segment.BaseOffset < end)];
             await worker.RunBlocking(() =>
             {
-                RecoveryPointAdvance.Ensure(log, section.FirstUncleanable);
+                SegmentSwap.RaiseRecoveryPoint(log, section.FirstUncleanable);
                 legacyHorizonMs = LegacyHorizonMs();
             });
             var rules = new CleaningRules

@@ -24,6 +24,20 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
     /// </summary>
     public bool IsCommitted { get; private set; }
 
+    /// <summary>
+    /// Raises the recovery point on disk above the segments that are to be replaced. Above its recovery point a log is expected to have no
+    /// gaps between segments, and recovery would cut it there. Blocking.
+    /// </summary>
+    public static void RaiseRecoveryPoint(LogState log, long offset)
+    {
+        if (log.Recovery.ConfirmedPoint >= offset)
+            return;
+        log.TransactionChecksums.Save();
+        log.Directory.WriteRecoveryPoints();
+        if (log.Recovery.ConfirmedPoint < offset)
+            throw new CleaningAbandonedException(log.Partition);
+    }
+
     /// <summary>Replaces the segments. Blocking.</summary>
     /// <exception cref="CleaningAbandonedException">The log was truncated or closed, or retention removed one of the segments.</exception>
     /// <exception cref="DiskException">Unless <see cref="IsCommitted"/>, the log is as before, and the cleaned files have their

@@ -34,7 +34,7 @@ internal static class OffsetCheckpoints
         directory.ResetBytesSinceCheckpoint();
         PartitionLog[] own = [.. store.LogsWhere(log => log.Directory == directory)];
         if (directory.FlushPolicy == FlushPolicy.Fsync)
-            Save(own);
+            Save(directory, store, own);
         WriteGuardedRecoveryPoints(directory, store);
         foreach (PartitionLog log in own)
         {
@@ -92,8 +92,9 @@ internal static class OffsetCheckpoints
         WriteAll(directory, store);
     }
 
-    private static void Save(PartitionLog[] logs)
+    private static void Save(LogDirectory directory, LogStore store, PartitionLog[] logs)
     {
+        long writtenMs = directory.UptimeMs;
         long unsaved = logs.Sum(static log => log.State.Recovery.BytesSinceSnapshot);
         foreach (LogState log in logs.Select(static log => log.State).OrderByDescending(static log => log.Recovery.BytesSinceSnapshot))
         {
@@ -116,6 +117,12 @@ internal static class OffsetCheckpoints
             active.Offsets.File.Flush();
             active.Times.File.Flush();
             LogFlush.Run(log, FlushScope.All);
+            // On a busy disk a thousand logs take many seconds, and a start would write again all that has arrived meanwhile.
+            if (directory.UptimeMs - writtenMs < Limits.LowVolumeCheckMs)
+                continue;
+            WriteGuardedRecoveryPoints(directory, store);
+            WriteHighWatermarks(directory, store);
+            writtenMs = directory.UptimeMs;
         }
     }
 

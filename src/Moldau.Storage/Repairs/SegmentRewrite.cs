@@ -28,7 +28,7 @@ internal sealed class SegmentRewrite(LogState log, LogSegment old, Replacement r
         }
 
         LogFlush.Run(log, FlushScope.All);
-        RecoveryPointAdvance.Ensure(log, log.NextOffsetOf(old));
+        SegmentSwap.RaiseRecoveryPoint(log, log.NextOffsetOf(old));
         var room = new SegmentCapacity(Math.Max(old.Size, log.Config.SegmentBytes), int.MaxValue);
         using var target = new CleanedGroup(log, old.BaseOffset, room, log.Directory.NowMs);
         SegmentSwap? swap = null;

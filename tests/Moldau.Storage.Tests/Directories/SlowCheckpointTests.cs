@@ -1,0 +1,38 @@
+using Moldau.Protocol;
+using Moldau.Simulation.Disk;
+using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Directories;
+
+namespace Moldau.Storage.Tests.Directories;
+
+public sealed class SlowCheckpointTests
+{
+    [Theory]
+    [InlineData(OffsetCheckpointFile.RecoveryPoint)]
+    [InlineData(OffsetCheckpointFile.HighWatermark)]
+    public async Task The_offsets_are_stored_while_a_checkpoint_still_writes_snapshots(string file)
+    {
+        var disk = new SimulatedDisk(1);
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        PartitionLog[] logs = [store.Create("first"), store.Create("last")];
+        foreach (PartitionLog log in logs)
+        {
+            log.AppendAsLeader(TestBatch.Of(5, "value"), new AppendContext((LeaderEpoch)0));
+            log.SetHighWatermark(log.LogEndOffset);
+            lock (log.State.Gate)
+                log.State.Recovery.BytesSinceSnapshot = Limits.RecoveryScanBytesMax + (log == logs[0] ? 1 : 0);
+        }
+
+        SimulatedDisk? killed = null;
+        disk.BeforeOperation += operation =>
+        {
+            if (operation.Path.StartsWith("/data/first-0/", StringComparison.Ordinal))
+                store.Time.Advance(TimeSpan.FromMilliseconds(500));
+            else if (operation.Path.StartsWith("/data/last-0/", StringComparison.Ordinal))
+                killed ??= disk.Clone(1);
+        };
+        OffsetCheckpoints.WriteRecoveryPoints(logs[0].Directory, store.Logs);
+
+        Assert.Equal([1, 1], OffsetCheckpointFile.Read(killed!, "/data", file).Values);
+    }
+}
