@@ -6,9 +6,8 @@ namespace Moldau.Storage.Checkpoints;
 public sealed record MarkerFile(string Name)
 {
     /// <summary>
-    /// Marks a directory that failed. After a failed write the page cache may keep a page as clean that the disk does not have: readers
-    /// find it, and the next flush succeeds without writing it. So the next start writes again what it finds above the recovery points,
-    /// and then removes the marker. It is not flushed: a power cut that loses it also loses the page cache.
+    /// Marks a directory that failed, if its disk allows. The next start distrusts the disk: it writes unflushed records again whatever the
+    /// flush policy, and the broker registers as one that may have lost records.
     /// </summary>
     public static readonly MarkerFile FailedFlush = new("moldau.failed-flush");
 

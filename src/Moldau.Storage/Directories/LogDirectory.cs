@@ -187,10 +187,7 @@ public sealed class LogDirectory
     /// <summary>Gets or sets whether the directory has never contained logs.</summary>
     internal bool IsNew { get; set; }
 
-    /// <summary>
-    /// Gets or sets whether the directory failed in the last run: data above the recovery points may be in the page cache only, and no
-    /// flush would write it.
-    /// </summary>
+    /// <summary>Gets or sets whether the last run has left a <see cref="MarkerFile.FailedFlush"/>.</summary>
     internal bool HasFailedBefore { get; set; }
 
     /// <summary>Gets or sets the broker epoch of the last run; -1 unless it ended cleanly.</summary>
@@ -269,19 +266,14 @@ public sealed class LogDirectory
     {
         if (Interlocked.CompareExchange(ref failure, cause, null) is not null)
             return;
-        // Before anything else can run out of memory, and again if it does: without the marker, the next start believes the page cache.
-        for (int attempt = 0; attempt < 100; attempt++)
-            try
-            {
-                MarkerFile.FailedFlush.Write(Files, Path);
-                break;
-            }
-            catch (OutOfMemoryException) { }
-            catch (IOException)
-            {
-                // A disk that refuses the marker will not let a node start either.
-                break;
-            }
+        try
+        {
+            MarkerFile.FailedFlush.Write(Files, Path);
+        }
+        catch (Exception refused) when (refused is IOException or OutOfMemoryException)
+        {
+            // No record that is acknowledged as durable depends on the marker.
+        }
 
         // The listener informs the operator. This message helps to find the cause.
         LogMessages.DirectoryFailed(Logger, cause, Path);

@@ -15,7 +15,6 @@ namespace Moldau.Storage.Directories;
 internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? progress)
 {
     private readonly List<FoundLog> work = [];
-    private readonly List<FoundLog> closed = [];
     private readonly LastRun lastRun = new();
     private readonly List<(LogDirectory, Func<TopicPartition, LogCheckpoints>)> checkpoints = [];
     private int opened;
@@ -45,10 +44,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         await InspectAsync();
         JournalReplay[] replays = await ReplayJournalsAsync();
         NoteOffline();
-        closed.AddRange(work.Where(static log => log.IsFuture));
         new InterruptedMoves(store).Resolve(work);
         LeaveTieredLogs();
-        RewriteClosedLogs();
         store.Memory.State.Producers.Expect(work.Count);
         await Task.WhenAll(Directories.Select(OpenAllAsync));
         NoteOffline();
@@ -197,22 +194,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     {
         HashSet<TopicPartition> left = [.. logs.Select(static log => log.Partition)];
         logs.ForEach(log => store.Untouched.Add(log));
-        closed.AddRange(logs);
         work.RemoveAll(log => left.Contains(log.Partition));
-    }
-
-    // The marker of a failed flush is removed at this start, and a later run may be the first to open these logs and copies.
-    private void RewriteClosedLogs()
-    {
-        foreach (FoundLog log in closed.Where(static each => each.Directory is { HasFailedBefore: true, IsOffline: false }))
-        {
-            log.Directory.RunOrFail(() =>
-            {
-                // Most copies have been discarded or promoted. The others have no recovery point of their own.
-                if (store.Files.DirectoryExists(log.Folder))
-                    LogRecovery.RewriteClosed(store.Files, log.Folder, log.IsFuture ? 0 : log.Checkpoints.RecoveryPoint);
-            });
-        }
     }
 
     // Apache Kafka stores the start of every tiered log, also 0, and that of another log only if it is above the first segment's.

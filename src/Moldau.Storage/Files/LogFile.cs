@@ -14,6 +14,9 @@ internal sealed class LogFile(FileHandleCache cache, string path)
     private string path = path;
     private OpenFile? open;
     private bool retired;
+
+    // A later descriptor would know nothing of it, and its flush would succeed.
+    private volatile DiskException? failedFlush;
     private volatile DamagedRange[] damage = [];
 
     /// <summary>Gets or sets the damaged ranges, in order. The array is never modified.</summary>
@@ -99,9 +102,20 @@ internal sealed class LogFile(FileHandleCache cache, string path)
             (written, unwatched) = (default, unwatchedEnd);
         }
 
-        file.File.Flush();
-        if (!covered.Before(unwatched).AreIn(file.File))
-            throw new DiskException(DiskFailure.Flush, Path, $"{Path}: the disk has lost writes while the file was closed");
+        if (failedFlush is { } earlier)
+            throw new DiskException(DiskFailure.Flush, Path, earlier.Message, earlier);
+        try
+        {
+            file.File.Flush();
+            if (!covered.Before(unwatched).AreIn(file.File))
+                throw new DiskException(DiskFailure.Flush, Path, $"{Path}: the disk has lost writes while the file was closed");
+        }
+        catch (DiskException failure) when (failure.Failure == DiskFailure.Flush)
+        {
+            failedFlush = failure;
+            throw;
+        }
+
         lock (gate)
         {
             unwatchedEnd = 0;

@@ -69,7 +69,7 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
             FoundLog log = named[i];
             if (content.EntriesFor(directory.Files, log.Partition, log.Folder) is not { } entries)
                 continue;
-            var restore = new LogRestore(directory.Files, log.Folder, directory.HasFailedBefore);
+            var restore = new LogRestore(directory.Files, log.Folder);
             restore.Run(entries);
             restores[i] = restore;
         }

@@ -6,11 +6,11 @@ using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Journaling;
 
-/// <summary>Writes the entries of the journal to the segments of one log. An intact batch is never replaced by a different one.</summary>
-/// <param name="files">The file system.</param>
-/// <param name="folder">The folder of the log.</param>
-/// <param name="rewrites">Whether to write bytes that are there too: after a failed flush they may be in the page cache only.</param>
-internal sealed class LogRestore(IFileSystem files, string folder, bool rewrites)
+/// <summary>
+/// Writes the entries of the journal to the segments of one log, also those that are there: after a failed flush, they may be in the page
+/// cache only. An intact batch is never replaced by a different one.
+/// </summary>
+internal sealed class LogRestore(IFileSystem files, string folder)
 {
     private byte[] present = [];
 
@@ -56,8 +56,12 @@ internal sealed class LogRestore(IFileSystem files, string folder, bool rewrites
 
         foreach (JournalEntry entry in entries)
         {
-            if (Read(file, entry.Position, entry.Bytes.Length).SequenceEqual(entry.Bytes.Span) && !rewrites)
+            if (Read(file, entry.Position, entry.Bytes.Length).SequenceEqual(entry.Bytes.Span))
+            {
+                file.Write(entry.Position, entry.Bytes.Span);
                 continue;
+            }
+
             var batches = new RecordBatchEnumerator(entry.Bytes.Span);
             while (batches.MoveNext())
                 Restore(file, path, entry.Position + batches.Position, batches.CurrentBytes);
@@ -77,8 +81,7 @@ internal sealed class LogRestore(IFileSystem files, string folder, bool rewrites
             return;
         }
 
-        if (isMissing || rewrites)
-            file.Write(position, batch);
+        file.Write(position, batch);
         MissingBytes += isMissing ? batch.Length : 0;
     }
 

@@ -13,7 +13,6 @@ internal static class IdleLogs
     /// <summary>Returns whether a log that was just recovered ends at its recovery point, and recovery has changed nothing else.</summary>
     public static bool Includes(LogState log, in LogCheckpoints checkpoints) =>
         !checkpoints.Clean
-        && !log.Directory.HasFailedBefore
         // The coordinators and the quorum append on threads that must not block.
         && WellKnown.SpaceUseOf(log.Partition) == SpaceUse.Records
         && log.End.Offset == checkpoints.RecoveryPoint

@@ -1,5 +1,3 @@
-using Moldau.Protocol;
-using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Manifests;
 using Moldau.Storage.Segments;
@@ -52,28 +50,6 @@ internal static class LogRecovery
         if (Math.Max(recovery.NextOffset, log.LogStartOffset) < checkpoints.ProvenEnd)
             recovery.AddMissing(log.Active, checkpoints.ProvenEnd);
         Finish(log, recoveryPoint, recovery.NextOffset, nowMs);
-    }
-
-    /// <summary>
-    /// Writes the segments of a log that is not opened again, from that of its recovery point on, and flushes them. Their content and
-    /// their times stay the same. Blocking.
-    /// </summary>
-    public static void RewriteClosed(IFileSystem files, string folder, long recoveryPoint)
-    {
-        foreach (long offset in SegmentNames.OffsetsIn(files.ListFiles(folder), SegmentNames.Log).OrderDescending())
-        {
-            string path = Path.Join(folder, SegmentNames.File(offset, SegmentNames.Log));
-            DateTimeOffset modified = files.LastModified(path);
-            using (IFile file = files.Open(path, FileOpen.ReadWrite))
-            {
-                FileCopy.Run(new FileRegion(file, 0, (int)Math.Min(file.Length, int.MaxValue)), file, 0);
-                file.Flush();
-            }
-
-            files.SetLastModified(path, modified);
-            if (offset <= recoveryPoint)
-                return;
-        }
     }
 
     // Without a flush, the end of one segment may be lost while the start of the next one is kept. Continuing after that gap would leave

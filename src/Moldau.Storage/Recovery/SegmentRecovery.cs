@@ -1,5 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Storage.Directories;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
@@ -12,6 +13,11 @@ namespace Moldau.Storage.Recovery;
 /// Recovers the segments of a log one after the other: validates their batches, and adds them to the indexes, the epochs and the state of
 /// the producers. Corruption is kept as a damaged range. A torn tail is truncated.
 /// </summary>
+/// <remarks>
+/// After a failed flush, the page cache keeps pages as clean that the disk does not have, and the next flush succeeds without them. The
+/// last run may have ended before it could record that. So wherever acknowledgements count on flushes, every batch that is not known
+/// to be durable is written again.
+/// </remarks>
 /// <param name="log">The log that is being opened.</param>
 /// <param name="checkpoints">Its checkpoints.</param>
 /// <param name="next">The offset at which reading starts.</param>
@@ -26,10 +32,18 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
     // The table itself loses its later entries when a batch precedes its first one, and gets them back batch by batch.
     private readonly EpochStart[] storedEpochs = log.Epochs.Entries;
 
+    // Not the proven end, which includes what only the journal had.
+    private readonly long durableEnd = Math.Max(checkpoints.RecoveryPoint, log.Damage.Opening!.Recorded.End);
+
+    // The position of the first batch above it in the current segment.
+    private int? rewriteFrom;
+
     /// <summary>Gets the offset after what was recovered so far.</summary>
     public long NextOffset { get; private set; } = next;
 
     private bool IsDurable => !checkpoints.IsForeign && log.Directory.FlushPolicy == FlushPolicy.Fsync;
+
+    private bool CountsOnFlushes => log.Directory.FlushPolicy == FlushPolicy.Fsync || log.Partition == WellKnown.ClusterMetadata;
 
     /// <summary>Recovers a segment from the batch at a position on. Returns false if the log ends within it.</summary>
     public bool Run(LogSegment segment, int position)
@@ -39,16 +53,16 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             LogRoll.Snapshot(log);
         using OpenFile file = segment.Log.Acquire();
         int size = segment.Size;
+        rewriteFrom = null;
         (int valid, bool isSplit) = Scan(segment, file, position);
+        if (rewriteFrom is { } from)
+            FileCopy.Run(new FileRegion(file, from, valid - from), file.File, from);
         if (valid < size)
         {
             file.File.SetLength(valid);
             log.Flush.IsCut = true;
         }
 
-        // See MarkerFile.FailedFlush: only pages that are written again reach the disk with the next flush.
-        if (log.Directory.HasFailedBefore)
-            FileCopy.Run(new FileRegion(file, position, valid - position), file.File, position);
         segment.Opened(valid, durable: false);
         segment.Verified.Restart(position);
         return valid == size || isSplit;
@@ -126,6 +140,8 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             segment.Transactions.WriteIfPossible();
         }
 
+        if (header.LastOffset >= durableEnd && (CountsOnFlushes || log.Directory.HasFailedBefore))
+            rewriteFrom ??= batch.Position;
         NextOffset = header.LastOffset + 1;
         log.Recovery.BytesSinceSnapshot += header.SizeInBytes;
     }
@@ -135,10 +151,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
     private bool IsCorruption(OpenFile file, DamagedRange damage) =>
         damage.From < checkpoints.ProvenEnd
         || (
-            log.Partition != Directories.WellKnown.ClusterMetadata
-            && damage.To != long.MaxValue
-            && damage.To > damage.From
-            && !LooksTorn(file, damage)
+            log.Partition != WellKnown.ClusterMetadata && damage.To != long.MaxValue && damage.To > damage.From && !LooksTorn(file, damage)
         );
 
     private static bool LooksTorn(OpenFile file, DamagedRange damage)
@@ -183,7 +196,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             return tail.Position;
         log.Directory.Quarantine.Keep(log.Partition, tail.FileName, new FileRegion(file, tail.Position, bytes));
         // No power cut leaves such bytes, so that they may have been acknowledged. How many offsets they had is not known.
-        if (tail.Kind is DamageKind.Checksum or DamageKind.Epoch && log.Partition != Directories.WellKnown.ClusterMetadata)
+        if (tail.Kind is DamageKind.Checksum or DamageKind.Epoch && log.Partition != WellKnown.ClusterMetadata)
             log.Directory.MayHaveLostRecords |= log.Directory.HasDurableWatermarks;
         return tail.Position;
     }

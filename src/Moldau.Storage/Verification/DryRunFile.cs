@@ -1,3 +1,4 @@
+using System.Buffers;
 using Microsoft.Win32.SafeHandles;
 using Moldau.Storage.Files;
 
@@ -45,6 +46,11 @@ internal sealed class DryRunContent(DryRunFileSystem owner, string? source, long
 
     public void Write(IFile? disk, long position, ReadOnlySpan<byte> bytes)
     {
+        // Recovery writes again what it finds. That would fill the memory, and look like a change.
+        using IMemoryOwner<byte> buffer = MemoryPool<byte>.Shared.Rent(bytes.Length);
+        Span<byte> present = buffer.Memory.Span[..bytes.Length];
+        if (bytes.SequenceEqual(present[..Read(disk, position, present)]))
+            return;
         IsWritten = true;
         for (int done = 0; done < bytes.Length; )
         {

@@ -57,7 +57,7 @@ internal static class JournalCheck
             {
                 List<JournalEntry>? entries = content.EntriesFor(files, partition, folder);
                 isStale |= entries is null && folder == Path.Join(own, partition.ToString());
-                var restore = new LogRestore(files, folder, rewrites: false);
+                var restore = new LogRestore(files, folder);
                 restore.Run(entries ?? []);
                 missing += restore.MissingBytes;
                 ends[partition] = Math.Max(ends.GetValueOrDefault(partition), restore.ProvenEnd);

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
-using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
@@ -49,9 +48,6 @@ internal sealed class StartForecast(DryRunFileSystem files)
             FlushPolicy = FlushPolicy.PageCache,
             WaitsForMetadata = true,
         };
-        // Writing data again after a failed flush changes no byte, but would fill the memory and look like a change.
-        foreach (string directory in directories)
-            MarkerFile.FailedFlush.Remove(dry, directory);
         try
         {
             forecast.store = await LogStore.OpenAsync(options, dry, scheduler, new MessageCollector(forecast.Messages));

@@ -1,4 +1,5 @@
 using Moldau.Simulation.Tests.Nodes;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 
 namespace Moldau.Simulation.Tests.Clusters;
@@ -260,6 +261,8 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
             return;
         node.DiskMayFail = node.DirectoryMayFail = true;
         node.Host.Disk.Faults.FailFlush(1 + random.Below(3), ".log");
+        // As if the process were killed before it could record the failure.
+        node.Host.Disk.Faults.FailWrite(pathContains: MarkerFile.FailedFlush.Name);
         (untilCut, cutsAll) = (1 + random.Below(3), true);
     }
 

@@ -28,7 +28,7 @@ public sealed class MemoryTests
     }
 
     [Fact]
-    public void A_failed_flush_is_recorded_although_memory_runs_out_for_its_marker() =>
+    public void A_failed_flush_loses_nothing_although_memory_runs_out_for_its_marker() =>
         Assert.NotEqual(0, MemoryScenarios.Play(1360912).Failed);
 
     [Fact]

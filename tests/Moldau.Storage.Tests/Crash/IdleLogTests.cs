@@ -67,15 +67,26 @@ public sealed class IdleLogTests
         Assert.False(store["__consumer_offsets", 0].IsFirstAppendSlow);
     }
 
-    [Fact]
-    public async Task After_a_failed_flush_idle_logs_are_flushed_by_the_start()
+    [Theory]
+    [InlineData(FlushPolicy.Fsync, false, true)]
+    [InlineData(FlushPolicy.PageCache, false, false)]
+    [InlineData(FlushPolicy.PageCache, true, true)]
+    public async Task A_start_writes_again_only_the_records_after_the_checkpoint(FlushPolicy policy, bool hasFailed, bool writes)
     {
-        await WriteAsync("t");
-        MarkerFile.FailedFlush.Write(disk, "/data");
+        TestStore before = await WriteAsync("idle", "t");
+        long durable = disk.FileLength(Segment);
+        before["t", 0].AppendAsFollower(Batch(Batches, 'r'));
+        if (hasFailed)
+            MarkerFile.FailedFlush.Write(disk, "/data");
         disk.Kill();
-        List<string> flushed = RecordFlushes();
-        await using TestStore store = await TestStore.Open(disk, "/data");
-        Assert.Contains(Segment, flushed);
+        List<(string, long, long)> written = [];
+        disk.BeforeOperation += operation =>
+        {
+            if (operation.Kind == DiskOperationKind.Write && operation.Path.EndsWith(".log", StringComparison.Ordinal))
+                written.Add((operation.Path, operation.Position, operation.Position + operation.Length));
+        };
+        await using TestStore store = await TestStore.Open(disk, "/data", policy: policy);
+        Assert.Equal(writes ? [(Segment, durable, disk.FileLength(Segment))] : [], written);
     }
 
     [Fact]

@@ -62,6 +62,22 @@ public sealed class DiskFailureTests
     }
 
     [Fact]
+    public async Task A_checkpoint_that_is_under_way_does_not_pass_a_failed_flush_with_a_new_descriptor()
+    {
+        var disk = new SimulatedDisk(1);
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        PartitionLog log = store.Create("t");
+        log.AppendAsLeader(TestBatch.Of(5, "safe"), Client);
+        disk.Faults.FailFlush(pathContains: ".log");
+        log.AppendAsLeader(TestBatch.Of(5, "in the cache only"), Client);
+
+        log.State.Active.Log.Close();
+
+        Assert.Throws<DiskException>(() => Storage.Logs.LogFlush.Run(log.State, Storage.Logs.FlushScope.All));
+        Assert.Equal(1, log.FlushedOffset.Value);
+    }
+
+    [Fact]
     public async Task A_failed_write_returns_a_storage_error_and_appends_nothing()
     {
         const DiskFailure failure = DiskFailure.Io;

@@ -180,7 +180,7 @@ public sealed class TieredTopicTests
         Assert.Equal(-1, next.Logs.PreviousBrokerEpoch);
     }
 
-    /// <summary>The run that removes the marker of the failed flush ends before it has the metadata.</summary>
+    /// <summary>The run after the failed flush ends before it has the metadata.</summary>
     [Theory]
     [InlineData(false, 1)]
     [InlineData(false, 2)]
@@ -201,16 +201,21 @@ public sealed class TieredTopicTests
             Assert.True(failing.Logs.Directories[0].IsOffline);
         }
 
-        string copy = $"/data/{FolderNames.Future(Tiered, 7)}";
+        var directory = new Uuid(7, 7);
+        new MetaProperties("cluster", (BrokerId)1, directory).Write(disk, "/data");
         if (isCopy)
-            disk.Rename("/data/tiered-0", copy);
+            disk.Rename("/data/tiered-0", $"/data/{FolderNames.Future(Tiered, 7)}");
         await using (TestStore waiting = await TestStore.Open(disk, "/data", waitsForMetadata: true))
+        {
             Assert.Null(waiting.Logs.Find(Tiered));
-        if (isCopy)
-            disk.Rename(copy, "/data/tiered-0");
-        disk.FlushDirectory("/data");
-        await using (TestStore again = await TestStore.Open(disk, "/data"))
-            Assert.Equal(102, again["tiered", 0].FlushedOffset.Value);
+            await waiting.Close();
+        }
+
+        await using (TestStore again = await TestStore.Open(disk, "/data", waitsForMetadata: true))
+        {
+            again.Logs.SettleAbandonedCopies(_ => directory);
+            Assert.Equal(102, again.Logs.OpenUntouched(Tiered, LogConfig.Default)!.FlushedOffset.Value);
+        }
 
         disk.PowerCut();
         await using TestStore last = await TestStore.Open(disk, "/data");

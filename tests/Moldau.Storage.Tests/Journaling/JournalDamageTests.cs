@@ -134,7 +134,7 @@ public sealed class JournalDamageTests
         CutPower(log);
         Damage("flipped bit", First);
 
-        var restore = new LogRestore(disk, "/one/a-0", rewrites: false);
+        var restore = new LogRestore(disk, "/one/a-0");
         restore.Run(JournalContent.Read(disk, "/one")!.EntriesFor(disk, log.Partition, "/one/a-0")!);
 
         Array.Clear(whole, 3 * BatchBytes, BatchBytes);

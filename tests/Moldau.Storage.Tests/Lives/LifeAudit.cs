@@ -12,8 +12,7 @@ internal static class LifeAudit
     {
         try
         {
-            DateTimeOffset now = promises.Length == 0 ? TestStore.Epoch : DateTimeOffset.FromUnixTimeMilliseconds(promises[0].NowMs);
-            await using (TestStore store = await Open(disk, now))
+            await using (TestStore store = await OpenAsync(disk, promises))
             {
                 Assert.Empty(store.Failures);
                 foreach (LifePromise promise in promises)
@@ -21,7 +20,7 @@ internal static class LifeAudit
                 await store.Close();
             }
 
-            await using TestStore again = await Open(disk, now);
+            await using TestStore again = await OpenAsync(disk, promises);
             foreach (PartitionLog log in again.Logs.Logs)
                 AssertConsistent(log, Array.Find(promises, promise => promise.Name == log.Partition.Topic && promise.Id == log.TopicId));
         }
@@ -31,8 +30,12 @@ internal static class LifeAudit
         }
     }
 
-    private static Task<TestStore> Open(SimulatedDisk disk, DateTimeOffset now) =>
-        TestStore.Open(disk, StoreLife.Directories, now: now, configOf: StoreLife.ConfigOf);
+    /// <summary>Opens the store at the time of the promises.</summary>
+    public static Task<TestStore> OpenAsync(SimulatedDisk disk, LifePromise[] promises)
+    {
+        DateTimeOffset now = promises is [var first, ..] ? DateTimeOffset.FromUnixTimeMilliseconds(first.NowMs) : TestStore.Epoch;
+        return TestStore.Open(disk, StoreLife.Directories, now: now, configOf: StoreLife.ConfigOf);
+    }
 
     private static async Task CheckAsync(TestStore store, LifePromise promise, bool goesOn)
     {

@@ -1,4 +1,5 @@
 using Moldau.Fixtures;
+using Moldau.Protocol;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
@@ -82,8 +83,7 @@ public sealed class StoreLifeTests
         {
             SimulatedDisk disk = image.Disk.Clone((ulong)image.Operation.Number);
             disk.Kill();
-            DateTimeOffset now = image.Promises is [var first, ..] ? DateTimeOffset.FromUnixTimeMilliseconds(first.NowMs) : TestStore.Epoch;
-            await using (TestStore store = await TestStore.Open(disk, StoreLife.Directories, now: now, configOf: StoreLife.ConfigOf))
+            await using (TestStore store = await LifeAudit.OpenAsync(disk, image.Promises))
             {
                 deferred += store.Logs.Logs.Count(static log => log is { IsFirstAppendSlow: true, SizeInBytes: > 0 });
                 foreach (LogDirectory directory in store.Logs.Directories)
@@ -107,6 +107,8 @@ public sealed class StoreLifeTests
             var life = new StoreLife(Seed, journalBytes: JournalBytes);
             DiskOperation? struck = null;
             int operation = 0;
+            // As if the process were killed before it could record the failure.
+            life.Disk.Faults.FailWrite(pathContains: MarkerFile.FailedFlush.Name);
             life.Disk.Faults.Rule = candidate =>
             {
                 bool isFlush = candidate.Kind is DiskOperationKind.Flush or DiskOperationKind.FlushDirectory;
@@ -132,6 +134,8 @@ public sealed class StoreLifeTests
             SimulatedDisk disk = life.Disk.Clone((ulong)at);
             disk.PowerCut();
             await LifeAudit.AssertRecoversAsync(disk, promises, where);
+            if (failure == DiskFailure.Flush)
+                await AssertRestartKeepsWhatItFindsAsync(life.Disk.Clone((ulong)at), promises, $"{where}, restarted");
         }
 
         Assert.True(failed > 20, $"{failed} failures");
@@ -219,6 +223,27 @@ public sealed class StoreLifeTests
                 await LifeAudit.AssertRecoversAsync(disk, image.Promises, $"power cut at {image.Operation}, fate {fate}");
             }
         }
+    }
+
+    // The page cache shows what the failed flush has not written. A start that counts it as flushed may acknowledge it.
+    private static async Task AssertRestartKeepsWhatItFindsAsync(SimulatedDisk disk, LifePromise[] promises, string where)
+    {
+        disk.Kill();
+        HashSet<(TopicPartition, long)> flushed;
+        await using (TestStore store = await LifeAudit.OpenAsync(disk, promises))
+            flushed = FlushedIn(store);
+        disk.PowerCut();
+        await using (TestStore store = await LifeAudit.OpenAsync(disk.Clone(1), promises))
+            flushed.ExceptWith(FlushedIn(store));
+        Assert.True(flushed.Count == 0, $"{where}: the power cut has taken {string.Join(", ", flushed)}");
+        await LifeAudit.AssertRecoversAsync(disk, promises, where);
+
+        static HashSet<(TopicPartition, long)> FlushedIn(TestStore store) =>
+            [
+                .. store.Logs.Logs.SelectMany(static log =>
+                    LogReading.Consume(log, log.FlushedOffset).Select(record => (log.Partition, (long)record.Offset))
+                ),
+            ];
     }
 
     private static void AssertOffline(StoreLife life, DiskOperation broken, DiskFailure failure, string where)

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Simulation.Disk;
@@ -12,7 +13,7 @@ public sealed class ForgottenProducerTests
         LongAgoMs = 1_000;
     private static readonly TimeSpan Expiration = TimeSpan.FromDays(1);
 
-    private readonly SimulatedDisk disk = new(1);
+    private readonly SimulatedDisk disk = new(1, new FakeTimeProvider(TestStore.Epoch));
 
     [Theory]
     [InlineData(false)]
@@ -29,7 +30,6 @@ public sealed class ForgottenProducerTests
         Append(log, [.. old]);
         if (restarts)
         {
-            disk.SetLastModified(log.State.Active.Log.Path, TestStore.Epoch);
             await store.Close();
             store = await TestStore.Open(disk, "/data");
             log = store["t", 0];
@@ -57,7 +57,6 @@ public sealed class ForgottenProducerTests
         Append(log, TestBatch.Idempotent(Backfill, 0, 0, 1, timestampMs: LongAgoMs));
         if (restartsCleanly is { } clean)
         {
-            disk.SetLastModified(log.State.Active.Log.Path, TestStore.Epoch);
             await store.Close(clean);
             store = await TestStore.Open(disk, "/data");
             log = store["t", 0];
