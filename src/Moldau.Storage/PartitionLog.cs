@@ -292,8 +292,8 @@ public sealed class PartitionLog
     }
 
     /// <summary>
-    /// Records that this node leads in an epoch that starts at the log end. The first record of the epoch makes it durable. Before that it
-    /// is not needed, and a log without new records has nothing to flush when the node stops.
+    /// Records that this node leads in an epoch that starts at the log end. The next flush makes it durable, usually with its first
+    /// record. A log without new records has nothing to flush when the node stops.
     /// </summary>
     public void AssignEpoch(LeaderEpoch epoch)
     {

@@ -544,7 +544,9 @@ internal sealed class HostedPartition : IPartition
             if (isNewEpoch && state.IsLeader)
             {
                 Log.AssignEpoch(epoch);
-                mustFlush = Log.FlushOnAppend && state.Flushed < state.LogEnd;
+                // Only the stored epoch of an unclean election tells a later start that the log is no older copy.
+                mustFlush =
+                    Log.FlushOnAppend && (state.Flushed < state.LogEnd || registration.RecoveryState == LeaderRecoveryState.Recovering);
             }
 
             Publish();

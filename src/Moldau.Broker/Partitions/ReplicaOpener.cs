@@ -188,16 +188,10 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
     }
 
     private Candidacy CandidacyOf(PartitionRegistration known) =>
-        known.Replicas.Length == 1
-            ? Candidacy.Only
-            : (known.Isr, known.Elr, known.LastKnownElr) switch
-            {
-                ([var only], [], _) when only == nodeId => Candidacy.Last,
-                ([], [var only], _) when only == nodeId => Candidacy.Last,
-                ([], [], [var only]) when only == nodeId => Candidacy.Last,
-                var (isr, elr, last) when isr.Contains(nodeId) || elr.Contains(nodeId) || last.Contains(nodeId) => Candidacy.Shared,
-                _ => Candidacy.None,
-            };
+        known.Replicas.Length == 1 ? Candidacy.Only
+        : known.IsOnlyCandidate(nodeId) ? Candidacy.Last
+        : known.IsCandidate(nodeId) ? Candidacy.Shared
+        : Candidacy.None;
 
     // Returns the directory from the metadata if this node has it and it is online.
     private Uuid? Assigned(PartitionRegistration known)
@@ -224,6 +218,8 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
     private void Refill(PartitionChange change, LogConfig config)
     {
         TopicPartition name = NameOf(change);
+        // The records of another candidate may be newer than the backup.
+        Invariant.That(change.After!.Leader == nodeId || CandidacyOf(change.After) >= Candidacy.Last);
         PutAside(name);
         PartitionLog created = store.Create(name, Uuid.Zero, config, Assigned(change.After!));
         created.IsFollower = true;

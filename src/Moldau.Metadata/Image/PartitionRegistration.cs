@@ -69,6 +69,19 @@ public sealed record PartitionRegistration
     /// <summary>Gets whether a reassignment is in progress.</summary>
     public bool IsReassigning => !RemovingReplicas.IsEmpty || !AddingReplicas.IsEmpty;
 
+    /// <summary>Returns whether a broker may become the leader without an unclean election.</summary>
+    public bool IsCandidate(int broker) => Isr.Contains(broker) || Elr.Contains(broker) || LastKnownElr.Contains(broker);
+
+    /// <summary>Returns whether a broker will lead whatever its log has, because no other is eligible.</summary>
+    public bool IsOnlyCandidate(int broker) =>
+        (Isr, Elr, LastKnownElr) switch
+        {
+            ([var only], [], _) => only == broker,
+            ([], [var only], _) => only == broker,
+            ([], [], [var only]) => only == broker,
+            _ => false,
+        };
+
     /// <summary>Returns the log directory of a replica; null if the broker has no replica.</summary>
     public Uuid? DirectoryOf(int broker)
     {

@@ -194,11 +194,72 @@ public sealed class LostDiskRemedyTests
             await incident.Cluster.ProduceAsync(Lines.Topic, 100, 5);
             await incident.StopAsync(1);
 
+            const string Kept = $"{Second}/lines-0.meantime-stray";
+            incident[1].Host.Disk.Rename($"{Second}/lines-0", Kept);
+            var meantime = new DiskCopy(incident[1].Host.Disk);
             volume.PutBack(Second);
+            meantime.PutBack(Kept);
             await incident.StartAsync(1);
 
             Assert.True(incident.HasLogged("lines-0 continues at offset 30 with its earlier log in /second"));
             await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+            Assert.Equal(Numbers(100, 5), VolumeScenario.StrayNumbers(incident[1], Second));
+        });
+
+    /// <summary>The snapshot is from the broker's last run, so that only the other replica shows what it lacks.</summary>
+    [Fact]
+    public void The_last_leader_is_refused_with_a_snapshot_that_ends_before_the_other_replica_begins() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(4, [4, 1]);
+            var snapshot = new DiskCopy(incident[4].Host.Disk);
+            await WriteAndTrimAsync(incident);
+            await incident.StopAsync(1);
+            await incident.Cluster.UntilAsync(() => incident.Partition.Isr is [4]);
+            incident.Kill(4);
+            incident.Delete(4);
+            snapshot.PutBack(SavedCluster.Data);
+            await incident.StartAsync(1);
+
+            Task starting = incident.StartAsync(4);
+            await incident.UntilLoggedAsync("has gone back in time");
+            await incident.Cluster.UntilAsync(() => incident[4].Running is null);
+            incident.Delete(4);
+            await starting;
+            await incident.ElectUncleanlyAsync();
+
+            await incident.AssertGoesOnAsync(Numbers(40, 10), 50);
+        });
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(5, true)]
+    public void The_winner_of_an_unclean_election_starts_beside_a_replica_that_begins_after_its_end(int records, bool isFollowed) =>
+        Play(async incident =>
+        {
+            await incident.BeginAsync(5, [1, 4, 5]);
+            await incident.StopAsync(4, 5);
+            await WriteAndTrimAsync(incident);
+            await incident.StopAsync(1);
+            await incident.StartAsync(4);
+            await incident.ElectUncleanlyAsync();
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, records);
+            // The metadata then no longer show that the election was unclean.
+            if (isFollowed)
+            {
+                await incident.StartAsync(5);
+                await incident.Cluster.UntilAsync(() => incident.Partition.Isr.Contains(5));
+                await incident.StopAsync(5);
+            }
+
+            incident.Kill(4);
+            await incident.StartAsync(1);
+
+            await incident.StartAsync(4);
+
+            Assert.False(incident.HasLogged("has gone back in time"));
+            await incident.AssertGoesOnAsync(Numbers(0, 30 + records), 30 + records);
         });
 
     [Fact]
@@ -261,6 +322,7 @@ public sealed class LostDiskRemedyTests
             await incident.StartAsync(1);
 
             await incident.UntilLoggedAsync("before the crash may be used again");
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
         });
 
     [Theory]
@@ -285,6 +347,13 @@ public sealed class LostDiskRemedyTests
 
             await incident.AssertGoesOnAsync(isOwn ? Numbers(0, 30) : [], isOwn ? 30 : 0);
         });
+
+    // Leaves the offsets 40 to 49.
+    private static async Task WriteAndTrimAsync(Incident incident)
+    {
+        await incident.Cluster.ProduceAsync(Lines.Topic, 30, 20);
+        await incident.Cluster.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [Lines] = 40 });
+    }
 
     // The partition is on that broker and on broker 1.
     private static async Task LoseAndDrainAsync(Incident incident, int broker)

@@ -64,7 +64,7 @@ internal sealed partial class LastReplicaWait(TailServices node, IReadOnlyList<L
     private bool MayBeElected(PartitionRegistration partition, HashSet<int> away)
     {
         int self = node.Options.NodeId;
-        return LogTail.IsElectable(partition, self)
+        return partition.IsCandidate(self)
             && partition.Elr.All(broker => broker == self)
             && partition.Isr.All(broker => broker == self || away.Contains(broker));
     }

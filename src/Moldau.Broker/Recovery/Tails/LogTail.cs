@@ -39,6 +39,7 @@ internal sealed class LogTail
 
     private readonly PartitionRegistration registration;
     private readonly List<int> damaged = [];
+    private readonly Dictionary<int, long> starts = [];
     private readonly int[] eligible;
     private volatile int[] open;
 
@@ -52,7 +53,7 @@ internal sealed class LogTail
         Log = log;
         this.registration = registration;
         open = [.. brokers.OrderBy(RankOf)];
-        eligible = [.. open.Where(broker => IsElectable(registration, broker))];
+        eligible = [.. open.Where(broker => registration.IsCandidate(broker))];
     }
 
     public PartitionLog Log { get; }
@@ -73,22 +74,21 @@ internal sealed class LogTail
     /// <summary>Gets whether a replica that continues the log has committed records which it still lacks.</summary>
     public bool LacksCommitted => Log.LogEndOffset < committedEnd;
 
-    /// <summary>Gets the range that follows the log.</summary>
-    public ReplicaRange Next => new(Log.Partition, Log.TopicId, Log.LogEndOffset, LastEpoch, PartitionBytes);
-
     // Not the latest epoch of the log, which may have no record.
     private LeaderEpoch LastEpoch =>
         Log.LogEndOffset > Log.LogStartOffset && askedWithoutEpoch < 0
             ? Log.EpochForOffset((Offset)(Log.LogEndOffset.Value - 1))
             : LeaderEpoch.None;
 
-    /// <summary>Returns whether a broker may become the leader without an unclean election.</summary>
-    public static bool IsElectable(PartitionRegistration partition, int broker) =>
-        partition.Isr.Contains(broker) || partition.Elr.Contains(broker) || partition.LastKnownElr.Contains(broker);
-
     /// <summary>Returns whether a log has no intact record, or the epoch of its last one, without which its lineage is unknown.</summary>
     public static bool IsComparable(PartitionLog log) =>
         IntactEnd(log) <= log.LocalStartOffset || log.EpochForOffset((Offset)(log.LogEndOffset.Value - 1)) != LeaderEpoch.None;
+
+    /// <summary>Returns the range that follows the log, or the start of a replica that begins after its end.</summary>
+    public ReplicaRange NextOf(int broker) =>
+        starts.TryGetValue(broker, out long start) && start > Log.LogEndOffset
+            ? new(Log.Partition, Log.TopicId, start, Log.LatestEpoch, PartitionBytes)
+            : new(Log.Partition, Log.TopicId, Log.LogEndOffset, LastEpoch, PartitionBytes);
 
     /// <summary>Returns whether it is the turn of a broker.</summary>
     public bool IsDue(int broker) =>
@@ -123,7 +123,28 @@ internal sealed class LogTail
     /// <summary>Records that no broker is asked again.</summary>
     public void CloseAll() => (open, askedWithoutEpoch) = ([], -1);
 
-    /// <summary>Judges the answer to <see cref="Next"/>.</summary>
+    /// <summary>
+    /// Returns what the answer from an offset says about the end of the log; null if the replica has to be asked again. One that begins
+    /// after that end has compared no epochs. If an unclean election has left it behind, it lacks the latest epoch of the log.
+    /// </summary>
+    public ReplicaRecords? Resolve(int broker, long from, in ReplicaRecords answer)
+    {
+        bool hasEpoch = Log.LatestEpoch != LeaderEpoch.None && registration.RecoveryState != LeaderRecoveryState.Recovering;
+        if (answer.Error == ErrorCode.OffsetOutOfRange && answer.LogStart > from && hasEpoch)
+        {
+            starts[broker] = answer.LogStart;
+            return null;
+        }
+
+        bool hasRecords = answer.Error is ErrorCode.None or ErrorCode.OffsetMovedToTieredStorage or ErrorCode.CorruptMessage;
+        if (from == Log.LogEndOffset || !hasRecords)
+            return answer;
+        if (answer.Divergence is null)
+            committedEnd = Math.Max(committedEnd, from);
+        return new ReplicaRecords(ErrorCode.OffsetOutOfRange, from);
+    }
+
+    /// <summary>Judges an answer about the end of the log.</summary>
     /// <param name="broker">The broker that has answered.</param>
     /// <param name="answer">The answer.</param>
     /// <param name="hadRoom">Whether the response would have had records if there were any.</param>
@@ -169,7 +190,6 @@ internal sealed class LogTail
         answer.Error switch
         {
             ErrorCode.OffsetMovedToTieredStorage => LacksUpTo(Log.LogEndOffset.Value + 1),
-            // Without the epochs of these offsets, the replica may as well be one that an unclean election has left behind.
             ErrorCode.OffsetOutOfRange => answer.LogStart > Log.LogEndOffset ? TailVerdict.Lacking : TailVerdict.Nothing,
             ErrorCode.CorruptMessage => answer.HighWatermark > Log.LogEndOffset ? LacksUpTo(answer.HighWatermark) : TailVerdict.Nothing,
             ErrorCode.NotLeaderOrFollower
@@ -189,6 +209,6 @@ internal sealed class LogTail
 
     private int RankOf(int broker) =>
         broker == Leader ? 0
-        : IsElectable(registration, broker) ? 1
+        : registration.IsCandidate(broker) ? 1
         : 2;
 }

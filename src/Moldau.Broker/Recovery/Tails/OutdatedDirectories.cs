@@ -40,7 +40,7 @@ internal sealed partial class OutdatedDirectories
     public IEnumerable<PartitionLog> Trusted(LogStore store) =>
         from log in store.Logs.Except(lacking)
         let partition = TailRecovery.RegistrationOf(node.Metadata.Image, log)
-        where partition is not null && LogTail.IsElectable(partition, node.Options.NodeId)
+        where partition is not null && partition.IsCandidate(node.Options.NodeId)
         let id = partition.DirectoryOf(node.Options.NodeId)
         where id == log.Directory.Id || id == Uuid.MigratingDirectory || id == Uuid.UnassignedDirectory
         where !log.Directory.IsOutdated && store.Returned.Find(log.TopicId, log.Partition.Partition) is null
@@ -63,12 +63,12 @@ internal sealed partial class OutdatedDirectories
             .. from directory in directories
             from topic in image.Topics.All
             from partition in topic.Partitions
-            where partition.Value.DirectoryOf(self) == directory.Id && IsOnlyCandidate(partition.Value, self)
+            where partition.Value.DirectoryOf(self) == directory.Id && partition.Value.IsOnlyCandidate(self)
             where !settings.AllowsUncleanElection(image, topic.Name)
             select (directory.Path, $"{topic.Name}-{partition.Key}"),
             .. from log in lacking
             where !directories.Contains(log.Directory) && !settings.AllowsUncleanElection(image, log.Partition.Topic)
-            where TailRecovery.RegistrationOf(image, log) is { } partition && IsOnlyCandidate(partition, self)
+            where TailRecovery.RegistrationOf(image, log) is { } partition && partition.IsOnlyCandidate(self)
             select (log.Directory.Path, log.Partition.ToString()),
         ];
         if (needed is [var first, ..])
@@ -97,11 +97,6 @@ internal sealed partial class OutdatedDirectories
                 );
         }
     }
-
-    private static bool IsOnlyCandidate(PartitionRegistration partition, int self) =>
-        (partition.Isr.IsEmpty && partition.Elr.IsEmpty ? partition.LastKnownElr : partition.Isr.Concat(partition.Elr)).SequenceEqual([
-            self,
-        ]);
 
     [LoggerMessage(
         825,

@@ -111,7 +111,7 @@ internal sealed class TailRecovery(
     private LogTail? TailOf(MetadataImage image, PartitionLog log)
     {
         int self = node.Options.NodeId;
-        if (RegistrationOf(image, log) is not { } partition || !LogTail.IsElectable(partition, self))
+        if (RegistrationOf(image, log) is not { } partition || !partition.IsCandidate(self))
             return null;
         int[] others = [.. partition.Replicas.Where(broker => broker != self && image.Cluster.Broker(broker) is not null)];
         return others.Length > 0 && !log.Directory.IsOffline && LogTail.IsComparable(log) ? new LogTail(log, partition, others) : null;
@@ -121,9 +121,7 @@ internal sealed class TailRecovery(
     private void AdmitLosses(List<(PartitionLog Log, string Reason)> all)
     {
         MetadataImage image = node.Metadata.Image;
-        var lacking = all.FindAll(each =>
-            RegistrationOf(image, each.Log) is { } partition && LogTail.IsElectable(partition, node.Options.NodeId)
-        );
+        var lacking = all.FindAll(each => RegistrationOf(image, each.Log) is { } partition && partition.IsCandidate(node.Options.NodeId));
         if (lacking.Count == 0)
             return;
         int logs = lacking.DistinctBy(static each => each.Log).Count();

@@ -69,8 +69,9 @@ internal sealed class TailTarget(
     {
         while (tail.IsDue(source.Broker))
         {
-            if (!asked.Remove(source.Broker, out var question) || question.Range != tail.Next)
-                question = (tail.Next, source.AskAsync(tail.Next, limits, cancellation));
+            ReplicaRange next = tail.NextOf(source.Broker);
+            if (!asked.Remove(source.Broker, out var question) || question.Range != next)
+                question = (next, source.AskAsync(next, limits, cancellation));
             // A broker that hangs must not keep the others of its rank from being asked.
             if (!await question.Answer.EndsWithinAsync(Turn, node.Scheduler))
             {
@@ -80,7 +81,9 @@ internal sealed class TailTarget(
 
             if (await question.Answer is not var (answer, hadRoom))
                 return Failed(source.Problem ?? new BrokerProblem(source.Broker, "no answer in time"));
-            ReplicaRecords read = Complete(answer, source.Broker, hadRoom);
+            if (tail.Resolve(source.Broker, next.From, answer) is not { } resolved)
+                continue;
+            ReplicaRecords read = Complete(resolved, source.Broker, hadRoom);
             if (read.Error == ErrorCode.CorruptMessage)
                 tail.Postpone(source.Broker);
             TailVerdict verdict = tail.Judge(source.Broker, read, hadRoom);
