@@ -4,6 +4,7 @@ using Moldau.Broker.Backups;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
+using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
@@ -88,6 +89,7 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
             BackupCodec.Encode(new BackupRound(header, [.. source.State.Logs.Values.Select(static each => each.Log)])),
             cancellation
         );
+        Invariant.That(!earlier.Contains(header.Key));
         // They may describe partitions that the restored topics do not have yet, and whose leader epochs will begin again.
         await DeleteAsync(earlier, cancellation);
     }

@@ -84,6 +84,8 @@ internal sealed class ManifestKeeper(LogState log)
     {
         lock (log.Flush.Gate)
         {
+            // A start would delete the active segment too.
+            Invariant.That(baseOffset <= log.Active.BaseOffset);
             first = Math.Max(first, baseOffset);
             SaveOrClear();
         }

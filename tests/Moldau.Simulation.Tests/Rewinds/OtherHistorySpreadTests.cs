@@ -161,7 +161,9 @@ public sealed class OtherHistorySpreadTests
             fails = true;
             await cluster.PauseAsync(TimeSpan.FromSeconds(10));
             await cluster.OrderAsync(2, order);
-            Assert.NotEmpty(cluster.DamageOf(2));
+            Assert.Contains(cluster.DamageOf(2), static each =>
+                each.Reason.Contains("force waits for ten minutes", StringComparison.Ordinal)
+            );
 
             fails = false;
             await cluster.PauseAsync(TimeSpan.FromSeconds(10));

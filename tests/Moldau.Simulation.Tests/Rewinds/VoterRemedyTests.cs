@@ -230,7 +230,7 @@ public sealed class VoterRemedyTests
             await cluster.FormatAsync(id);
     }
 
-    // "The KRaft quorum is lost" in docs/operations/clusters.md.
+    // "The KRaft quorum is lost" in docs/operations/recovery.md.
     private static async Task RecoverFromFirstAsync(OperatedCluster cluster)
     {
         const string Voters = "controller.quorum.voters";

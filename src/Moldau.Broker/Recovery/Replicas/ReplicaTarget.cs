@@ -107,6 +107,8 @@ internal sealed class ReplicaTarget(
             return null;
         }
 
+        if (gap is null && !isOffered && Accepted is { IsForced: true } && missing.From < Accepted.To && Accepted.From < missing.To)
+            missing = missing with { Reason = $"{missing.Reason}; force waits for ten minutes after the offer of a copy without proof" };
         missing = missing with { To = Math.Min(missing.To, gap?.From ?? long.MaxValue) };
         await scheduler.RunBlockingOn(Log.Directory.Path, () => repair.Skip(missing.To));
         return missing;
