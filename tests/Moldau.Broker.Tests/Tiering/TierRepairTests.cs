@@ -118,6 +118,7 @@ public sealed class TierRepairTests
 
             await AcceptAsync(22, 23);
             Assert.Equal(Enumerable.Range(0, Written).Except([20, 22]), await ReadAsync(0, Written));
+            await AssertWritableAsync();
         });
 
     [Fact]
@@ -205,6 +206,7 @@ public sealed class TierRepairTests
                 using RecordReader marker = RecordReader.Open(data.Records.ToMemory()[BatchBytes..][..MarkerOf(0).Length]);
                 Assert.True(marker.MoveNext());
                 Assert.Equal(ControlRecordType.Abort, marker.Current.ControlType);
+                await AssertWritableAsync();
             },
             beginsWithAbort: true
         );

@@ -262,6 +262,7 @@ public sealed class RestorePointTests
                     }
                 );
                 Assert.Equal((20, false), ((await NumbersAsync(newest)).Count(), newest.Report.IsConsistent));
+                await AssertGoesOnAsync(newest, "lines", 20);
 
                 SavedCluster owner = await SavedCluster.RestoreAsync(
                     world,
@@ -277,6 +278,44 @@ public sealed class RestorePointTests
                 long advisedMs = DateTimeOffset.Parse(advised, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds();
                 (await CopyAsync(owner, advisedMs, allowsInconsistent: true)).ThrowIfFailed();
                 Assert.Equal((10, 20), ((await owner.ReadAsync("lines")).Count, (await owner.ReadAsync("before")).Count));
+                await AssertGoesOnAsync(owner, "before", 20);
+            }
+        );
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_damaged_point_is_avoided_with_an_earlier_time_or_the_newest_state(bool isEarlier) =>
+        Play(
+            async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.CreateAsync("results", 1);
+                await using (Client.Producing.Producer producer = cluster.NewProducer("job"))
+                {
+                    Client.Producing.Transaction transaction = await producer.BeginTransactionAsync();
+                    await transaction.ProduceAsync(SavedCluster.RecordOf("results", 0, "key", "0"));
+                    await transaction.CommitAsync();
+                }
+
+                await cluster.ProduceAsync("lines", 0, 10);
+                long earlyMs = await cluster.PointAsync();
+                await cluster.ProduceAsync("lines", 10, 10);
+                await cluster.PointAsync();
+                await cluster.LoseAsync();
+                PointName last = (await new BackupReader(store.Inner).ListPointsAsync(default)).Last(static each => each.IsConsistent);
+                await store.Inner.PutAsync(last.Key, "damaged"u8.ToArray(), default);
+                BackupException refusal = await Assert.ThrowsAsync<BackupException>(() =>
+                    SavedCluster.RestoreAsync(world, store, "refused", 1)
+                );
+                Assert.EndsWith("with --at, or restore the newest state with --inconsistent", refusal.Message, StringComparison.Ordinal);
+
+                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, options =>
+                    isEarlier ? options with { AtMs = earlyMs } : options with { AllowsInconsistent = true }
+                );
+
+                await AssertGoesOnAsync(restored, "lines", isEarlier ? 10 : 20);
             }
         );
 
@@ -444,6 +483,15 @@ public sealed class RestorePointTests
 
     private static Task<SavedCluster> RestoreAtAsync(SimulatedWorld world, SimulatedObjectStore store, string name, long timeMs) =>
         SavedCluster.RestoreAsync(world, store, name, 1, options => options with { AtMs = timeMs });
+
+    private static async Task AssertGoesOnAsync(SavedCluster cluster, string topic, int records)
+    {
+        await cluster.ProduceAsync(topic, records, 5);
+        Assert.Equal(
+            Enumerable.Range(0, records + 5).Select(static each => $"{each}"),
+            (await cluster.ReadAsync(topic)).Select(static each => each.Value)
+        );
+    }
 
     private static Task<TopicCreation> CopyAsync(SavedCluster cluster, long timeMs, bool allowsInconsistent = false) =>
         cluster.RestoreTopicAsync("before", new Metadata.TopicAtTime("lines", timeMs, allowsInconsistent).ToString());
