@@ -68,6 +68,11 @@ public sealed class CorruptionTests
     public void A_quorum_that_cannot_tell_whether_a_lost_record_was_committed_ends_the_seed() =>
         Assert.True(CorruptionScenario.Play(1220007, Lie.None).IsVoid);
 
+    [Fact]
+    [Trait("category", "long")]
+    public void A_destroyed_last_write_whose_other_replica_answers_too_late_ends_the_seed() =>
+        Assert.True(CorruptionScenario.Play(1420624, Lie.None).IsVoid);
+
     [Theory]
     [Trait("category", "long")]
     [InlineData(1000297)] // A first segment that compaction had emptied was lost with the manifest, and the log start rose.
