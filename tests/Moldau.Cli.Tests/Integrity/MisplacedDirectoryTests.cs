@@ -22,8 +22,11 @@ public sealed class MisplacedDirectoryTests(MoldauCli cli) : IDisposable
         File.Move(path, kept);
         Directory.CreateDirectory(path);
         node.Start();
+        // A start needs the segment, but the index is written only later.
+        if (!isPutBack)
+            await node.ServingAsync(Cancellation);
+        await (isPutBack ? node.EndedAsync(Cancellation) : node.StopAsync());
         await UntilAsync(() => Task.FromResult(node.Log.Contains("Move that directory out", StringComparison.Ordinal)));
-        await node.EndedAsync(Cancellation);
 
         Directory.Move(path, Path.Combine(folder, "misplaced"));
         if (isPutBack)
