@@ -42,10 +42,9 @@ public sealed record TruncateLog(long EndOffset) : RaftEffect;
 /// <param name="From">The first offset that it lacks.</param>
 public sealed record RefuseLeader(int LeaderId, long From) : RaftEffect;
 
-/// <summary>Stop the node: it has founded a quorum of its own, while another one with its cluster id has its earlier disk as a voter.</summary>
-/// <param name="PeerId">A voter of that quorum.</param>
-/// <param name="DirectoryId">The id of the earlier disk.</param>
-public sealed record RefuseSecondQuorum(int PeerId, Uuid DirectoryId) : RaftEffect;
+/// <summary>Stop the node: it has founded a quorum of its own, while another one has its cluster id.</summary>
+/// <param name="Evidence">What a member of that quorum has shown, as a clause of the message.</param>
+public sealed record RefuseSecondQuorum(string Evidence) : RaftEffect;
 
 /// <summary>Create a file for a snapshot that the leader will send. Replaces an existing file with this id.</summary>
 public sealed record BeginSnapshotFetch(OffsetAndEpoch Id) : RaftEffect;

@@ -13,18 +13,6 @@ internal sealed class LeaderDiscovery(Quorum quorum)
         || (key.Id == quorum.Local.Id && (!key.HasDirectory || key.DirectoryId == quorum.Local.DirectoryId));
 
     /// <summary>
-    /// Returns whether a voter is another disk of this node that this replica's quorum has never had. Only an only voter can know that, and
-    /// only until a snapshot replaces the first voter sets.
-    /// </summary>
-    public bool IsOfOtherQuorum(ReplicaKey voter) =>
-        voter.Id == quorum.Local.Id
-        && !IsMeantForLocal(voter)
-        && quorum.Voters is { KRaftVersion: > 0 } voters
-        && voters.Current.IsOnly(quorum.Local)
-        && quorum.Log.LatestSnapshot is null or { Offset: 0 }
-        && !voters.Knows(voter);
-
-    /// <summary>
     /// Handles a voter that leads the epoch of another leader, which only a voter that has forgotten its vote can have elected. Two logs
     /// with that epoch would seem to match to Apache Kafka, so a replica with such records refuses, and any other asks for a new epoch.
     /// </summary>

@@ -14,6 +14,7 @@ public sealed class RaftCore
 {
     private readonly Quorum quorum;
     private readonly LeaderDiscovery discovery;
+    private readonly SecondQuorum second;
     private readonly VoteProtocol votes;
     private readonly EpochProtocol epochs;
     private readonly LeaderFetches leaderFetches;
@@ -42,6 +43,7 @@ public sealed class RaftCore
     {
         quorum = new Quorum(options, election, log, voters, random, loss);
         discovery = new LeaderDiscovery(quorum);
+        second = new SecondQuorum(quorum, discovery);
         votes = new VoteProtocol(quorum, discovery);
         epochs = new EpochProtocol(quorum, discovery);
         leaderFetches = new LeaderFetches(quorum);
@@ -110,6 +112,16 @@ public sealed class RaftCore
     public bool IsStopped =>
         quorum.IsStopping && quorum.Role is not LeaderRole && quorum.Role is not ResignedRole { Unacknowledged.Count: > 0 };
 
+    /// <summary>Gets the requests to send once before <see cref="Start"/>, which would show that another quorum has this cluster id.</summary>
+    public IEnumerable<(VoterNode To, RaftRequest Request)> FirstQuestions => second.Witnesses.Select(each => (each, second.Question));
+
+    /// <summary>Handles the response to one of the <see cref="FirstQuestions"/>; null if there is none.</summary>
+    public void FirstAnswered(VoterNode from, RaftResponse? response)
+    {
+        if (response is not null)
+            second.Heard(from, response);
+    }
+
     /// <summary>Restores the stored role. The only voter of a quorum becomes the leader here.</summary>
     public void Start(long nowMs)
     {
@@ -130,11 +142,8 @@ public sealed class RaftCore
         switch (request)
         {
             // Neither is answered: the other quorum would follow a higher epoch of this one.
-            case RaftVoteRequest { Voter: { } voter, LogEnd.Offset: > 0 } vote when discovery.IsOfOtherQuorum(voter):
-                quorum.Effects.Add(new RefuseSecondQuorum(vote.Candidate.Id, voter.DirectoryId));
-                return;
-            case RaftBeginEpochRequest { Voter: { } voter } begin when discovery.IsOfOtherQuorum(voter):
-                quorum.Effects.Add(new RefuseSecondQuorum(begin.LeaderId, voter.DirectoryId));
+            case RaftVoteRequest { Voter: { } voter, LogEnd.Offset: > 0 } vote when second.Refuses(vote.Candidate.Id, voter):
+            case RaftBeginEpochRequest { Voter: { } addressed } begin when second.Refuses(begin.LeaderId, addressed):
                 return;
             case RaftVoteRequest vote:
                 Respond(token, votes.Handle(vote));

@@ -24,6 +24,9 @@ internal static partial class QuorumLogMessages
     [LoggerMessage(203, LogLevel.Information, "The KRaft quorum has no leader in epoch {Epoch}")]
     public static partial void LeaderLost(this ILogger logger, int epoch);
 
+    [LoggerMessage(215, LogLevel.Information, "Node {Node} is the only voter, and first asks its bootstrap servers for another quorum")]
+    public static partial void SecondQuorumSought(this ILogger logger, int node);
+
     [LoggerMessage(
         204,
         LogLevel.Warning,

@@ -158,8 +158,8 @@ internal sealed class RaftEffectExecutor(
             case RefuseSecondQuorum second:
                 throw new MetadataLogCorruptException(
                     snapshots.Folder,
-                    $"two quorums have this cluster id: this node is the only voter of one, and node {second.PeerId} has it as a voter with "
-                        + $"another disk, {second.DirectoryId}. --standalone is for the first start of a cluster only, and so is "
+                    $"two quorums have this cluster id: this node is the only voter of one, and {second.Evidence}. "
+                        + "--standalone is for the first start of a cluster only, and so is "
                         + "--initial-controllers. Find out which side has the data, and empty only the other. Format its nodes with "
                         + "--no-initial-controllers, start them, and replace their voters with 'moldau cluster voters remove' and 'add'"
                 );

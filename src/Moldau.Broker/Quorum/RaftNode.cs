@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Quorum.Healing;
 using Moldau.Broker.Quorum.Network;
 using Moldau.Broker.Quorum.Snapshots;
@@ -46,6 +47,7 @@ public sealed class RaftNode
 
     private readonly RaftNodeOptions options;
     private readonly IFileSystem files;
+    private readonly ITransport transport;
     private readonly IScheduler scheduler;
     private readonly ILogger logger;
     private readonly VoterConnections voters;
@@ -78,7 +80,7 @@ public sealed class RaftNode
     /// <summary>Initializes a replica that has yet to be started.</summary>
     public RaftNode(RaftNodeOptions options, IFileSystem files, ITransport transport, IScheduler scheduler, ILogger logger)
     {
-        (this.options, this.files, this.scheduler, this.logger) = (options, files, scheduler, logger);
+        (this.options, this.files, this.transport, this.scheduler, this.logger) = (options, files, transport, scheduler, logger);
         voters = new VoterConnections(options, transport, scheduler, logger);
         RefusedVoters = new RefusedVoters(logger);
         work = new Signal(scheduler.Time);
@@ -122,13 +124,14 @@ public sealed class RaftNode
     /// <param name="store">The node's logs. Its listener must call <see cref="LogFlushed"/> after flushes of <see cref="Partition"/> and
     /// after failures of log directories.</param>
     /// <param name="cancellation">Cancels the start before the loop runs.</param>
-    /// <exception cref="MetadataLogCorruptException">The files contradict each other.</exception>
+    /// <exception cref="MetadataLogCorruptException">The files contradict each other, or a second quorum.</exception>
     /// <exception cref="UnsupportedQuorumException">The voters are unknown, or <see cref="RaftNodeOptions.RequiresOnlyVoter"/> and there
     /// are others.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
     public async Task StartAsync(LogStore store, CancellationToken cancellation)
     {
         await disk.RunAsync(() => Recover(store));
+        await AskFirstQuestionsAsync();
         cancellation.ThrowIfCancellationRequested();
         core.Start(NowMs);
         await effects.RunAsync();
@@ -279,6 +282,20 @@ public sealed class RaftNode
         await voters.CloseAsync();
         foreach (ListenerFeed feed in feeds)
             await feed.StopAsync();
+    }
+
+    // Without warnings: the other nodes of a new cluster are not running yet.
+    private async Task AskFirstQuestionsAsync()
+    {
+        if (core.FirstQuestions.ToArray() is not [_, ..] questions)
+            return;
+        logger.SecondQuorumSought(options.NodeId);
+        var others = new VoterConnections(options, transport, scheduler, NullLogger.Instance);
+        RaftResponse?[] answers = await Task.WhenAll(questions.Select(each => others.SendAsync(each.To, each.Request)));
+        await others.CloseAsync();
+        foreach (((VoterNode from, _), RaftResponse? answer) in questions.Zip(answers))
+            core.FirstAnswered(from, answer);
+        await effects.RunAsync();
     }
 
     private void Recover(LogStore store)

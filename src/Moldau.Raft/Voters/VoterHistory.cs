@@ -35,6 +35,9 @@ public sealed class VoterHistory
     /// <summary>Returns whether any known voter set has a replica.</summary>
     public bool Knows(ReplicaKey replica) => sets.Exists(entry => entry.Voters.Contains(replica));
 
+    /// <summary>Returns whether a replica is the only voter of each known voter set.</summary>
+    internal bool HasOnlyHad(ReplicaKey replica) => sets.TrueForAll(entry => entry.Voters.IsOnly(replica));
+
     /// <summary>Returns the voter set and kraft.version before <paramref name="endOffset"/>, for a snapshot that ends there.</summary>
     public (VoterSet? Voters, short KRaftVersion) At(long endOffset)
     {

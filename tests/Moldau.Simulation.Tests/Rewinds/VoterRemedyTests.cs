@@ -11,6 +11,8 @@ namespace Moldau.Simulation.Tests.Rewinds;
 [Trait("category", "full")]
 public sealed class VoterRemedyTests
 {
+    private const string Servers = "controller.quorum.bootstrap.servers";
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -39,21 +41,49 @@ public sealed class VoterRemedyTests
             await cluster.ElectAsync();
         });
 
-    /// <summary>Each start raises its epoch, which thus passes that of the quorum.</summary>
+    /// <summary>A voter that is left alone knows no other leader than the node that was formatted again.</summary>
+    [Theory]
+    [InlineData(new[] { 1 }, "as its leader")]
+    [InlineData(new[] { 1, 2 }, "which this node has never reached")]
+    public void A_voter_that_is_formatted_as_standalone_never_serves_and_returns_as_a_new_disk(int[] killed, string evidence) =>
+        Play(Three, isDynamic: true, async (cluster, business) =>
+        {
+            while (cluster[1].Running!.Context.Metadata.ControllerId is not 1 and var leader)
+            {
+                await cluster.StopAsync(leader);
+                await cluster.StartAsync(leader);
+            }
+
+            await cluster.WholeAsync();
+            await cluster.KillAsync(killed);
+            if (killed is [_])
+                await business.WorkAsync();
+            await FormatAsStandaloneAsync(cluster);
+            for (int start = 0; start < 6; start++)
+                Assert.Contains(evidence, await cluster.RefusalAsync(1), StringComparison.Ordinal);
+
+            await cluster.StartAsync(killed[1..]);
+            await cluster.ReplaceAsync(1);
+        });
+
+    /// <summary>No bootstrap server is another voter. Each start raises its epoch, which thus passes that of the quorum.</summary>
     [Fact]
-    public void A_voter_that_is_formatted_as_standalone_stops_and_returns_as_a_new_disk() =>
+    public void A_standalone_voter_that_has_nobody_to_ask_stops_when_another_voter_reaches_it() =>
         Play(Three, isDynamic: true, static async (cluster, business) =>
         {
             await business.WorkAsync();
             await cluster.StopAsync(1);
-            cluster.Empty(1);
-            await cluster.FormatAsync(1, InitialQuorum.Standalone);
+            await FormatAsStandaloneAsync(cluster);
+            string all = cluster[1].Properties[Servers];
+            cluster[1].Properties[Servers] = all.Split(',')[0];
             for (int start = 0; start < 6; start++)
             {
                 cluster.Launch(1);
-                Assert.Contains("--standalone is for the first start", await cluster.EndAsync(1), StringComparison.Ordinal);
+                Assert.Contains("has it as a voter with another disk", await cluster.EndAsync(1), StringComparison.Ordinal);
             }
 
+            cluster[1].Properties[Servers] = all;
+            Assert.Contains("as its leader", await cluster.RefusalAsync(1), StringComparison.Ordinal);
             await cluster.ReplaceAsync(1);
         });
 
@@ -73,7 +103,6 @@ public sealed class VoterRemedyTests
             isDynamic: true,
             static async (cluster, _) =>
             {
-                const string Servers = "controller.quorum.bootstrap.servers";
                 await cluster.KillAsync(3);
                 DiskCopy.Remove(cluster[3].Host.Disk, Data);
                 await cluster.FormatAsync(3, InitialQuorum.NoInitialControllers);
@@ -221,6 +250,12 @@ public sealed class VoterRemedyTests
             latest.PutBack(SimulatedCluster.Removable);
             await cluster.StartAsync(1);
         });
+
+    private static Task FormatAsStandaloneAsync(OperatedCluster cluster)
+    {
+        cluster.Empty(1);
+        return cluster.FormatAsync(1, InitialQuorum.Standalone);
+    }
 
     private static async Task FormatAgainAsync(OperatedCluster cluster, params int[] ids)
     {
