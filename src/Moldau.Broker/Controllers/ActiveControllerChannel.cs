@@ -1,6 +1,7 @@
 using Moldau.Broker.Peers;
 using Moldau.Broker.Quorum;
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Client.Connections;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -91,6 +92,27 @@ internal sealed class ActiveControllerChannel(
             requestTimeoutMs,
             hasCallerLeft
         );
+
+    /// <summary>
+    /// Returns when each node has last fetched the metadata log, by the clock of the leader, which is among them. Null without an answer of
+    /// a leader, and empty if it refuses.
+    /// </summary>
+    public async Task<(int Node, long FetchedMs)[]?> FindFetchesAsync()
+    {
+        if (LeadsHere)
+            return (await raft.DescribeAsync()).Replicas is { Count: > 0 } all
+                ? [.. all.Select(static each => (each.Key.Id, each.LastFetchMs))]
+                : null;
+        return (await TryAsync(forNodes, QuorumAdmin.DescribeRequest(), version: 0, Access.Unrestricted, isOwn: true, null)).Response switch
+        {
+            { Topics: [{ Partitions: [{ ErrorCode: 0 } quorum] }] } =>
+            [
+                .. quorum.CurrentVoters.Concat(quorum.Observers).Select(static each => (each.ReplicaId, each.LastFetchTimestamp)),
+            ],
+            { ErrorCode: not 0 } => [],
+            _ => null,
+        };
+    }
 
     /// <summary>Closes the connections. Requests that wait for a controller get NOT_CONTROLLER.</summary>
     public async Task CloseAsync()

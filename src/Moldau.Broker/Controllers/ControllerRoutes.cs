@@ -6,7 +6,7 @@ namespace Moldau.Broker.Controllers;
 /// </summary>
 /// <param name="Active">Leads to the active controller, wherever it is.</param>
 /// <param name="Local">Leads to the controller of this process; null on a node that is only a broker.</param>
-internal sealed record ControllerRoutes(IControllerChannel Active, IControllerChannel? Local)
+internal sealed record ControllerRoutes(ActiveControllerChannel Active, IControllerChannel? Local)
 {
     /// <summary>Returns the channel for requests that arrive at a listener.</summary>
     /// <param name="servesControllerOnly">Whether the listener serves the controller and not clients.</param>

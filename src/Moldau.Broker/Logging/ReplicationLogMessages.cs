@@ -86,6 +86,9 @@ internal static partial class ReplicationLogMessages
     )]
     public static partial void TailsAwaited(this ILogger logger, int logs, long ms, string brokers);
 
+    [LoggerMessage(807, LogLevel.Information, "Brokers {Brokers} are starting, and are awaited for up to {Ms} ms more")]
+    public static partial void StartingBrokersAwaited(this ILogger logger, string brokers, long ms);
+
     [LoggerMessage(
         802,
         LogLevel.Warning,

@@ -1,5 +1,6 @@
 using Moldau.Broker.Partitions;
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Storage.Epochs;
@@ -17,6 +18,9 @@ internal sealed class ReplicaReader(LeaderConnection connection)
 
     /// <summary>The maximum size of the records in a response, unless its first batch is larger. They pass through memory.</summary>
     public const int ResponseBytesMax = 8 * 1024 * 1024;
+
+    // ListOffsets reads any replica for this id.
+    private const int DebuggingReplicaId = -2;
 
     // Later versions have the replica id in another field, and nothing else that is needed here.
     private const short HighestVersion = 14;
@@ -56,6 +60,24 @@ internal sealed class ReplicaReader(LeaderConnection connection)
                     : found.GetValueOrDefault((Uuid.Zero, range.Name.Topic, range.Name.Partition), missing)
             ),
         ];
+    }
+
+    /// <summary>Reads replicas, and asks for each log start that an OFFSET_OUT_OF_RANGE lacks, as that of Apache Kafka does.</summary>
+    /// <exception cref="KafkaException">The broker cannot be reached, or the connection was lost.</exception>
+    public async Task<ReplicaRecords[]> ReadWithStartsAsync(IReadOnlyList<ReplicaRange> ranges)
+    {
+        ReplicaRecords[] results = await ReadAsync(ranges);
+        int[] due = [.. Enumerable.Range(0, results.Length).Where(i => results[i] is { Error: ErrorCode.OffsetOutOfRange, LogStart: < 0 })];
+        if (due.Length == 0)
+            return results;
+        ListOffsetsRequest request = OffsetQuestions.For(SpecialOffsets.Earliest, due.Select(i => (ranges[i].Name, -1)));
+        request.ReplicaId = DebuggingReplicaId;
+        Dictionary<TopicPartition, long> starts = OffsetQuestions.Found(await connection.AskAsync(request, short.MaxValue));
+        foreach (int i in due)
+            results[i] = starts.TryGetValue(ranges[i].Name, out long start)
+                ? new(ErrorCode.OffsetOutOfRange, start)
+                : new(ErrorCode.OffsetNotAvailable);
+        return results;
     }
 
     /// <summary>Closes the connection for good. A read that is in flight fails.</summary>

@@ -53,10 +53,7 @@ public sealed class QuorumAdmin
         DescribeQuorumResponse response = await requests.AnyAsync(
             "the KRaft quorum",
             ApiKey.DescribeQuorum,
-            _ => new DescribeQuorumRequest
-            {
-                Topics = [new() { TopicName = "__cluster_metadata", Partitions = [new() { PartitionIndex = 0 }] }],
-            },
+            static _ => DescribeRequest(),
             static response =>
                 response.ErrorCode != 0 ? (ErrorCode)response.ErrorCode
                 : response.Topics.Count == 1 && response.Topics[0].Partitions.Count == 1
@@ -74,6 +71,10 @@ public sealed class QuorumAdmin
             Read(partition.Observers, nodes)
         );
     }
+
+    /// <summary>Returns the request that describes the quorum of the metadata log.</summary>
+    internal static DescribeQuorumRequest DescribeRequest() =>
+        new() { Topics = [new() { TopicName = "__cluster_metadata", Partitions = [new() { PartitionIndex = 0 }] }] };
 
     /// <summary>Adds a voter to the quorum (AddRaftVoter). The node must be an observer that has caught up with the leader.</summary>
     /// <param name="id">The node id.</param>

@@ -31,6 +31,9 @@ internal sealed class BrokerHeartbeatState
     /// </summary>
     internal bool IsReturning { get; set; }
 
+    /// <summary>Gets or sets the time before which the session does not expire, because another run of the broker is starting.</summary>
+    internal long AwaitedUntilMs { get; set; } = long.MinValue;
+
     /// <summary>Gets or sets whether the broker's host has refused a connection since <see cref="GoneSinceMs"/>.</summary>
     internal bool IsRefused { get; set; }
 
@@ -196,6 +199,16 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
     }
 
     /// <summary>
+    /// Called when another run of a broker waits for other replicas before it registers. It keeps its places in the ISRs for a session, but
+    /// no other broker loses one to it.
+    /// </summary>
+    internal void Await(BrokerRegistration broker, long nowMs)
+    {
+        if (!broker.Fenced && Find(broker) is { } session)
+            session.AwaitedUntilMs = nowMs + sessionTimeoutMs;
+    }
+
+    /// <summary>
     /// Returns whether a broker that is not fenced yet may have failed: it sends no heartbeats to this controller, and no other run of it
     /// waits to be registered.
     /// </summary>
@@ -276,8 +289,10 @@ internal sealed class BrokerHeartbeats(long sessionTimeoutMs, Uuid? localBroker 
         // A broker that is about to return outlasts those that failed at the same time, whose last heartbeat may be newer. Otherwise the
         // last replica in an ISR could be one that never returns.
         if (session.IsReturning)
-            return expiry + ReturnMs(session);
-        return session.GoneSinceMs is { } gone ? Math.Min(expiry, gone + ReturnMs(session) + 1) : expiry;
+            expiry += ReturnMs(session);
+        else if (session.GoneSinceMs is { } gone)
+            expiry = Math.Min(expiry, gone + ReturnMs(session) + 1);
+        return Math.Max(expiry, session.AwaitedUntilMs);
     }
 
     /// <summary>

@@ -37,6 +37,12 @@ internal sealed class HeartbeatControl(
         }
 
         BrokerRegistration broker = state.Cluster.Broker(request.BrokerId)!;
+        if (OwnTags.BrokerHeartbeat.IsStarting.In(request.UnknownTags) is not null)
+        {
+            heartbeats.Await(broker, context.NowMs);
+            return ControllerResult<BrokerHeartbeatResponse>.Of(new BrokerHeartbeatResponse { IsFenced = broker.Fenced });
+        }
+
         BrokerHeartbeatState session = heartbeats.Renew(state.Cluster, broker, context.NowMs);
         failures.Heard(session);
         session.Delays = RecentDelay.FromTags(request.UnknownTags);

@@ -141,6 +141,9 @@ public static class OwnTags
     {
         /// <summary>The pauses and flush times that the broker has measured (docs/adr/0036).</summary>
         public static readonly OwnField Delays = new(0x4D51);
+
+        /// <summary>Without data. The sender is a later run of the broker, which has not registered yet (docs/adr/0011).</summary>
+        public static readonly OwnField IsStarting = new(0x4D52);
     }
 
     /// <summary>The fields of DescribeAcls.</summary>

@@ -24,7 +24,8 @@ public sealed class TailRecoveryTests
         Awaited = 801,
         NotCompared = 802,
         Incomplete = 803,
-        Waiting = 804;
+        Waiting = 804,
+        Starting = 807;
     private const int Controller = 4;
     private const string Journal = "/data/moldau.journal-0";
 
@@ -292,6 +293,42 @@ public sealed class TailRecoveryTests
             await cluster.UntilAsync(() => Registration(0).Leader == 1);
         });
 
+    /// <summary>Broker 2 fetches the metadata log, and answers broker 1 only after twice the session.</summary>
+    [Fact]
+    public void A_broker_that_is_starting_is_awaited_for_longer_than_a_session() =>
+        Run(
+            async () =>
+            {
+                Task started = await StartApartAsync(records: 2);
+
+                cluster.World.Network.Heal();
+                await started;
+
+                Assert.Contains("Brokers 2 are starting", Assert.Single(lines.Of(Starting)), StringComparison.Ordinal);
+                Assert.Contains("1 of them", Assert.Single(lines.Of(Compared)), StringComparison.Ordinal);
+                await AssertNothingLostAsync(1, 2);
+            },
+            ("moldau.journal.bytes", "0"),
+            ("broker.session.timeout.ms", "4000")
+        );
+
+    [Fact]
+    public void A_broker_that_has_awaited_another_in_vain_is_still_in_sync() =>
+        Run(
+            async () =>
+            {
+                _ = await StartApartAsync(records: 3);
+
+                cluster.Kill(2);
+
+                await cluster.UntilAsync(() => lines.Of(NotCompared).Any() && Registration(0) is { Leader: 1, Isr: [1] });
+                await cluster.UntilAsync(() => cluster.Node(1).Context.Metadata.Image.Cluster.IsActive(1));
+                await AssertNothingLostAsync(1);
+            },
+            ("moldau.journal.bytes", "0"),
+            ("broker.session.timeout.ms", "4000")
+        );
+
     [Fact]
     public void A_broker_that_is_killed_while_it_waits_compares_its_logs_at_the_next_start() =>
         Run(
@@ -468,6 +505,7 @@ public sealed class TailRecoveryTests
                     node.Options,
                     node.DynamicConfig,
                     node.Metadata,
+                    node.Controllers.Active,
                     new Storage.Directories.MarkedReplicas("unused."),
                     node.Scheduler,
                     node.Logger
@@ -529,6 +567,19 @@ public sealed class TailRecoveryTests
         await PassAsync(othersAfter);
         await cluster.StartAllAsync(others ?? [2, 3]);
         await first;
+    }
+
+    // Leaves broker 1 some of three records. Returns the start of brokers 1 and 2, which have not reached each other for 8 s.
+    private async Task<Task> StartApartAsync(int records)
+    {
+        await CreateAndWriteAsync(1, records: 3, 1, 2);
+        CutPower();
+        Shorten(records);
+        cluster.World.Network.Reject(cluster.Machines[0], cluster.Machines[1]);
+        cluster.World.Network.Reject(cluster.Machines[1], cluster.Machines[0]);
+        Task started = cluster.StartAllAsync(1, 2, Controller);
+        await PassAsync(TimeSpan.FromSeconds(8));
+        return started;
     }
 
     // Returns the start of broker 1.

@@ -1,6 +1,7 @@
 using Moldau.Metadata.Control;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 
 namespace Moldau.Metadata.Tests.Control;
 
@@ -65,6 +66,28 @@ public sealed class DurableBrokerTests
             Assert.Equal(LeaderRecoveryState.Recovered, partition.RecoveryState);
             Assert.All(partition.Isr, replica => Assert.Contains(replica, returning));
         }
+    }
+
+    [Fact]
+    public void A_broker_that_waits_for_others_keeps_its_place_and_takes_none()
+    {
+        cluster.CreateManually("t", [1, 2, 3]);
+        CutPower();
+        Pass(8_000);
+        var starting = new BrokerHeartbeatRequest
+        {
+            BrokerId = 1,
+            BrokerEpoch = cluster.Epoch(1),
+            CurrentMetadataOffset = -1,
+            UnknownTags = [OwnTags.BrokerHeartbeat.IsStarting.With([])],
+        };
+        Assert.Equal(0, cluster.Run(cluster.Controller.BrokerHeartbeat(cluster.Context(2), starting)).ErrorCode);
+        Assert.Equal(ErrorCode.None, Restart(2));
+
+        Pass(8_900);
+        Assert.Equal([1, 2], cluster.Partition("t", 0).Isr.ToArray());
+        Pass(300);
+        Assert.Equal([2], cluster.Partition("t", 0).Isr.ToArray());
     }
 
     /// <summary>The power may fail again before a broker has sent its first heartbeat.</summary>

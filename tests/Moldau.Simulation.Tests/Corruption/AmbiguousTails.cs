@@ -23,6 +23,6 @@ internal sealed class AmbiguousTails
         failure.GetBaseException().Message is var message
         && uncompared.Any(log =>
             message.StartsWith($"{log}: all below", StringComparison.Ordinal)
-            || (message.Split(' ', ':')[0] == log && message.Contains("OUT_OF_ORDER_SEQUENCE_NUMBER", StringComparison.Ordinal))
+            || message.StartsWith($"{log}: OUT_OF_ORDER_SEQUENCE_NUMBER", StringComparison.Ordinal)
         );
 }

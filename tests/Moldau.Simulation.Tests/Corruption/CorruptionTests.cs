@@ -68,11 +68,6 @@ public sealed class CorruptionTests
     public void A_quorum_that_cannot_tell_whether_a_lost_record_was_committed_ends_the_seed() =>
         Assert.True(CorruptionScenario.Play(1220007, Lie.None).IsVoid);
 
-    [Fact]
-    [Trait("category", "long")]
-    public void A_destroyed_last_write_whose_other_replica_answers_too_late_ends_the_seed() =>
-        Assert.True(CorruptionScenario.Play(1420624, Lie.None).IsVoid);
-
     [Theory]
     [Trait("category", "long")]
     [InlineData(1000297)] // A first segment that compaction had emptied was lost with the manifest, and the log start rose.
@@ -83,6 +78,7 @@ public sealed class CorruptionTests
     [InlineData(1110294)] // An abort behind a missing marker was indexed from the start of an earlier, committed transaction.
     [InlineData(1220169)] // Two voters copied a replaced record from the third, after which their own salvaged ones did not fit.
     [InlineData(1310352)] // The raised digit of the only epoch was believed, because the last batch was damaged too.
+    [InlineData(1420624)] // A destroyed last write led, because the intact replica was starting and answered half a second too late.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => CorruptionScenario.Play(seed, Lie.None);
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>

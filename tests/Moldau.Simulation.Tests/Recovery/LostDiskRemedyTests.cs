@@ -207,12 +207,19 @@ public sealed class LostDiskRemedyTests
         });
 
     /// <summary>The snapshot is from the broker's last run, so that only the other replica shows what it lacks.</summary>
-    [Fact]
-    public void The_last_leader_is_refused_with_a_snapshot_that_ends_before_the_other_replica_begins() =>
-        Play(static async incident =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_last_leader_is_refused_with_a_snapshot_that_ends_before_the_other_replica_begins(bool hasEpoch) =>
+        Play(async incident =>
         {
-            await incident.BeginAsync(4, [4, 1]);
-            var snapshot = new DiskCopy(incident[4].Host.Disk);
+            incident.Cluster = await SavedCluster.StartAsync(incident.World, null!, 4, "moldau.backup.enable=false");
+            await incident.Cluster.CreateOnAsync(Lines.Topic, [1, 4], "min.insync.replicas=1");
+            await incident.Cluster.PauseAsync(TimeSpan.FromSeconds(10));
+            var empty = new DiskCopy(incident[4].Host.Disk);
+            Assert.Equal(LeaderEpoch.None, incident.LogOf(4).LatestEpoch);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 0, 30);
+            DiskCopy snapshot = hasEpoch ? new DiskCopy(incident[4].Host.Disk) : empty;
             await WriteAndTrimAsync(incident);
             await incident.StopAsync(1);
             await incident.Cluster.UntilAsync(() => incident.Partition.Isr is [4]);

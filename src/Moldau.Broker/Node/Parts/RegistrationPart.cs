@@ -48,6 +48,7 @@ internal sealed class RegistrationPart(
                         node.Options,
                         node.DynamicConfig,
                         node.Metadata,
+                        node.Controllers.Active,
                         storage.Store.Uncompared,
                         node.Scheduler,
                         node.Logger

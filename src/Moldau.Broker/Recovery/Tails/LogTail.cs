@@ -124,24 +124,23 @@ internal sealed class LogTail
     public void CloseAll() => (open, askedWithoutEpoch) = ([], -1);
 
     /// <summary>
-    /// Returns what the answer from an offset says about the end of the log; null if the replica has to be asked again. One that begins
-    /// after that end has compared no epochs. If an unclean election has left it behind, it lacks the latest epoch of the log.
+    /// Judges the answer of a replica that begins after the end of the log; returns null for any other. Its refusal has compared no epochs,
+    /// so it is asked again from its start. If an unclean election has left it behind, it lacks the latest epoch of the log.
     /// </summary>
-    public ReplicaRecords? Resolve(int broker, long from, in ReplicaRecords answer)
+    public TailVerdict? JudgeLaterStart(int broker, long from, in ReplicaRecords answer)
     {
-        bool hasEpoch = Log.LatestEpoch != LeaderEpoch.None && registration.RecoveryState != LeaderRecoveryState.Recovering;
-        if (answer.Error == ErrorCode.OffsetOutOfRange && answer.LogStart > from && hasEpoch)
+        if (answer.Error == ErrorCode.OffsetOutOfRange && answer.LogStart > from)
         {
             starts[broker] = answer.LogStart;
-            return null;
+            return registration.RecoveryState == LeaderRecoveryState.Recovering ? TailVerdict.Lacking : TailVerdict.Open;
         }
 
         bool hasRecords = answer.Error is ErrorCode.None or ErrorCode.OffsetMovedToTieredStorage or ErrorCode.CorruptMessage;
         if (from == Log.LogEndOffset || !hasRecords)
-            return answer;
+            return null;
         if (answer.Divergence is null)
             committedEnd = Math.Max(committedEnd, from);
-        return new ReplicaRecords(ErrorCode.OffsetOutOfRange, from);
+        return TailVerdict.Lacking;
     }
 
     /// <summary>Judges an answer about the end of the log.</summary>

@@ -16,7 +16,6 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100),
         SilentWait = TimeSpan.FromMilliseconds(500);
 
-    private readonly long beganAt = node.Metadata.Image.Provenance.LastContainedOffset;
     private readonly DirectoryThreads threads = new(node.Scheduler);
     private readonly ConcurrentQueue<(LogTail Tail, BrokerProblem Problem)> leftOut = [];
     private volatile TaskCompletionSource nextRound = NewSignal(),
@@ -33,6 +32,7 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
         ];
         var copies = Task.WhenAll([.. targets.Select(target => CopyAsync(target, cancellation))]);
         _ = WakeAfterAsync(copies);
+        Task check = Task.CompletedTask;
         for (wake = NewSignal(); !copies.IsCompleted; wake = NewSignal())
         {
             LogTail[] open = Array.FindAll(tails, static tail => tail.Open.Count > 0);
@@ -40,11 +40,14 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
             TailSource[] awaited = [.. sources.Where(source => Array.Exists(open, tail => tail.Open.Contains(source.Broker)))];
             foreach (TailSource source in awaited.Where(static each => !each.HasAnswered))
                 source.Probe(() => wake.TrySetResult());
-            // A broker that has just registered is about to answer.
-            if (Array.Exists(awaited, each => !each.HasAnswered && node.Metadata.Image.Cluster.Broker(each.Broker)?.Epoch > beganAt))
-                limits.WaitLonger();
-            else if (Array.TrueForAll(open, tail => tail.HasMajority(HasAnswered)))
+            if (Array.TrueForAll(open, tail => tail.HasMajority(HasAnswered)))
                 limits.MajorityHasAnswered();
+            if (check.IsCompleted)
+            {
+                await check;
+                check = limits.CheckAsync([.. from source in awaited where !source.HasAnswered select source.Broker]);
+            }
+
             Report(open, awaited);
             Interlocked.Exchange(ref nextRound, NewSignal()).SetResult();
             await wake.Task.EndsWithinAsync(Tick, node.Scheduler);
@@ -96,7 +99,7 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
             left.Add(each);
         if (left.DistinctBy(static each => each.Tail).Count() is > 0 and var tails)
             node.Logger.TailsNotCompared(tails, Describe(left.Select(static each => each.Problem)));
-        if (hasReportedWait || limits.Elapsed < SilentWait || limits.IsWaitOver)
+        if (hasReportedWait || limits.Elapsed < SilentWait || limits.WaitLeft <= TimeSpan.Zero)
             return;
         if (awaited.Select(static each => each.Problem).OfType<BrokerProblem>().ToArray() is [_, ..] late)
         {

@@ -1,4 +1,6 @@
+using Moldau.Broker.Controllers;
 using Moldau.Metadata.Configuration;
+using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Recovery.Tails;
 
@@ -24,15 +26,17 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
         ? LongWait.Ticks
         : Math.Min(LongWait.Ticks, TimeSpan.TicksPerMillisecond * node.Options.Values.Get(NodeKeys.BrokerSessionTimeoutMs) / 6);
     private long copiedBytes;
+    private volatile bool isNobodyStarting;
+    private bool isExtended;
 
     /// <summary>Gets the time since the comparison began.</summary>
     public TimeSpan Elapsed => node.Scheduler.Time.GetElapsedTime(began);
 
-    /// <summary>Gets how much longer a broker is waited for that gives no answer, or an error.</summary>
+    /// <summary>Gets how much longer a broker is waited for that gives no answer, or an error, unless one is starting.</summary>
     public TimeSpan WaitLeft => TimeSpan.FromTicks(Volatile.Read(ref waitTicks)) - Elapsed;
 
     /// <summary>Gets whether such a broker is left out.</summary>
-    public bool IsWaitOver => WaitLeft <= TimeSpan.Zero;
+    public bool IsWaitOver => isNobodyStarting || Elapsed >= LongWait;
 
     /// <summary>Gets whether all brokers are left out.</summary>
     public bool IsTimeOver => Elapsed >= 2 * LongWait;
@@ -47,8 +51,26 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
             Volatile.Write(ref waitTicks, Math.Min(waitTicks, (Elapsed + ShortWait).Ticks));
     }
 
-    /// <summary>Extends the wait a little, up to the longest one. Called by one loop.</summary>
-    public void WaitLonger() => Volatile.Write(ref waitTicks, Math.Clamp((Elapsed + ShortWait).Ticks, waitTicks, LongWait.Ticks));
+    /// <summary>Ends the wait when its time is up, unless the node of a broker fetches the metadata log. One call at a time.</summary>
+    /// <param name="silent">The brokers that have not answered.</param>
+    public async Task CheckAsync(int[] silent)
+    {
+        if (WaitLeft > TimeSpan.Zero || IsWaitOver)
+            return;
+        // Without a leader, the broker could not register either.
+        if ((silent.Length == 0 ? [] : await node.Controller.FindFetchesAsync()) is not { } fetches)
+            return;
+        int timeoutMs = node.Options.Values.Get(QuorumKeys.ControllerQuorumFetchTimeoutMs);
+        long nowMs = fetches.Select(static each => each.FetchedMs).DefaultIfEmpty().Max();
+        int[] starting = [.. silent.Intersect(from each in fetches where each.FetchedMs >= nowMs - timeoutMs select each.Node)];
+        isNobodyStarting = starting.Length == 0;
+        if (isNobodyStarting)
+            return;
+        if (!isExtended)
+            node.Logger.StartingBrokersAwaited(string.Join(", ", starting.Order()), (long)(LongWait - Elapsed).TotalMilliseconds);
+        isExtended = true;
+        await KeepSessionAsync();
+    }
 
     /// <summary>Counts bytes that are to be copied. Returns false if no more may be.</summary>
     public bool TryCopy(int bytes)
@@ -57,5 +79,21 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
             return false;
         Interlocked.Add(ref copiedBytes, bytes);
         return true;
+    }
+
+    // A controller that does not know the tag takes this for a heartbeat of the last run, whose offset cannot unfence the broker.
+    private async Task KeepSessionAsync()
+    {
+        if (node.Metadata.Image.Cluster.Broker(node.Options.NodeId) is not { Fenced: false } last)
+            return;
+        await node.Controller.SendOwnAsync(
+            new BrokerHeartbeatRequest
+            {
+                BrokerId = last.Id,
+                BrokerEpoch = last.Epoch,
+                CurrentMetadataOffset = -1,
+                UnknownTags = [OwnTags.BrokerHeartbeat.IsStarting.With([])],
+            }
+        );
     }
 }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Directories;
@@ -11,6 +12,7 @@ internal sealed record TailServices(
     NodeOptions Options,
     DynamicConfig DynamicConfig,
     MetadataCache Metadata,
+    ActiveControllerChannel Controller,
     MarkedReplicas Uncompared,
     IScheduler Scheduler,
     ILogger Logger

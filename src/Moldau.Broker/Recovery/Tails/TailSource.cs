@@ -141,7 +141,7 @@ internal sealed class TailSource(int broker, Func<ReplicaReader> connect, ISched
     {
         try
         {
-            var response = new TailResponse(await reader.ReadAsync(ranges));
+            var response = new TailResponse(await reader.ReadWithStartsAsync(ranges));
             Note(null);
             return response;
         }

@@ -81,9 +81,14 @@ internal sealed class TailTarget(
 
             if (await question.Answer is not var (answer, hadRoom))
                 return Failed(source.Problem ?? new BrokerProblem(source.Broker, "no answer in time"));
-            if (tail.Resolve(source.Broker, next.From, answer) is not { } resolved)
+            if (tail.JudgeLaterStart(source.Broker, next.From, answer) is { } later)
+            {
+                if (later == TailVerdict.Lacking)
+                    Lacks(source.Broker);
                 continue;
-            ReplicaRecords read = Complete(resolved, source.Broker, hadRoom);
+            }
+
+            ReplicaRecords read = Complete(answer, source.Broker, hadRoom);
             if (read.Error == ErrorCode.CorruptMessage)
                 tail.Postpone(source.Broker);
             TailVerdict verdict = tail.Judge(source.Broker, read, hadRoom);
@@ -98,8 +103,7 @@ internal sealed class TailTarget(
                     (isFreshCopy, offeredBy, isOfferUncompared) = (IsFreshCopyOf(source.Broker), source.Broker, read.IsUncompared is true);
                     return RepairRead.Of(read.Records);
                 case TailVerdict.Lacking:
-                    Lack ??= $"broker {source.Broker} has later records, but not the next ones";
-                    tail.Close(source.Broker);
+                    Lacks(source.Broker);
                     break;
                 case TailVerdict.Complete:
                     tail.CloseAll();
@@ -172,6 +176,12 @@ internal sealed class TailTarget(
         }
 
         return RepairRead.Unreachable(problem.Text);
+    }
+
+    private void Lacks(int broker)
+    {
+        Lack ??= $"broker {broker} has later records, but not the next ones";
+        tail.Close(broker);
     }
 
     private RepairRead GiveUp(string reason)
