@@ -200,6 +200,9 @@ internal static class Limits
     /// <summary>The interval between measurements of a volume that is nearly full.</summary>
     public const long LowVolumeCheckMs = 1000;
 
+    /// <summary>How long a background job that goes through all logs runs before it lets the urgent ones run.</summary>
+    public const long SlowJobPauseMs = 1000;
+
     /// <summary>The time without a refused write after which a volume with a quota counts as having space again.</summary>
     public const long QuotaQuietMs = 60_000;
 

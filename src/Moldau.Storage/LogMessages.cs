@@ -17,6 +17,9 @@ internal static partial class LogMessages
     )]
     public static partial void DirectoryFailed(ILogger logger, Exception cause, string directory);
 
+    [LoggerMessage(199, LogLevel.Warning, "The failure of {Directory} is not recorded, so the next start will not know of it: {Reason}")]
+    public static partial void FailureNotMarked(ILogger logger, string directory, string reason);
+
     [LoggerMessage(860, LogLevel.Information, "Scrub {Pass} of log directory {Directory} has ended: {Bytes} bytes, {Findings} findings")]
     public static partial void ScrubEnded(ILogger logger, long pass, string directory, long bytes, long findings);
 

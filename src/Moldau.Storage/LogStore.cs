@@ -342,7 +342,7 @@ public sealed class LogStore
         {
             if (!FolderClaim.IsFree(directory, partition.ToString(), topicId))
                 throw new FolderTakenException(partition, folder);
-            directory.ForgetCheckpoints(partition);
+            directory.Checkpoints.Forget(partition);
             directory.Journal.Forget(partition);
             Files.CreateDirectory(folder);
             PartitionMetadataFile.Write(Files, folder, topicId);

@@ -388,7 +388,7 @@ public sealed class PartitionLog
     {
         try
         {
-            log.Directory.SaveLogStarts();
+            log.Directory.Checkpoints.SaveLogStarts();
             RemoveFirst(_ => log.Retention.CountBelowStart());
             ChangeFiles(log.Manifest.Update);
             return ErrorCode.None;

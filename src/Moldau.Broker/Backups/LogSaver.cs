@@ -240,16 +240,4 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
 }
 
 /// <summary>Represents the last records of a deleted topic's partition, which are held until a round saves them.</summary>
-internal sealed class FinalSave(SaveStep step, SaveResult? last, string directory, long heldAtMs) : IDisposable
-{
-    public RemotePartition Name => step.Name;
-
-    public long HeldAtMs => heldAtMs;
-
-    /// <summary>Saves the records, and releases them also if that fails.</summary>
-    public Task<SaveResult?> RunAsync(BundleWriter bundles, CancellationToken cancellation) =>
-        step.RunAsync(last, bundles, directory, cancellation);
-
-    /// <inheritdoc/>
-    public void Dispose() => step.Dispose();
-}
+internal sealed record FinalSave(SaveStep Step, SaveResult? Last, string Directory, long HeldAtMs);

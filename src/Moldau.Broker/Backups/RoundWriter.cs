@@ -159,7 +159,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
     {
         await Task.WhenAll([.. leftBehind, .. savers.Values.Select(static saver => saver.Work)]);
         lock (gate)
-            finals.ForEach(static rest => rest.Dispose());
+            finals.ForEach(static rest => rest.Step.Dispose());
     }
 
     // The rounds of an earlier run are collected, so their time of the points is carried on, unless it is that of a wrong clock.
@@ -249,8 +249,8 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
             finals.RemoveAll(expired.ToHashSet().Contains);
         }
 
-        expired.ForEach(static rest => rest.Dispose());
-        foreach (string topic in expired.Select(static rest => rest.Name.Topic).Distinct())
+        expired.ForEach(static rest => rest.Step.Dispose());
+        foreach (string topic in expired.Select(static rest => rest.Step.Name.Topic).Distinct())
             services.Logger.BackupGaveUpDeleted(topic, services.Options.RoundMsMax);
     }
 
@@ -265,14 +265,15 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
 
         Task[] begun =
         [
-            .. held.Select(rest => Start($"Saving the last records of the deleted {rest.Name}", () => SaveAsync(rest), cancellation)),
+            .. held.Select(rest => Start($"Saving the last records of the deleted {rest.Step.Name}", () => SaveAsync(rest), cancellation)),
         ];
         leftBehind.AddRange(begun);
         return begun;
 
         async Task SaveAsync(FinalSave rest)
         {
-            SaveResult result = await rest.RunAsync(bundles, cancellation) ?? throw new BackupException("they could not be read in time");
+            SaveResult result = await rest.Step.RunAsync(rest.Last, bundles, rest.Directory, cancellation)
+                ?? throw new BackupException("they could not be read in time");
             lock (gate)
                 finished.Add(result);
         }

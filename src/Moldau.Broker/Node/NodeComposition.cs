@@ -58,15 +58,8 @@ internal static class NodeComposition
         Add(new AuthorizationPart(node, quorum));
         DelayMeter? delays =
             roles.IsBroker && node.Options.Values.Get(MoldauKeys.DemotionEnable) ? Add(new DelayMeter(node, storage)) : null;
-        var reporter = new NodeReporter(node.Options.NodeId, node.Events, node.Outcomes.Clients, storage.Partitions, monitoring.Metrics)
-        {
-            Delays = () => delays?.Report(),
-            Tier = () => tiering?.Monitor,
-            Backup = () => backup?.Backup.Report(),
-            Integrity = () => integrity.Reporter.Report(),
-            Settings = () => ClusterWideSettings.Report(node.Options, node.Store?.Address),
-            Outlook = new NodeOutlook(node, storage, parts).Report,
-        };
+        var outlook = new NodeOutlook(node, storage, parts);
+        var reporter = new NodeReporter(node, storage, monitoring.Metrics, integrity, outlook, tiering, backup, delays);
         TopicsPart topics = Add(new TopicsPart(node, storage, quorum, reporter, integrity, backup));
         Add(new QuotasPart(node));
         if (roles.IsBroker)

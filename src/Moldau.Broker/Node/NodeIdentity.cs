@@ -10,6 +10,7 @@ using Moldau.Protocol.Transport;
 using Moldau.Raft;
 using Moldau.Storage;
 using Moldau.Storage.Files;
+using Moldau.Storage.Inspection;
 
 namespace Moldau.Broker.Node;
 
@@ -83,7 +84,7 @@ internal sealed record NodeIdentity(string ClusterId, Uuid MetadataDirectoryId)
     {
         string folder = Path.Join(options.MetadataLogDir, RaftNode.Partition.ToString());
         // A node with records gives way only to committed metadata. It has got these while it stopped, and they may be committed.
-        if (cluster.Membership == ClusterMembership.Proposed && HasRecords(files, folder))
+        if (cluster.Membership == ClusterMembership.Proposed && DataFileNames.HasRecords(files, folder))
             return;
         // First, because with the promises a log without its records would count as damaged.
         PromiseStore.Delete(files, options.MetadataLogDir);
@@ -96,11 +97,6 @@ internal sealed record NodeIdentity(string ClusterId, Uuid MetadataDirectoryId)
         // The next start changes the other directories.
         (before with { ClusterId = cluster.Id, Membership = cluster.Membership }).Write(files, options.MetadataLogDir);
     }
-
-    private static bool HasRecords(IFileSystem files, string folder) =>
-        files
-            .ListFiles(folder)
-            .Any(name => name.EndsWith(".log", StringComparison.Ordinal) && files.FileLength(Path.Join(folder, name)) > 0);
 
     /// <summary>Records that the cluster id is final, because the node has committed metadata of the cluster.</summary>
     /// <exception cref="IOException">A disk has failed.</exception>

@@ -1,14 +1,24 @@
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Node.Monitoring;
+using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Partitions;
-using Moldau.Broker.Tiering.Monitoring;
 using Moldau.Insight;
 
 namespace Moldau.Broker.Node;
 
 /// <summary>Creates the report of a node with its events, clients and traffic, and takes the samples for its rates. Thread-safe.</summary>
-internal sealed class NodeReporter(int node, EventLog events, ClientTable clients, PartitionTable partitions, NodeMetrics metrics)
+internal sealed class NodeReporter(
+    NodeContext context,
+    StoragePart storage,
+    NodeMetrics metrics,
+    IntegrityPart integrity,
+    NodeOutlook outlook,
+    TieringPart? tiering,
+    BackupPart? backup,
+    DelayMeter? delays
+)
 {
     /// <summary>Minimum time between samples. A little less than the interval of the calls, which may be early.</summary>
     private const long SampleMs = 29_000;
@@ -25,32 +35,16 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
 
     // Keeps the samples and their times together.
     private readonly Lock gate = new();
-    private readonly long startedMs = clients.NowMs;
+    private readonly int node = context.Options.NodeId;
+    private readonly ClientTable clients = context.Outcomes.Clients;
+    private readonly long startedMs = context.Outcomes.Clients.NowMs;
     private long? olderMs,
         newerMs;
-
-    /// <summary>Gets what returns the state of tiered storage, or null on a node without a store.</summary>
-    public Func<TierMonitor?> Tier { get; init; } = static () => null;
-
-    /// <summary>Gets what returns the state of the backup, or null on a node without one.</summary>
-    public Func<BackupReport?> Backup { get; init; } = static () => null;
-
-    /// <summary>Gets what returns the delays, or null on a node that does not take part in demotion.</summary>
-    public Func<IReadOnlyList<DelayReport>?> Delays { get; init; } = static () => null;
-
-    /// <summary>Gets what returns the damage and the progress of the scrubber.</summary>
-    public required Func<IntegrityReport> Integrity { get; init; }
-
-    /// <summary>Gets what returns the cluster-wide settings.</summary>
-    public required Func<SettingsReport> Settings { get; init; }
-
-    /// <summary>Gets what returns the resources and the background work.</summary>
-    public required Func<OutlookReport> Outlook { get; init; }
 
     /// <summary>Logs counted repeats of events, and takes a sample if one is due.</summary>
     public void Tick()
     {
-        events.Flush();
+        context.Events.Flush();
         lock (gate)
         {
             long nowMs = clients.NowMs;
@@ -58,7 +52,7 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
                 return;
             (olderMs, newerMs) = (newerMs, nowMs);
             clients.Sample();
-            foreach (HostedPartition partition in partitions.All)
+            foreach (HostedPartition partition in storage.Partitions.All)
                 partition.Traffic.Sample();
         }
     }
@@ -67,11 +61,11 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     public NodeReport Report(InsightParts parts) =>
         ReportedMetrics.AddTo(ReadActivity(parts), parts, metrics) with
         {
-            Backup = parts.HasFlag(InsightParts.Tier) ? Backup() : null,
-            Integrity = parts.HasFlag(InsightParts.Integrity) ? Integrity() : null,
-            Settings = parts.HasFlag(InsightParts.Settings) ? Settings() : null,
-            Outlook = parts.HasFlag(InsightParts.Outlook) ? Outlook() : null,
-            Delays = Delays(),
+            Backup = parts.HasFlag(InsightParts.Tier) ? backup?.Backup.Report() : null,
+            Integrity = parts.HasFlag(InsightParts.Integrity) ? integrity.Reporter.Report() : null,
+            Settings = parts.HasFlag(InsightParts.Settings) ? ClusterWideSettings.Report(context.Options, context.Store?.Address) : null,
+            Outlook = parts.HasFlag(InsightParts.Outlook) ? outlook.Report() : null,
+            Delays = delays?.Report(),
         };
 
     private NodeReport ReadActivity(InsightParts parts)
@@ -86,12 +80,12 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
                 Node = node,
                 NowMs = window.NowMs,
                 StartedMs = startedMs,
-                Events = parts.HasFlag(InsightParts.Events) ? events.Read() : [],
+                Events = parts.HasFlag(InsightParts.Events) ? context.Events.Read() : [],
                 Clients = [.. Busiest(known)],
                 OmittedClients = Math.Max(0, known.Count - ReportedClients),
                 Partitions = [.. busy.OrderByDescending(static each => BytesOf(each.PerSecond)).Take(ReportedPartitions)],
                 OmittedPartitions = Math.Max(0, busy.Length - ReportedPartitions),
-                Tier = parts.HasFlag(InsightParts.Tier) ? Tier()?.Report(window, ReportedPartitions) ?? new TierReport() : null,
+                Tier = parts.HasFlag(InsightParts.Tier) ? tiering?.Monitor?.Report(window, ReportedPartitions) ?? new TierReport() : null,
             };
         }
     }
@@ -117,7 +111,7 @@ internal sealed class NodeReporter(int node, EventLog events, ClientTable client
     }
 
     private IEnumerable<PartitionActivity> ReadPartitions(RateWindow window) =>
-        from partition in partitions.All
+        from partition in storage.Partitions.All
         let flow = partition.Traffic.Flow
         where flow != default
         select new PartitionActivity(partition.Name.Topic, partition.Name.Partition)

@@ -194,17 +194,8 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
         : Candidacy.None;
 
     // Returns the directory from the metadata if this node has it and it is online.
-    private Uuid? Assigned(PartitionRegistration known)
-    {
-        Uuid? id = known.DirectoryOf(nodeId);
-        for (int i = 0; i < store.Directories.Count; i++)
-        {
-            if (store.Directories[i].Id == id && !store.Directories[i].IsOffline)
-                return id;
-        }
-
-        return null;
-    }
+    private Uuid? Assigned(PartitionRegistration known) =>
+        known.DirectoryOf(nodeId) is { } id && store.Directories.Any(each => each.Id == id && !each.IsOffline) ? id : null;
 
     private PartitionLog Create(PartitionChange change, LogConfig config)
     {

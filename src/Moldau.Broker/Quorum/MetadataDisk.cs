@@ -9,4 +9,6 @@ namespace Moldau.Broker.Quorum;
 internal sealed class MetadataDisk(IScheduler scheduler, string directory)
 {
     public Task RunAsync(Action work) => scheduler.RunBlockingOn(directory, work);
+
+    public Task<T> ComputeAsync<T>(Func<T> work) => scheduler.ComputeOn(directory, work);
 }

@@ -29,15 +29,8 @@ internal sealed class SharedCredentials(MetadataDisk disk)
         {
             bool hasFailed = latest is { IsCompleted: true, IsCompletedSuccessfully: false };
             if (latest is null || hasFailed || content != now)
-                (content, latest) = (now, ReadAsync(read));
+                (content, latest) = (now, disk.ComputeAsync(read));
             return latest;
         }
-    }
-
-    private async Task<MetadataImage> ReadAsync(Func<MetadataImage> read)
-    {
-        MetadataImage image = MetadataImage.Empty;
-        await disk.RunAsync(() => image = read());
-        return image;
     }
 }

@@ -28,14 +28,12 @@ internal sealed class LeaderConnection(
 {
     private const short FirstVersionWithReplicaState = 15;
 
-    private readonly PeerConnection peer = new(transport, scheduler, () => new ClientOptions
+    private readonly PeerConnection peer = new(transport, scheduler, () =>
+        PeerConnection.OptionsOf($"broker-{options.NodeId}-fetcher-{number}", options.SocketTimeoutMs) with
         {
-            BootstrapServers = [],
-            ClientId = $"broker-{options.NodeId}-fetcher-{number}",
-            ConnectTimeout = TimeSpan.FromMilliseconds(options.SocketTimeoutMs),
-            RequestTimeout = TimeSpan.FromMilliseconds(options.SocketTimeoutMs),
             Security = options.Security(),
-        });
+        }
+    );
 
     /// <summary>Gets the node id of the leader.</summary>
     public BrokerId Id => leader;

@@ -7,31 +7,15 @@ using Moldau.Metadata.Image;
 namespace Moldau.Broker.Replication;
 
 /// <summary>Holds the throttles of a node for reassignments, and keeps them up to date with the dynamic configuration.</summary>
-internal sealed class ReplicationThrottleUpdater : IMetadataObserver
+internal sealed class ReplicationThrottleUpdater(int nodeId, ConfigValues values, TimeProvider time) : IMetadataObserver
 {
-    public ReplicationThrottleUpdater(int nodeId, ConfigValues values, TimeProvider time)
-    {
-        int windows = values.Get(QuotaKeys.ReplicationQuotaWindowNum);
-        TimeSpan size = TimeSpan.FromSeconds(values.Get(QuotaKeys.ReplicationQuotaWindowSizeSeconds));
-        Leader = new ReplicationThrottle(
-            nodeId,
-            ThrottleKeys.LeaderReplication,
-            TopicKeys.LeaderReplicationThrottledReplicas,
-            new TransferRate(time, windows, size)
-        );
-        Follower = new ReplicationThrottle(
-            nodeId,
-            ThrottleKeys.FollowerReplication,
-            TopicKeys.FollowerReplicationThrottledReplicas,
-            new TransferRate(time, windows, size)
-        );
-    }
-
     /// <summary>Gets the throttle for what this node sends to followers.</summary>
-    public ReplicationThrottle Leader { get; }
+    public ReplicationThrottle Leader { get; } =
+        new(nodeId, ThrottleKeys.LeaderReplication, TopicKeys.LeaderReplicationThrottledReplicas, NewRate(values, time));
 
     /// <summary>Gets the throttle for what this node fetches as a follower.</summary>
-    public ReplicationThrottle Follower { get; }
+    public ReplicationThrottle Follower { get; } =
+        new(nodeId, ThrottleKeys.FollowerReplication, TopicKeys.FollowerReplicationThrottledReplicas, NewRate(values, time));
 
     public void MetadataChanged(MetadataDelta delta, MetadataImage image)
     {
@@ -41,4 +25,11 @@ internal sealed class ReplicationThrottleUpdater : IMetadataObserver
         Leader.Apply(changed, image);
         Follower.Apply(changed, image);
     }
+
+    private static TransferRate NewRate(ConfigValues values, TimeProvider time) =>
+        new(
+            time,
+            values.Get(QuotaKeys.ReplicationQuotaWindowNum),
+            TimeSpan.FromSeconds(values.Get(QuotaKeys.ReplicationQuotaWindowSizeSeconds))
+        );
 }

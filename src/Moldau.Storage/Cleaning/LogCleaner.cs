@@ -183,7 +183,7 @@ internal sealed class LogCleaner(LogStore store)
             try
             {
                 log.Manifest.SaveOrClear();
-                log.Directory.WriteCleanedOffsets();
+                log.Directory.Checkpoints.WriteCleaned();
             }
             catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))
             {

@@ -33,7 +33,7 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
         if (log.Recovery.ConfirmedPoint >= offset)
             return;
         log.TransactionChecksums.Save();
-        log.Directory.WriteRecoveryPoints();
+        log.Directory.Checkpoints.WriteRecoveryPointFile();
         if (log.Recovery.ConfirmedPoint < offset)
             throw new CleaningAbandonedException(log.Partition);
     }

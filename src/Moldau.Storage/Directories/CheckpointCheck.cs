@@ -61,7 +61,7 @@ internal static class CheckpointCheck
             }
 
             if (problem is not null)
-                FileHealing.Run(directory, path, problem, "rewritten", () => OffsetCheckpoints.Write(directory, store, name));
+                FileHealing.Run(directory, path, problem, "rewritten", () => directory.Checkpoints.Write(name));
         }
     }
 

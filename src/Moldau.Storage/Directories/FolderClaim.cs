@@ -1,6 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
+using Moldau.Storage.Inspection;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Directories;
@@ -23,14 +24,11 @@ internal static class FolderClaim
             return false;
         if (!files.DirectoryExists(folder))
             return true;
-        return files.ListDirectories(directory.Path).Contains(name) && BelongsTo(files, folder, topicId) && !HasRecords(files, folder);
+        return files.ListDirectories(directory.Path).Contains(name)
+            && BelongsTo(files, folder, topicId)
+            && !DataFileNames.HasRecords(files, folder);
     }
 
     private static bool BelongsTo(IFileSystem files, string folder, Uuid topicId) =>
         (PartitionMetadataFile.Read(files, folder, out CheckpointException? damage) ?? topicId) == topicId && damage is null;
-
-    private static bool HasRecords(IFileSystem files, string folder) =>
-        files
-            .ListFiles(folder)
-            .Any(name => name.EndsWith(SegmentNames.Log, StringComparison.Ordinal) && files.FileLength(Path.Join(folder, name)) > 0);
 }

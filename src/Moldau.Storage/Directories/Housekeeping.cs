@@ -24,14 +24,17 @@ internal sealed class Housekeeping : BackgroundLoop
         this.store = store;
         this.directory = directory;
         LogStoreOptions options = store.Options;
+        OffsetCheckpoints files = directory.Checkpoints;
         long first = options.InitialTaskDelayMs;
         jobs =
         [
-            new(options.RecoveryCheckpointIntervalMs, RecoveryPoints, () => directory.BytesSinceCheckpoint >= Limits.RecoveryScanBytesMax)
+            new(options.RecoveryCheckpointIntervalMs, files.WriteRecoveryPoints, () =>
+                directory.BytesSinceCheckpoint >= Limits.RecoveryScanBytesMax
+            )
             {
                 FirstMs = first,
             },
-            new(options.LogStartCheckpointIntervalMs, LogStarts, () => directory.LogStartsChanged) { FirstMs = first },
+            new(options.LogStartCheckpointIntervalMs, files.WriteLogStarts, () => directory.LogStartsChanged) { FirstMs = first },
             new(options.HighWatermarkCheckpointIntervalMs, HighWatermarks),
             new(options.RetentionCheckIntervalMs, Retain) { FirstMs = first },
             new(options.ProducerExpirationCheckIntervalMs, ExpireProducers),
@@ -89,19 +92,8 @@ internal sealed class Housekeeping : BackgroundLoop
     }
 
     // The only place that handles a failure of background work: the directory goes offline, unless the work can be done later.
-    private void Guarded(Action work)
-    {
-        try
-        {
-            work();
-        }
-        catch (IOException broken)
-        {
-            // The loop runs again after a second. Waking it here would repeat the failing work without a pause.
-            if (!directory.StaysOnlineAfter(broken, wakesHousekeeping: false))
-                directory.Fail(broken);
-        }
-    }
+    // The loop runs again after a second. Waking it here would repeat the failing work without a pause.
+    private void Guarded(Action work) => directory.Attempt(work, wakesHousekeeping: false);
 
     // While space is low, removed files are deleted and retention is applied without delay.
     private void MakeRoom()
@@ -164,10 +156,6 @@ internal sealed class Housekeeping : BackgroundLoop
         return Math.Max(1, next - now);
     }
 
-    private void RecoveryPoints() => OffsetCheckpoints.WriteRecoveryPoints(directory, store);
-
-    private void LogStarts() => OffsetCheckpoints.WriteLogStarts(directory, store);
-
     private void HighWatermarks()
     {
         if (!directory.HighWatermarksChanged)
@@ -175,7 +163,7 @@ internal sealed class Housekeeping : BackgroundLoop
         directory.HighWatermarksChanged = false;
         try
         {
-            OffsetCheckpoints.WriteHighWatermarks(directory, store);
+            directory.Checkpoints.WriteHighWatermarks();
         }
         catch
         {
@@ -192,7 +180,7 @@ internal sealed class Housekeeping : BackgroundLoop
             // Separate failure handling for each log: one that lacks space for a new segment must not keep the others from freeing some.
             Guarded(() => Retain(log, store.Logger, directory.NowMs));
             // Each log that loses a segment takes two flushes, and the urgent jobs do not wait for thousands of them.
-            if (directory.UptimeMs - pausedMs < Limits.LowVolumeCheckMs || directory.IsOffline)
+            if (directory.UptimeMs - pausedMs < Limits.SlowJobPauseMs || directory.IsOffline)
                 continue;
             Guarded(HighWatermarks);
             directory.Deletions.Run(directory.Space.IsLow ? long.MaxValue : directory.UptimeMs);

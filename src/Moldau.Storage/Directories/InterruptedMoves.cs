@@ -64,7 +64,7 @@ internal sealed class InterruptedMoves(LogStore store)
         }
 
         // The copy was never closed, so all of it is recovered. Entries of its name are those of an earlier log.
-        copy.Directory.RunOrFail(() => copy.Directory.ForgetCheckpoints(copy.Partition));
+        copy.Directory.RunOrFail(() => copy.Directory.Checkpoints.Forget(copy.Partition));
         if (Promote(copy) is not { } log)
             return;
         LogMessages.IncompleteCopyPromoted(store.Logger, log.Partition, log.Folder);
@@ -152,9 +152,8 @@ internal sealed class InterruptedMoves(LogStore store)
     // A log that retention has emptied begins at a later offset.
     private bool IsUnused(FoundLog log) =>
         Try(log, () =>
-            store
-                .Files.ListFiles(log.Folder)
-                .Where(static name => name.EndsWith(SegmentNames.Log, StringComparison.Ordinal))
+            DataFileNames
+                .LogsIn(store.Files, log.Folder)
                 .All(name => name == SegmentNames.File(0, SegmentNames.Log) && store.Files.FileLength(Path.Join(log.Folder, name)) == 0)
         );
 

@@ -80,35 +80,25 @@ internal sealed class LastRun
         Task.WhenAll(
             store
                 .Directories.Where(directory => !directory.IsOffline && (registration ?? directory.LastRegistration) is not null)
-                .Select(directory => directory.RunBlocking(() => Save(directory, registration, store)))
+                .Select(directory => directory.RunBlocking(() => Save(directory, registration)))
         );
 
     // If there is no space for the file, the old one goes: with it the directory would seem to be an older copy.
-    private static void Save(LogDirectory directory, BrokerEpochFile? registration, LogStore store)
+    private static void Save(LogDirectory directory, BrokerEpochFile? registration)
     {
-        try
-        {
-            if (registration is null)
-            {
-                BrokerEpochFile.Remove(directory.Files, directory.Path);
-                return;
-            }
+        if (registration is null || directory.Attempt(() => Write(directory, registration)) is not null)
+            directory.Attempt(() => BrokerEpochFile.Remove(directory.Files, directory.Path));
+    }
 
-            if (directory.HasLostJournal)
-                MarkerFile.LostJournal.Remove(directory.Files, directory.Path);
-            directory.HasLostJournal = false;
-            if (!directory.Files.FileExists(Path.Join(directory.Path, OffsetCheckpointFile.HighWatermark)))
-                OffsetCheckpoints.WriteHighWatermarks(directory, store);
-            if (!directory.IsOffline)
-                (registration with { Earlier = EarlierRuns(directory, registration) }).Write(directory.Files, directory.Path);
-        }
-        catch (IOException broken)
-        {
-            if (!directory.StaysOnlineAfter(broken))
-                directory.Fail(broken);
-            else if (registration is not null)
-                Save(directory, null, store);
-        }
+    private static void Write(LogDirectory directory, BrokerEpochFile registration)
+    {
+        if (directory.HasLostJournal)
+            MarkerFile.LostJournal.Remove(directory.Files, directory.Path);
+        directory.HasLostJournal = false;
+        if (!directory.Files.FileExists(Path.Join(directory.Path, OffsetCheckpointFile.HighWatermark)))
+            directory.Checkpoints.WriteHighWatermarks();
+        if (!directory.IsOffline)
+            (registration with { Earlier = EarlierRuns(directory, registration) }).Write(directory.Files, directory.Path);
     }
 
     private static Uuid[] EarlierRuns(LogDirectory directory, BrokerEpochFile registration) =>

@@ -43,6 +43,7 @@ public sealed class LogDirectory
         Journal = new Journal(this, store.Options.JournalBytes);
         JournalRounds = new JournalRounds(this, store.Options);
         EarlyFlushes = new EarlyFlushes(store, this);
+        Checkpoints = new OffsetCheckpoints(store, this);
         Housekeeping = new Housekeeping(store, this);
         Watch = new DiskWatch(store, this);
         Quarantine = new Quarantine(this);
@@ -167,6 +168,8 @@ public sealed class LogDirectory
 
     internal Housekeeping Housekeeping { get; }
 
+    internal OffsetCheckpoints Checkpoints { get; }
+
     internal DiskWatch Watch { get; }
 
     /// <summary>Held while a checkpoint file is written. Taken by blocking work only.</summary>
@@ -273,6 +276,7 @@ public sealed class LogDirectory
         catch (Exception refused) when (refused is IOException or OutOfMemoryException)
         {
             // No record that is acknowledged as durable depends on the marker.
+            LogMessages.FailureNotMarked(Logger, Path, refused.Message);
         }
 
         // The listener informs the operator. This message helps to find the cause.
@@ -316,14 +320,15 @@ public sealed class LogDirectory
     }
 
     /// <summary>Takes the directory offline, unless it <see cref="StaysOnlineAfter"/> the failure.</summary>
-    internal void FailUnlessShortage(IOException cause)
+    internal void FailUnlessShortage(Exception cause)
     {
         if (!StaysOnlineAfter(cause))
             Fail(cause);
     }
 
     /// <summary>Runs work that can be left undone for lack of resources. Any other failure takes the directory offline.</summary>
-    internal void Attempt(Action work)
+    /// <returns>The shortage that has left the work undone, or null.</returns>
+    internal IOException? Attempt(Action work, bool wakesHousekeeping = true)
     {
         try
         {
@@ -331,8 +336,12 @@ public sealed class LogDirectory
         }
         catch (IOException broken)
         {
-            FailUnlessShortage(broken);
+            if (StaysOnlineAfter(broken, wakesHousekeeping))
+                return broken;
+            Fail(broken);
         }
+
+        return null;
     }
 
     /// <summary>Runs work unless the directory is offline. Any failure takes it offline. Returns whether the work was done.</summary>
@@ -421,48 +430,8 @@ public sealed class LogDirectory
 
     internal void ResetBytesSinceCheckpoint() => Interlocked.Exchange(ref bytesSinceCheckpoint, 0);
 
-    /// <summary>Writes the recovery points. Blocking.</summary>
-    internal void WriteRecoveryPoints() => OffsetCheckpoints.WriteRecoveryPointFile(this, store);
-
-    /// <summary>Writes the high watermarks. Blocking.</summary>
-    internal void WriteHighWatermarks() => OffsetCheckpoints.WriteHighWatermarks(this, store);
-
     /// <summary>Returns whether a log is being moved to another directory.</summary>
     internal bool IsMoving(TopicPartition partition) => store.FindMove(partition) is not null;
-
-    /// <summary>Writes the cleaner's checkpoint. Blocking.</summary>
-    internal void WriteCleanedOffsets() => OffsetCheckpoints.WriteCleaned(this, store);
-
-    /// <summary>
-    /// Makes the start offsets of the directory's logs durable, unless they are. Blocking. Concurrent callers wait for the first one, whose
-    /// file covers their changes.
-    /// </summary>
-    internal void SaveLogStarts()
-    {
-        lock (CheckpointGate)
-        {
-            if (LogStartsChanged)
-                OffsetCheckpoints.WriteLogStarts(this, store);
-        }
-
-        ThrowIfFailed();
-    }
-
-    /// <summary>
-    /// Removes a partition from the checkpoint files, where a deleted log of the same name may have left it: a new log must not take over
-    /// its start, nor its recovery point. Blocking if there is anything to remove.
-    /// </summary>
-    internal void ForgetCheckpoints(TopicPartition partition)
-    {
-        lock (CheckpointGate)
-        {
-            foreach ((string name, HashSet<TopicPartition> named) in Checkpointed.ToArray())
-            {
-                if (named.Contains(partition))
-                    OffsetCheckpoints.Write(this, store, name, without: partition);
-            }
-        }
-    }
 
     /// <summary>Deletes a file or folder after a delay.</summary>
     internal void DeleteLater(string path, long delayMs, bool isFolder = false)

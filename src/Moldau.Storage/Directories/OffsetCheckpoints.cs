@@ -9,19 +9,19 @@ namespace Moldau.Storage.Directories;
 /// Writes the offset checkpoints of a directory. The logs in it are determined with <see cref="LogDirectory.CheckpointGate"/> held: a log
 /// that was deleted meanwhile may have been created again, and must not get the offsets of the old one. Blocking.
 /// </summary>
-internal static class OffsetCheckpoints
+internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
 {
     /// <summary>Writes all checkpoints when the directory is closed.</summary>
-    public static void WriteAll(LogDirectory directory, LogStore store)
+    public void WriteAll()
     {
-        WriteRecoveryPointFile(directory, store);
-        WriteLogStarts(directory, store);
-        WriteHighWatermarks(directory, store);
+        WriteRecoveryPointFile();
+        WriteLogStarts();
+        WriteHighWatermarks();
         // A start may have taken an offset from a manifest.
         lock (directory.CheckpointGate)
         {
-            if (LogsIn(directory, store, null).Exists(static log => log.CleanedTo >= 0))
-                WriteCleaned(directory, store);
+            if (LogsIn(null).Exists(static log => log.CleanedTo >= 0))
+                WriteCleaned();
         }
     }
 
@@ -29,13 +29,13 @@ internal static class OffsetCheckpoints
     /// Writes the recovery points. First it saves producer snapshots and indexes of the logs with the most bytes since their last snapshot,
     /// until a restart would read less than the limit.
     /// </summary>
-    public static void WriteRecoveryPoints(LogDirectory directory, LogStore store)
+    public void WriteRecoveryPoints()
     {
         directory.ResetBytesSinceCheckpoint();
         PartitionLog[] own = [.. store.LogsWhere(log => log.Directory == directory)];
         if (directory.FlushPolicy == FlushPolicy.Fsync)
-            Save(directory, store, own);
-        WriteGuardedRecoveryPoints(directory, store);
+            Save(own);
+        WriteGuardedRecoveryPoints();
         foreach (PartitionLog log in own)
         {
             LogState state = log.State;
@@ -51,37 +51,36 @@ internal static class OffsetCheckpoints
     }
 
     /// <summary>Writes the recovery points, after the checksums that let them pass aborted transactions. No lock of a log is held.</summary>
-    public static void WriteGuardedRecoveryPoints(LogDirectory directory, LogStore store)
+    public void WriteGuardedRecoveryPoints()
     {
         foreach (PartitionLog log in store.LogsWhere(log => log.Directory == directory))
             log.State.TransactionChecksums.Save();
-        WriteRecoveryPointFile(directory, store);
+        WriteRecoveryPointFile();
     }
 
     /// <summary>Writes the start offsets of tiered logs, and of those that have been trimmed.</summary>
-    public static void WriteLogStarts(LogDirectory directory, LogStore store) => Write(directory, store, OffsetCheckpointFile.LogStart);
+    public void WriteLogStarts() => Write(OffsetCheckpointFile.LogStart);
 
-    public static void WriteHighWatermarks(LogDirectory directory, LogStore store) =>
-        Write(directory, store, OffsetCheckpointFile.HighWatermark);
+    public void WriteHighWatermarks() => Write(OffsetCheckpointFile.HighWatermark);
 
     /// <summary>Writes the current recovery points without saving anything else first. Also used when a truncation lowers one.</summary>
-    public static void WriteRecoveryPointFile(LogDirectory directory, LogStore store)
+    public void WriteRecoveryPointFile()
     {
         lock (directory.CheckpointGate)
         {
-            foreach (LogState log in Write(directory, store, OffsetCheckpointFile.RecoveryPoint))
+            foreach (LogState log in Write(OffsetCheckpointFile.RecoveryPoint))
                 log.Recovery.ConfirmedPoint = log.Recovery.CheckpointedPoint;
         }
     }
 
     /// <summary>Writes the cleaned offsets of logs that have been cleaned.</summary>
-    public static void WriteCleaned(LogDirectory directory, LogStore store) => Write(directory, store, OffsetCheckpointFile.Cleaner);
+    public void WriteCleaned() => Write(OffsetCheckpointFile.Cleaner);
 
     /// <summary>
     /// Writes the checkpoints for the copy of a log that is about to be moved here, so that a restart finds its start and its recovery
     /// point. The log is still served from its old directory, so the copy is listed for those who write the files next.
     /// </summary>
-    public static void WriteIncoming(LogDirectory directory, LogStore store, LogCopy copy)
+    public void WriteIncoming(LogCopy copy)
     {
         lock (directory.CheckpointGate)
         {
@@ -89,10 +88,35 @@ internal static class OffsetCheckpoints
                 directory.CompletedCopies.Add(copy);
         }
 
-        WriteAll(directory, store);
+        WriteAll();
     }
 
-    private static void Save(LogDirectory directory, LogStore store, PartitionLog[] logs)
+    /// <summary>Makes the start offsets durable, unless they are. Concurrent callers wait for the first one, whose file covers them.</summary>
+    public void SaveLogStarts()
+    {
+        lock (directory.CheckpointGate)
+        {
+            if (directory.LogStartsChanged)
+                WriteLogStarts();
+        }
+
+        directory.ThrowIfFailed();
+    }
+
+    /// <summary>
+    /// Removes a partition from the files, where a deleted log of the same name may have left it: a new log must not take over its start,
+    /// nor its recovery point.
+    /// </summary>
+    public void Forget(TopicPartition partition)
+    {
+        lock (directory.CheckpointGate)
+        {
+            foreach (string name in directory.Checkpointed.Keys.Where(name => directory.Checkpointed[name].Contains(partition)).ToArray())
+                Write(name, without: partition);
+        }
+    }
+
+    private void Save(PartitionLog[] logs)
     {
         long writtenMs = directory.UptimeMs;
         long unsaved = logs.Sum(static log => log.State.Recovery.BytesSinceSnapshot);
@@ -118,16 +142,16 @@ internal static class OffsetCheckpoints
             active.Times.File.Flush();
             LogFlush.Run(log, FlushScope.All);
             // On a busy disk a thousand logs take many seconds, and a start would write again all that has arrived meanwhile.
-            if (directory.UptimeMs - writtenMs < Limits.LowVolumeCheckMs)
+            if (directory.UptimeMs - writtenMs < Limits.SlowJobPauseMs)
                 continue;
-            WriteGuardedRecoveryPoints(directory, store);
-            WriteHighWatermarks(directory, store);
+            WriteGuardedRecoveryPoints();
+            WriteHighWatermarks();
             writtenMs = directory.UptimeMs;
         }
     }
 
     /// <summary>Writes one of the files, perhaps without one of the partitions. Returns the logs in the directory.</summary>
-    public static List<LogState> Write(LogDirectory directory, LogStore store, string name, TopicPartition? without = null)
+    public List<LogState> Write(string name, TopicPartition? without = null)
     {
         // Concurrent writers would use the same temporary file, and an older offset must not replace a newer one.
         lock (directory.CheckpointGate)
@@ -135,7 +159,7 @@ internal static class OffsetCheckpoints
             // Later changes belong to the next checkpoint.
             if (name == OffsetCheckpointFile.LogStart)
                 directory.LogStartsChanged = false;
-            List<LogState> logs = LogsIn(directory, store, without);
+            List<LogState> logs = LogsIn(without);
             var offsets = new List<KeyValuePair<TopicPartition, long>>();
             foreach (LogState log in logs)
             {
@@ -165,7 +189,7 @@ internal static class OffsetCheckpoints
         }
     }
 
-    private static List<LogState> LogsIn(LogDirectory directory, LogStore store, TopicPartition? without)
+    private List<LogState> LogsIn(TopicPartition? without)
     {
         List<LogState> logs =
         [

@@ -62,7 +62,7 @@ internal static class StoreClosing
         directory.Journal.Delete();
         foreach (PartitionLog log in logs.Where(log => log.Directory == directory))
             log.State.Mark.Delete(log.State);
-        OffsetCheckpoints.WriteAll(directory, store);
+        directory.Checkpoints.WriteAll();
         if (store.Untouched.AreClean(directory))
             CleanShutdownFile.Write(store.Files, directory.Path, brokerEpoch);
     }

@@ -143,7 +143,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         {
             LogDirectory directory = replay.Directory;
             if (directory.MayHaveLostRecords && replay.Ends.Count > 0)
-                directory.Attempt(() => OffsetCheckpoints.WriteGuardedRecoveryPoints(directory, store));
+                directory.Attempt(() => directory.Checkpoints.WriteGuardedRecoveryPoints());
         }
 
         Remove(directory => Array.Exists(replays, replay => replay.Directory == directory && replay.HasStoredEnds), ProvenEnds.Remove);
@@ -208,10 +208,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             return false;
         try
         {
-            long? first = store
-                .Files.ListFiles(log.Folder)
-                .Where(static name => name.EndsWith(SegmentNames.Log, StringComparison.Ordinal))
-                .Min(static name => DataFileNames.BaseOffset(name));
+            long? first = DataFileNames.LogsIn(store.Files, log.Folder).Min(static name => DataFileNames.BaseOffset(name));
             return log.Checkpoints.LogStartOffset < first;
         }
         catch (IOException broken)
@@ -360,8 +357,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         };
     }
 
-    private bool HasSegments(FoundLog log) =>
-        store.Files.ListFiles(log.Folder).Any(static name => name.EndsWith(SegmentNames.Log, StringComparison.Ordinal));
+    private bool HasSegments(FoundLog log) => DataFileNames.LogsIn(store.Files, log.Folder).Any();
 
     // Opening the logs needs some space, and no reader uses the files that the last run removed.
     private void ReclaimSpace(LogDirectory directory, FoundLog[] logs)

@@ -1,4 +1,5 @@
 using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Inspection;
@@ -62,6 +63,14 @@ public static class DataFileNames
     public const string MetadataSnapshot = ".checkpoint";
 
     private static readonly string[] Leftovers = [SegmentNames.Deleted, SegmentNames.Cleaned, SegmentNames.Swap, ".part", ".tmp"];
+
+    /// <summary>Returns the names of the <c>.log</c> files in the folder of a partition.</summary>
+    public static IEnumerable<string> LogsIn(IFileSystem files, string folder) =>
+        files.ListFiles(folder).Where(static name => name.EndsWith(SegmentNames.Log, StringComparison.Ordinal));
+
+    /// <summary>Returns whether one of these files is not empty.</summary>
+    public static bool HasRecords(IFileSystem files, string folder) =>
+        LogsIn(files, folder).Any(name => files.FileLength(Path.Join(folder, name)) > 0);
 
     /// <summary>
     /// Returns the content of a file by its name. Files that wait for their removal or replacement have the kind of the original file.

@@ -22,7 +22,6 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
 
     // For each of these logs; null if another program has opened it.
     private LogRestore?[] restores = [];
-    private int next = -1;
 
     /// <summary>Gets the offsets up to which the journal proves that logs were flushed.</summary>
     public Dictionary<TopicPartition, long> Ends { get; private set; } = [];
@@ -44,8 +43,9 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
                 vanished.Reached(partition, content.EndOf(partition));
             named = [.. content.Partitions.SelectMany(partition => logs[partition])];
             restores = new LogRestore?[named.Length];
-            int workers = Math.Min(Limits.ConcurrentSmallFlushes, named.Length);
-            await Task.WhenAll(Enumerable.Range(0, workers).Select(_ => directory.RunBlocking(() => Restore(content))));
+            await directory.RunBlocking<int>([.. Enumerable.Range(0, named.Length)], Limits.ConcurrentSmallFlushes, i =>
+                Restore(content, i)
+            );
             await directory.RunBlocking(() => Finish(content));
         }
         catch (IOException broken)
@@ -62,17 +62,14 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
             (Ends, directory.MayHaveLostRecords) = (ProvenEnds.Read(directory.Files, directory.Path), true);
     }
 
-    private void Restore(JournalContent content)
+    private void Restore(JournalContent content, int index)
     {
-        for (int i = Interlocked.Increment(ref next); i < named.Length; i = Interlocked.Increment(ref next))
-        {
-            FoundLog log = named[i];
-            if (content.EntriesFor(directory.Files, log.Partition, log.Folder) is not { } entries)
-                continue;
-            var restore = new LogRestore(directory.Files, log.Folder);
-            restore.Run(entries);
-            restores[i] = restore;
-        }
+        FoundLog log = named[index];
+        if (content.EntriesFor(directory.Files, log.Partition, log.Folder) is not { } entries)
+            return;
+        var restore = new LogRestore(directory.Files, log.Folder);
+        restore.Run(entries);
+        restores[index] = restore;
     }
 
     // What the journal has shown is made durable before it is deleted.

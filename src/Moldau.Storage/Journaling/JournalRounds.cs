@@ -131,8 +131,7 @@ internal sealed class JournalRounds
             // The only place that handles a failed round. Without space or descriptors, the logs are flushed in place.
             catch (IOException failure)
             {
-                if (!directory.StaysOnlineAfter(failure))
-                    directory.Fail(failure);
+                directory.FailUnlessShortage(failure);
                 round.ForEach(static ticket => ticket.Outcome = JournalOutcome.InPlace);
             }
 

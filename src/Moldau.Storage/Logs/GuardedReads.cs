@@ -83,8 +83,7 @@ internal static class GuardedReads
             return ErrorCode.CorruptMessage;
         }
 
-        if (!log.Directory.StaysOnlineAfter(broken))
-            log.Directory.Fail(broken);
+        log.Directory.FailUnlessShortage(broken);
         return ErrorCode.KafkaStorageError;
     }
 }

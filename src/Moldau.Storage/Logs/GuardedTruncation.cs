@@ -25,16 +25,16 @@ internal static class GuardedTruncation
             log.ChangeFiles(() => LogReader.Prepare(state, offset));
 
             if (log.Locked(_ => leaderEpoch >= state.Fence && LogTruncation.LowerFlushed(state, offset)))
-                log.ChangeFiles(state.Directory.WriteRecoveryPoints);
+                log.ChangeFiles(state.Directory.Checkpoints.WriteRecoveryPointFile);
             if (log.Locked(_ => leaderEpoch >= state.Fence && LogTruncation.LowerHighWatermark(state, offset)))
-                log.ChangeFiles(state.Directory.WriteHighWatermarks);
+                log.ChangeFiles(state.Directory.Checkpoints.WriteHighWatermarks);
             if (log.Locked(_ => leaderEpoch >= state.Fence && LogTruncation.LowerStart(state, argument)))
-                log.ChangeFiles(state.Directory.SaveLogStarts);
+                log.ChangeFiles(state.Directory.Checkpoints.SaveLogStarts);
             // Records that are written after the truncation are dirty again.
             if (leaderEpoch >= state.Fence && state.CleanedTo > offset)
             {
                 state.CleanedTo = offset;
-                log.ChangeFiles(state.Directory.WriteCleanedOffsets);
+                log.ChangeFiles(state.Directory.Checkpoints.WriteCleaned);
             }
 
             // No flush can write the manifest again before the lock is released.
@@ -54,7 +54,7 @@ internal static class GuardedTruncation
                 return ErrorCode.None;
             });
             if (isStartToSave)
-                log.ChangeFiles(state.Directory.SaveLogStarts);
+                log.ChangeFiles(state.Directory.Checkpoints.SaveLogStarts);
             // Without the lock, so that nothing else waits for the disk.
             if (error == ErrorCode.None)
                 log.Locked(_ => state.Flush.IsCut = false, beforehand: () => CutFlush.Run(state));

@@ -104,7 +104,7 @@ internal static class LogSwap
         LogFlush.Run(target, FlushScope.All);
         Invariant.That(target.Flush.InPlace.Offset == target.End.Offset);
         target.TransactionChecksums.Save();
-        OffsetCheckpoints.WriteIncoming(target.Directory, store, copy);
+        target.Directory.Checkpoints.WriteIncoming(copy);
         MarkerFile.MoveComplete.WriteDurably(target.Files, target.Folder);
     }
 

@@ -86,6 +86,6 @@ public static class LogRepairs
         if (!state.Config.Compact || state.CleanedTo == 0)
             return;
         state.CleanedTo = 0;
-        log.ChangeFiles(state.Directory.WriteCleanedOffsets);
+        log.ChangeFiles(state.Directory.Checkpoints.WriteCleaned);
     }
 }

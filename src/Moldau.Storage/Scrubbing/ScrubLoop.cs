@@ -181,17 +181,8 @@ internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
 
     private void Guarded(Action work)
     {
-        try
-        {
-            work();
-        }
-        catch (IOException broken)
-        {
-            if (directory.StaysOnlineAfter(broken))
-                LogMessages.ScrubNotSaved(store.Logger, directory.Path, broken.Message);
-            else
-                directory.Fail(broken);
-        }
+        if (directory.Attempt(work) is { } shortage)
+            LogMessages.ScrubNotSaved(store.Logger, directory.Path, shortage.Message);
     }
 
     private sealed record ScrubRequest(long? BytesPerSecond);

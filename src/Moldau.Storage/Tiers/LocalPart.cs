@@ -87,6 +87,6 @@ public readonly struct LocalPart(PartitionLog log)
         foreach (LogSegment segment in firstOnes)
             BoundarySnapshots.Read(log, segment.BaseOffset);
         LogFlush.Run(log, FlushScope.Rolled);
-        log.Directory.SaveLogStarts();
+        log.Directory.Checkpoints.SaveLogStarts();
     }
 }

@@ -69,7 +69,7 @@ public sealed class TieredStart
 
     private void WriteFiles(LogState log, string snapshotPath)
     {
-        log.Directory.SaveLogStarts();
+        log.Directory.Checkpoints.SaveLogStarts();
         ProducerSnapshotFile.Write(log.Files, snapshotPath, snapshot);
         log.Files.FlushIfPresent(snapshotPath);
         LeaderEpochCheckpointFile.Write(log.Files, log.Folder, epochs);

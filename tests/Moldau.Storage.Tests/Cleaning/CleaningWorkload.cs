@@ -69,7 +69,7 @@ internal sealed class CleaningWorkload(ulong seed, DiskLie? lie = null, LogConfi
         switch (random.Below(20))
         {
             case 0:
-                OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store!.Logs);
+                log.Directory.Checkpoints.WriteRecoveryPoints();
                 break;
             case 1 when step % 3 == 0:
                 now = store!.Time.GetUtcNow();

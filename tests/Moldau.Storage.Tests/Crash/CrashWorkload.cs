@@ -72,7 +72,7 @@ internal sealed class CrashWorkload(ulong seed, FlushPolicy policy = FlushPolicy
         switch (random.Below(14))
         {
             case 0:
-                OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store.Logs);
+                log.Directory.Checkpoints.WriteRecoveryPoints();
                 break;
             case 1:
                 log.SetHighWatermark(log.FlushedOffset);

@@ -146,7 +146,7 @@ public sealed class EarlyFlushTests
         if (isKilled)
         {
             Array.ForEach(logs, static log => Append(log, Epoch - 1));
-            OffsetCheckpoints.WriteAll(logs[0].Directory, store.Logs);
+            logs[0].Directory.Checkpoints.WriteAll();
             disk.Kill();
             store = await TestStore.Open(disk, "/data", journalBytes: JournalBytes, seed: 2);
         }

@@ -131,11 +131,11 @@ public sealed class IdleLogTests
         log.AppendAsFollower(Batch(2, 'l'));
         log.PersistLogStart();
         log.Directory.ReclaimSpace();
-        OffsetCheckpoints.WriteAll(log.Directory, before.Logs);
+        log.Directory.Checkpoints.WriteAll();
         disk.Kill();
         await using TestStore store = await TestStore.Open(disk, "/data", config);
         Assert.True(store["t", 0].IsFirstAppendSlow);
-        OffsetCheckpoints.WriteAll(store.Logs.Directories[0], store.Logs);
+        store.Logs.Directories[0].Checkpoints.WriteAll();
         await AfterPowerCutsAsync(static each => Assert.Equal(1, each.LogStartOffset.Value));
     }
 
@@ -169,7 +169,7 @@ public sealed class IdleLogTests
         for (int i = 1; i < Batches; i++)
             log.AppendAsFollower(Batch(i, 'r'));
         log.RequestFlush();
-        OffsetCheckpoints.WriteAll(log.Directory, before.Logs);
+        log.Directory.Checkpoints.WriteAll();
         await AssertRetentionFlushesWithoutLockAsync(new LogConfig { RetentionMs = 1000, RetentionBytes = 1 });
     }
 
@@ -252,7 +252,7 @@ public sealed class IdleLogTests
             log.RequestFlush();
         }
 
-        OffsetCheckpoints.WriteAll(store.Logs.Directories[0], store.Logs);
+        store.Logs.Directories[0].Checkpoints.WriteAll();
         return store;
     }
 

@@ -45,7 +45,7 @@ public sealed class FullVolumeTests
         PartitionLog log = store.Create("t");
         for (int i = 0; i < 10; i++)
             log.AppendAsLeader(TestBatch.Of(5, "a"), Client);
-        log.Directory.WriteRecoveryPoints();
+        log.Directory.Checkpoints.WriteRecoveryPointFile();
         Assert.Equal(10, RecoveryPoint());
         disk.Faults.FailWrite(failure: DiskFailure.Full, pathContains: OffsetCheckpointFile.RecoveryPoint);
         Assert.Throws<LogUnavailableException>(() => log.TruncateTo((Offset)5));

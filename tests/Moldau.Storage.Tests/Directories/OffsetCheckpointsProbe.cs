@@ -8,6 +8,6 @@ internal static class OffsetCheckpointsProbe
     public static void WriteAll(TestStore store)
     {
         foreach (LogDirectory directory in store.Logs.Directories)
-            OffsetCheckpoints.WriteAll(directory, store.Logs);
+            directory.Checkpoints.WriteAll();
     }
 }

@@ -102,7 +102,7 @@ public sealed class RecreationTests
         await using TestStore store = await TestStore.Open(disk, "/one");
         Append(store.Logs.Create(Partition, Old, LogConfig.Default), "old");
         LogDirectory directory = store.Logs.Directories[0];
-        var writer = new Thread(directory.WriteRecoveryPoints);
+        var writer = new Thread(directory.Checkpoints.WriteRecoveryPointFile);
         lock (directory.CheckpointGate)
         {
             writer.Start();

@@ -31,7 +31,7 @@ public sealed class SlowCheckpointTests
             else if (operation.Path.StartsWith("/data/last-0/", StringComparison.Ordinal))
                 killed ??= disk.Clone(1);
         };
-        OffsetCheckpoints.WriteRecoveryPoints(logs[0].Directory, store.Logs);
+        logs[0].Directory.Checkpoints.WriteRecoveryPoints();
 
         Assert.Equal([1, 1], OffsetCheckpointFile.Read(killed!, "/data", file).Values);
     }

@@ -32,7 +32,7 @@ public sealed class ForgottenWriteBackTests
         CloseFiles(store);
         Lose(log.State.Flush.InPlace.Position + from, zeros);
 
-        OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store);
+        log.Directory.Checkpoints.WriteRecoveryPoints();
 
         Assert.Contains("lost writes", log.Directory.Failure?.Message, StringComparison.Ordinal);
         disk.PowerCut();
@@ -72,7 +72,7 @@ public sealed class ForgottenWriteBackTests
         disk.BeforeOperation += operation =>
             read += operation.Kind == DiskOperationKind.Read && operation.Path == SegmentOf("a") ? operation.Length : 0;
 
-        OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store);
+        log.Directory.Checkpoints.WriteRecoveryPoints();
 
         Assert.Equal((Records + 3, false, batches), (log.State.Flush.InPlace.Offset, log.Directory.IsOffline, read / BatchBytes));
     }

@@ -196,7 +196,7 @@ public sealed class JournalDamageTests
         {
             log.Write("old", 3);
             Assert.All((string[])[First, Second], path => Assert.Equal(1, StoredFrame.At(disk.Bytes(path), 0)?.Version));
-            OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store.Logs);
+            log.Directory.Checkpoints.WriteRecoveryPoints();
         }
     }
 

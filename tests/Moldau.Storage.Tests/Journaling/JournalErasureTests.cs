@@ -22,7 +22,7 @@ public sealed class JournalErasureTests
                     await store.Pass(TimeSpan.FromMilliseconds(200));
                     // The frames of earlier generations stay in the files.
                     if (i % 5 == 4 && i / 5 < turns)
-                        OffsetCheckpoints.WriteRecoveryPoints(kept.Directory, store.Logs);
+                        kept.Directory.Checkpoints.WriteRecoveryPoints();
                 }
 
                 Assert.True(HasSecret(store));

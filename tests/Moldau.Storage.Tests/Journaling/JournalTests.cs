@@ -106,7 +106,7 @@ public sealed class JournalTests
         PartitionLog log = store["a", 0];
         foreach (long expected in (long[])[1, Records])
         {
-            OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store.Logs);
+            log.Directory.Checkpoints.WriteRecoveryPoints();
             Assert.Equal(expected, OffsetCheckpointFile.Read(disk, "/one", OffsetCheckpointFile.RecoveryPoint)[log.Partition]);
         }
     }

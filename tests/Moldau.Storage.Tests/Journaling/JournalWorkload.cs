@@ -54,7 +54,7 @@ internal sealed class JournalWorkload(ulong seed, int journalBytes)
         switch (random.Below(24))
         {
             case 0:
-                OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store.Logs);
+                log.Directory.Checkpoints.WriteRecoveryPoints();
                 break;
             case 1 or 2:
                 // Until it has returned, the removed records may or may not be there.

@@ -85,8 +85,8 @@ public sealed class LeftoverMarkTests
         TestStore store = await StartAsync(seed: 1);
         PartitionLog log = store.Create("a");
         log.Write("v", Records);
-        OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store.Logs);
-        OffsetCheckpoints.WriteRecoveryPoints(log.Directory, store.Logs);
+        log.Directory.Checkpoints.WriteRecoveryPoints();
+        log.Directory.Checkpoints.WriteRecoveryPoints();
         disk.Kill();
     }
 }

@@ -162,7 +162,7 @@ internal sealed class StoreLife(ulong seed, DiskLie? lie = null, bool isWindows 
         switch (kind)
         {
             case 11:
-                Did("checkpoint", directory => OffsetCheckpoints.WriteRecoveryPoints(directory, store!.Logs));
+                Did("checkpoint", directory => directory.Checkpoints.WriteRecoveryPoints());
                 break;
             case 13 when topic.Config.RetentionBytes > 0 && !log.Directory.IsOffline:
                 Commit(log);

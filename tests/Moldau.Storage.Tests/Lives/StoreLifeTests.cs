@@ -87,7 +87,7 @@ public sealed class StoreLifeTests
             {
                 deferred += store.Logs.Logs.Count(static log => log is { IsFirstAppendSlow: true, SizeInBytes: > 0 });
                 foreach (LogDirectory directory in store.Logs.Directories)
-                    OffsetCheckpoints.WriteAll(directory, store.Logs);
+                    directory.Checkpoints.WriteAll();
             }
 
             disk.PowerCut();

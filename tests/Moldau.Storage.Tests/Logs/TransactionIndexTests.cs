@@ -176,7 +176,7 @@ public sealed class TransactionIndexTests
             log.Roll();
             log.AppendAsLeader(TestBatch.Marker(1, 0, commit: false), Coordinator);
             LogFlush.Run(log.State, FlushScope.All);
-            OffsetCheckpoints.WriteRecoveryPoints(log.Directory, killed.Logs);
+            log.Directory.Checkpoints.WriteRecoveryPoints();
             log.AppendAsLeader(TestBatch.Marker(2, 0, commit: false), Coordinator);
             log.Roll();
             log.SetHighWatermark(log.LogEndOffset);

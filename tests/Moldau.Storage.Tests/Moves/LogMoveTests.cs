@@ -354,7 +354,7 @@ public sealed class LogMoveTests
                 disk.BeforeOperation += operation =>
                 {
                     if (operation.Kind == DiskOperationKind.Rename && operation.Path.EndsWith("-future", StringComparison.Ordinal))
-                        OffsetCheckpoints.WriteAll(Two(store), store.Logs);
+                        Two(store).Checkpoints.WriteAll();
                 };
                 Finish(store.Logs.BeginMove(log, Two(store)));
                 disk.Kill();

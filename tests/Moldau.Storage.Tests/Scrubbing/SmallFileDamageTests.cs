@@ -125,9 +125,9 @@ public sealed class SmallFileDamageTests : ILogListener
         log.Roll();
         log.RequestFlush();
         if (isPeriodic)
-            OffsetCheckpoints.WriteRecoveryPoints(log.Directory, written.Logs);
+            log.Directory.Checkpoints.WriteRecoveryPoints();
         else
-            log.Directory.WriteRecoveryPoints();
+            log.Directory.Checkpoints.WriteRecoveryPointFile();
         await written.Close(clean: false);
         disk.PowerCut();
         disk.DeleteFile("/data/t-0/00000000000000000000.txnindex");
@@ -284,7 +284,7 @@ public sealed class SmallFileDamageTests : ILogListener
         log.SetHighWatermark(log.LogEndOffset);
         Assert.Equal(ErrorCode.None, log.DeleteRecords((Offset)5));
         log.State.CleanedTo = 5;
-        log.Directory.WriteCleanedOffsets();
+        log.Directory.Checkpoints.WriteCleaned();
         string[] answers = Answers(store);
         await store.Close();
         return (disk, answers);

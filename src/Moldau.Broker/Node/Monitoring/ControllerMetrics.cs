@@ -14,7 +14,9 @@ internal sealed class ControllerMetrics(MetadataCache metadata, int nodeId) : IM
     private const string Prefix = "kafka.controller.KafkaController.",
         Elections = "kafka.controller.ControllerStats.";
 
-    private readonly ScrapeCache<PartitionCounts> partitions = new(() => PartitionCounts.Of(metadata.Image));
+    private readonly ScrapeCache<PartitionRegistration[]> partitions = new(() =>
+        [.. metadata.Image.Topics.All.SelectMany(static topic => topic.Partitions.Values)]
+    );
     private long uncleanElections,
         electionsFromElr;
 
@@ -39,14 +41,12 @@ internal sealed class ControllerMetrics(MetadataCache metadata, int nodeId) : IM
                 sink.AddEach(metadata.Image.Cluster.Brokers.Values, StateOf, "broker", static broker => $"{broker.Id}")
             ),
             Gauge($"{Prefix}GlobalTopicCount", "{topic}", "Topics in the cluster.", () => metadata.Image.Topics.Count),
-            Partitions("GlobalPartitionCount", "Partitions in the cluster.", static counts => counts.All),
-            Partitions(
-                "OfflinePartitionsCount",
-                "Partitions without a leader. Nobody can write to them or read from them.",
-                static counts => counts.Offline
+            Partitions("GlobalPartitionCount", "Partitions in the cluster.", static _ => true),
+            Partitions("OfflinePartitionsCount", "Partitions without a leader. Nobody can write to them or read from them.", static each =>
+                !each.HasLeader
             ),
-            Partitions("PreferredReplicaImbalanceCount", "Partitions whose leader is not the preferred one.", static counts =>
-                counts.NotPreferred
+            Partitions("PreferredReplicaImbalanceCount", "Partitions whose leader is not the preferred one.", static each =>
+                !each.HasPreferredLeader
             ),
             Counter(
                 $"{Elections}UncleanLeaderElectionsPerSec",
@@ -84,29 +84,6 @@ internal sealed class ControllerMetrics(MetadataCache metadata, int nodeId) : IM
         : broker.InControlledShutdown ? 20
         : 30;
 
-    private MetricFamily Partitions(string name, string help, Func<PartitionCounts, int> value) =>
-        Gauge(Prefix + name, "{partition}", help, sink => sink.Add(value(partitions.For(sink))));
-
-    private sealed record PartitionCounts(int All, int Offline, int NotPreferred)
-    {
-        public static PartitionCounts Of(MetadataImage image)
-        {
-            int all = 0,
-                offline = 0,
-                notPreferred = 0;
-            foreach (TopicImage topic in image.Topics.All)
-            {
-                foreach ((_, PartitionRegistration partition) in topic.Partitions)
-                {
-                    all++;
-                    if (!partition.HasLeader)
-                        offline++;
-                    if (!partition.HasPreferredLeader)
-                        notPreferred++;
-                }
-            }
-
-            return new PartitionCounts(all, offline, notPreferred);
-        }
-    }
+    private MetricFamily Partitions(string name, string help, Func<PartitionRegistration, bool> counts) =>
+        Gauge(Prefix + name, "{partition}", help, sink => sink.Add(partitions.For(sink).Count(counts)));
 }

@@ -43,20 +43,12 @@ internal sealed class PartitionSurvey(NodeContext node, PartitionTable hosted)
     }
 
     // As for clients, a replica that is still being copied is not missing.
-    private bool IsUnhealthy(TopicImage topic)
-    {
-        foreach ((int number, PartitionRegistration partition) in topic.Partitions)
-        {
-            if (
-                !partition.HasLeader
-                || partition.Isr.Length < partition.Replicas.Length - partition.AddingReplicas.Length
-                || (partition.Leader == node.Options.NodeId && !hosted.TryGet(topic.Name, number, out _))
-            )
-                return true;
-        }
-
-        return false;
-    }
+    private bool IsUnhealthy(TopicImage topic) =>
+        topic.Partitions.Any(each =>
+            !each.Value.HasLeader
+            || each.Value.Isr.Length < each.Value.Replicas.Length - each.Value.AddingReplicas.Length
+            || (each.Value.Leader == node.Options.NodeId && !hosted.TryGet(topic.Name, each.Key, out _))
+        );
 
     // What no waiting can change is not a need, such as that of a partition with a single replica.
     private IEnumerable<(int Broker, TopicPartition Partition, int? Lagging)> Needs(MetadataImage image)

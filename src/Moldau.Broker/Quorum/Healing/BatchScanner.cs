@@ -203,9 +203,7 @@ internal sealed class BatchScanner(IFile file, long next, long due, long end) : 
             (windowStart, windowLength) = (position, (int)Math.Min(Math.Max(length, WindowBytes), end - position));
             if (window.Length < windowLength)
                 window = new byte[windowLength];
-            int read = 0;
-            while (read < windowLength && file.Read(position + read, window.AsSpan(read, windowLength - read)) is > 0 and int count)
-                read += count;
+            int read = file.ReadFully(position, window.AsSpan(0, windowLength));
             window.AsSpan(read, windowLength - read).Clear();
         }
 

@@ -14,7 +14,7 @@ internal sealed class EpochWitnesses(IReadOnlyList<EpochStart> table, IReadOnlyL
     /// <summary>Corrects the pieces, and removes those whose epoch cannot be determined. Returns the flaws.</summary>
     public List<Flaw> Correct(List<LogPiece> pieces)
     {
-        List<List<LogPiece>> terms = SplitAtLeaderChanges(pieces);
+        List<List<LogPiece>> terms = LogPiece.Runs(pieces, splitsEpochs: true);
         List<Flaw> flaws = [];
         pieces.Clear();
         for (int i = 0; i < terms.Count; i++)
@@ -39,20 +39,6 @@ internal sealed class EpochWitnesses(IReadOnlyList<EpochStart> table, IReadOnlyL
 
     private static Flaw FlawOf(LogPiece piece, FlawKind kind) =>
         new(piece.Path, kind, piece.Position, piece.EndPosition) { From = piece.From, To = piece.To };
-
-    private static List<List<LogPiece>> SplitAtLeaderChanges(List<LogPiece> pieces)
-    {
-        List<List<LogPiece>> terms = [];
-        foreach (LogPiece piece in pieces)
-        {
-            if (piece.StartsEpoch || terms is not [.., var term] || term[^1].To != piece.From)
-                terms.Add([piece]);
-            else
-                term.Add(piece);
-        }
-
-        return terms;
-    }
 
     // Epochs rise, which settles most ties.
     private int? Decide(List<LogPiece> term, LogPiece? before, List<LogPiece>? after)

@@ -92,6 +92,21 @@ internal sealed class LogPiece(string path, long position, long from)
             : throw new MetadataLogCorruptException(Path, $"no intact batch begins at offset {offset}");
     }
 
+    /// <summary>Groups pieces that follow each other without a gap, and if wanted without a change of the leader.</summary>
+    public static List<List<LogPiece>> Runs(IEnumerable<LogPiece> pieces, bool splitsEpochs)
+    {
+        List<List<LogPiece>> runs = [];
+        foreach (LogPiece piece in pieces)
+        {
+            if ((splitsEpochs && piece.StartsEpoch) || runs is not [.., var run] || run[^1].To != piece.From)
+                runs.Add([piece]);
+            else
+                run.Add(piece);
+        }
+
+        return runs;
+    }
+
     /// <summary>Writes the records of a chain from an offset on to a new file, which replaces another one atomically. Blocking.</summary>
     public static void Copy(IFileSystem files, IEnumerable<LogPiece> chain, long offset, string target) =>
         AtomicFile.Write(files, target, file =>

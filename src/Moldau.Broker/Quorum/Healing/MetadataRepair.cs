@@ -143,7 +143,8 @@ internal sealed class MetadataRepair(
         await disk.RunAsync(() =>
         {
             replica.Salvage.Add(found.Log.Pieces.Where(piece => piece.To > start.Offset));
-            found.Snapshots.MendOrDelete();
+            foreach (Flaw flaw in found.Snapshots.Flaws)
+                SnapshotSurvey.MendOrDelete(replica.Files, flaw);
             replica.Log.StartAt(start.Offset);
             replica.Snapshots.DeleteWhere(id => id != found.Snapshots.Latest);
             using SnapshotReader? snapshot = found.Snapshots.Latest is { } id ? replica.Snapshots.Open(id) : null;

@@ -42,16 +42,7 @@ internal sealed class Salvage(IFileSystem files, string folder)
     /// <summary>Copies pieces of segments. They are durable when the call returns.</summary>
     public void Add(IEnumerable<LogPiece> intact)
     {
-        List<List<LogPiece>> runs = [];
-        foreach (LogPiece piece in intact)
-        {
-            if (runs is [.., var run] && run[^1].To == piece.From)
-                run.Add(piece);
-            else
-                runs.Add([piece]);
-        }
-
-        foreach (List<LogPiece> run in runs)
+        foreach (List<LogPiece> run in LogPiece.Runs(intact, splitsEpochs: false))
         {
             string name = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{run[0].From}_{run[^1].To}_{run[0].PrecedingEpoch}");
             LogPiece.Copy(files, run, run[0].From, Path.Join(folder, name));

@@ -7,12 +7,10 @@ namespace Moldau.Broker.Quorum.Healing;
 /// <summary>Checks snapshots of the metadata log, and finds the latest usable one. The constructor and methods block.</summary>
 internal sealed class SnapshotSurvey
 {
-    private readonly IFileSystem files;
     private readonly List<Flaw> flaws = [];
 
     public SnapshotSurvey(IFileSystem files, string folder, IEnumerable<OffsetAndEpoch> ids, bool isUncached = false)
     {
-        this.files = files;
         foreach (OffsetAndEpoch id in ids.OrderBy(static id => id.Offset))
         {
             Flaw? flaw = SnapshotCheck.Run(files, Path.Join(folder, SnapshotNames.Of(id)), id.Offset, isUncached);
@@ -40,7 +38,4 @@ internal sealed class SnapshotSurvey
         else
             files.DeleteFile(flaw.Path);
     }
-
-    /// <summary>Mends or deletes all damaged snapshots.</summary>
-    public void MendOrDelete() => flaws.ForEach(flaw => MendOrDelete(files, flaw));
 }

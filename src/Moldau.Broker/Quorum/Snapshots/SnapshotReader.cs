@@ -147,13 +147,8 @@ public sealed class SnapshotReader : IDisposable
 
     private void Read(Span<byte> target, long from)
     {
-        for (int read = 0; read < target.Length; )
-        {
-            int count = file.Read(from + read, target[read..]);
-            if (count == 0)
-                throw Corrupt("the file ends early");
-            read += count;
-        }
+        if (file.ReadFully(from, target) < target.Length)
+            throw Corrupt("the file ends early");
     }
 
     private void Guard(Action read)

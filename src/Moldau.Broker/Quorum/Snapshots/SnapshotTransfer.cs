@@ -98,19 +98,9 @@ internal sealed class SnapshotTransfer(SnapshotStore snapshots, IFileSystem file
         if (response.Position >= file.Length)
             return response with { Error = ErrorCode.PositionOutOfRange };
         byte[] bytes = new byte[Math.Min(maxBytes, file.Length - response.Position)];
-        for (int read = 0; read < bytes.Length; )
-        {
-            int count = file.Read(response.Position + read, bytes.AsSpan(read));
-            if (count == 0)
-                throw new MetadataLogCorruptException(snapshots.Folder, $"the snapshot at offset {response.SnapshotId.Offset} ends early");
-            read += count;
-        }
-
-        return response with
-        {
-            Size = file.Length,
-            Bytes = bytes,
-        };
+        if (file.ReadFully(response.Position, bytes) < bytes.Length)
+            throw new MetadataLogCorruptException(snapshots.Folder, $"the snapshot at offset {response.SnapshotId.Offset} ends early");
+        return response with { Size = file.Length, Bytes = bytes };
     }
 
     private string PathOf(string name) => Path.Join(snapshots.Folder, name);
