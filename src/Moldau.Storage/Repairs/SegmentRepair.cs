@@ -15,7 +15,7 @@ public enum CopyStanding
     /// <summary>The copy may be of a history that was replaced.</summary>
     Unknown,
 
-    /// <summary>The copy is a replica in the ISR, whose committed records are those of the partition.</summary>
+    /// <summary>The copy is a replica in the ISR or a backup of this history, whose committed records are those of the partition.</summary>
     InSync,
 
     /// <summary>The damaged log leads, and the copy agrees with all others. It may lack the latest epochs, as they all may.</summary>

@@ -150,6 +150,23 @@ public sealed record SavePlan(
     }
 
     /// <summary>
+    /// Returns up to where a copy has epochs that the table of a log may lack; 0 if it has none at an offset. These are later ones than the
+    /// table has there, up to its next one. An earlier epoch is of a history that the log has replaced.
+    /// </summary>
+    /// <param name="copy">The epochs of the copy.</param>
+    /// <param name="own">The epochs of the log.</param>
+    /// <param name="intactEnd">The offset after the last intact record before the offset, whose epoch the copy must not contradict.</param>
+    /// <param name="offset">The offset.</param>
+    public static long EndOfLaterEpochs(ImmutableArray<SegmentEpoch> copy, ImmutableArray<SegmentEpoch> own, long intactEnd, long offset)
+    {
+        (int theirs, int ours) = (EpochAt(copy, intactEnd - 1).Epoch, EpochAt(own, intactEnd - 1).Epoch);
+        bool continues = theirs < 0 || ours < 0 || theirs == ours;
+        return continues && EpochAt(copy, offset).Epoch > EpochAt(own, offset).Epoch
+            ? own.FirstOrDefault(epoch => epoch.StartOffset > offset, new SegmentEpoch(-1, long.MaxValue)).StartOffset
+            : 0;
+    }
+
+    /// <summary>
     /// Returns whether a log has none of the saved records, and has not deleted them: it ends before them, or a later leader has begun it
     /// at their offsets. So it is after the election of an empty replica. A log whose epochs are merely unknown does not count.
     /// </summary>

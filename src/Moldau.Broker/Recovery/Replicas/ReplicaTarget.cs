@@ -53,7 +53,8 @@ internal sealed class ReplicaTarget(
         if (read.IsInSync)
             read = read with { CommittedEnd = Math.Max(read.CommittedEnd, partition.HighWatermark) };
         CopyStanding standing =
-            !read.IsInSync ? CopyStanding.Unknown
+            read.HasLostEpochs ? CopyStanding.InSync
+            : !read.IsInSync ? CopyStanding.Unknown
             : IsLeader ? CopyStanding.Undisputed
             : CopyStanding.InSync;
         if (read.Outcome == RepairOutcome.Read && !await OnDiskAsync(() => repair.Add(read.Batches, read.CommittedEnd, standing)))

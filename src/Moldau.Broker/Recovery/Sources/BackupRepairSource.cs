@@ -63,6 +63,7 @@ internal sealed class BackupRepairSource(BackupServices services, ColdReads read
             end = offset < knownFrom
                 ? Math.Min(knownFrom, saved.EndOffset)
                 : SavePlan.CommonEnd(saved, new LeaderLog(offset, partition.Log.LogEndOffset, epochs), offset);
+        end = Math.Max(end, Math.Min(saved.EndOffset, EndOfLostEpochs(partition, offset, saved.Epochs)));
         IEnumerable<StoredCopy> tail = saved.Tail.Select(piece => CopyIn(piece, Math.Min(end, piece.EndOffset)));
         if (saved.Tail is [var first, ..] && offset >= first.StartOffset)
             return [.. tail];

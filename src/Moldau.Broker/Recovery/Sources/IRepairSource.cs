@@ -36,6 +36,9 @@ internal readonly record struct RepairRead(RepairOutcome Outcome, ReadOnlyMemory
     /// <summary>Gets whether the source is a replica in the ISR.</summary>
     public bool IsInSync { get; init; }
 
+    /// <summary>Gets whether the batches are committed ones that follow the intact records of the log, so that their epochs count.</summary>
+    public bool HasLostEpochs { get; init; }
+
     /// <summary>Gets whether the source counts as unreachable only because nothing proves that it is of this history.</summary>
     public bool IsUnproven { get; init; }
 

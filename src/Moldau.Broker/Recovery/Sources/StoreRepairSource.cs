@@ -1,9 +1,11 @@
+using System.Collections.Immutable;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
 using Moldau.Protocol.Transport;
+using Moldau.Storage.Repairs;
 using Moldau.Tiering;
 using Moldau.Tiering.Backups;
 
@@ -31,7 +33,8 @@ internal abstract class StoreRepairSource(ColdReads reads, IScheduler scheduler)
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
-            return await ReadAsync(await FindCopiesAsync(partition, offset, limit.Token), offset, maxBytes, limit.Token);
+            RepairRead read = await ReadAsync(await FindCopiesAsync(partition, offset, limit.Token), offset, maxBytes, limit.Token);
+            return read with { HasLostEpochs = partition.Log.MayLackEpochAt(offset) };
         }
         catch (Exception failure) when (IsFailure(failure))
         {
@@ -42,6 +45,12 @@ internal abstract class StoreRepairSource(ColdReads reads, IScheduler scheduler)
             return RepairRead.Unreachable("the object store has not answered in time");
         }
     }
+
+    /// <summary>Returns up to where a copy has later epochs that a replica may have lost with its damaged records; 0 if it has none.</summary>
+    protected static long EndOfLostEpochs(HostedPartition partition, long offset, ImmutableArray<SegmentEpoch> copy) =>
+        partition.Log.MayLackEpochAt(offset) && partition.Log.Damage.FirstOrDefault(each => each.Overlaps(offset, offset + 1)) is { } range
+            ? Math.Min(range.To, SavePlan.EndOfLaterEpochs(copy, TierView.EpochsOf(partition.Log.Epochs), range.From, offset))
+            : 0;
 
     /// <summary>Returns the copies of a replica's records that end after an offset.</summary>
     protected abstract Task<IReadOnlyList<StoredCopy>> FindCopiesAsync(

@@ -26,7 +26,8 @@ internal sealed class TierRepairSource(Tier tier, TierServices services) : Store
         [
             .. from segment in view.Remote.EndingAtOrAfter(offset)
             where segment.State == RemoteSegmentState.CopyFinished
-            select CopyIn(segment, view.Lineage.MatchingEnd(segment)),
+            let later = Math.Min(segment.EndOffset + 1, EndOfLostEpochs(partition, offset, segment.Epochs))
+            select CopyIn(segment, Math.Max(view.Lineage.MatchingEnd(segment), later)),
         ];
     }
 }
