@@ -186,6 +186,9 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
             return state;
         string key = BackupKeys.Metadata(offset, round.TimeMs, round.NodeId);
         await services.PutAsync(key, BackupCodec.Encode(next), cancellation);
+        if (saved is not null && TopicSettings.RewindOf(image) is not null)
+            foreach ((TopicPartition first, string remedy) in saved.MissingIn(next, topic => History.Knows(topic, image)))
+                services.Logger.ReplicaLacksRecords(first, $"is in the backup, but not in the recovered metadata. {remedy}");
         return state with { Metadata = next, MetadataKey = key };
     }
 

@@ -1,5 +1,6 @@
 using Moldau.Broker.Backups.Points;
 using Moldau.Broker.Backups.Verifying;
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
@@ -271,7 +272,8 @@ internal sealed class NodeBackup(BackupServices services, RoundWriter writer, Me
         BackupState state = State;
         long aliveMs = services.NowMs - services.Options.AgeMs;
         bool isFirst = !state.LastRounds.Values.Any(round => round.NodeId < nodeId && round.TimeMs > aliveMs);
-        if (isFirst && collecting.IsCompleted && state.Metadata is not null)
+        // Recovered metadata may lack partitions that the operator has yet to add again.
+        if (isFirst && collecting.IsCompleted && state.Metadata is not null && TopicSettings.RewindOf(observed) is null)
             collecting = services.Scheduler.Start("backup garbage", () =>
                 TryAsync("Deleting from the backup", () => collector.RunAsync(state, Stopping))
             );

@@ -85,6 +85,26 @@ public sealed class ContinuedMetadata
             .Append(ConfigResource.ClusterDefault.RecordOf(MoldauKeys.MetadataRewound.Name, note));
     }
 
+    /// <summary>Returns a partition that is added to a topic, and that the lost changes may have added before.</summary>
+    internal static PartitionRegistration Added(PartitionRegistration created, int firstEpoch, MetadataImage image) =>
+        created with
+        {
+            LeaderEpoch = firstEpoch,
+            PartitionEpoch = firstEpoch,
+            // Only a leader that is alone in the ISR looks for the partition in the backup.
+            Isr =
+                firstEpoch > 0 && image.Configs.Of(ConfigResource.ClusterDefault).ContainsKey(MoldauKeys.MetadataRewound.Name)
+                    ? [created.Leader]
+                    : created.Isr,
+        };
+
+    /// <summary>
+    /// Returns the leader epoch to which recoveries have raised the partitions of a topic; 0 if there was none. The lost changes may have
+    /// added partitions, so later ones begin with it too.
+    /// </summary>
+    internal static int FirstEpochOf(TopicImage topic) =>
+        topic.Partitions.Values.Min(static each => each.LeaderEpoch) / LeaderEpochJump * LeaderEpochJump;
+
     private static BrokerRegistration Ended(BrokerRegistration broker, long epoch) =>
         broker with
         {
@@ -139,6 +159,7 @@ public sealed class ContinuedMetadata
         int count = Math.Max(logs.Max(static log => log.Partition.Partition) + 1, isKnown ? 0 : configuredPartitions);
         if (count <= partitions.Count)
             return;
+        int epoch = isKnown ? FirstEpochOf(known!) : 0;
         ILookup<int, Uuid> directories = logs.ToLookup(static log => log.Partition.Partition, static log => log.Directory);
         for (int number = partitions.Count; number < count; number++)
         {
@@ -147,11 +168,11 @@ public sealed class ContinuedMetadata
                 new PartitionRegistration
                 {
                     Replicas = [nodeId],
-                    Directories = [directories[number].FirstOrDefault(Uuid.UnassignedDirectory)],
+                    Directories = [directories[number].FirstOrDefault(Uuid.LostDirectory)],
                     Isr = [nodeId],
                     Leader = nodeId,
-                    LeaderEpoch = 0,
-                    PartitionEpoch = 0,
+                    LeaderEpoch = epoch,
+                    PartitionEpoch = epoch,
                 }
             );
         }

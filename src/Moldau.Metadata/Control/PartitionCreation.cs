@@ -85,8 +85,9 @@ internal sealed class PartitionCreation(ControllerState state, PartitionAssignme
             error = context.TakeQuota(additional);
         if (error.IsFailure)
             return error;
+        int epoch = ContinuedMetadata.FirstEpochOf(topic);
         for (int i = 0; i < created.Length; i++)
-            records.Add(created[i].ToRecord(topic.Id, current + i, state.MetadataVersion));
+            records.Add(ContinuedMetadata.Added(created[i], epoch, state.Image).ToRecord(topic.Id, current + i, state.MetadataVersion));
         return ApiError.None;
     }
 

@@ -73,6 +73,24 @@ public sealed record SavedMetadata
         );
         return next.ToImmutable();
     }
+
+    /// <summary>Returns the first partition with saved records that later metadata lack of each topic, and how to get it back.</summary>
+    /// <param name="later">The metadata.</param>
+    /// <param name="isKnown">Returns whether the cluster has a topic, or has deleted it.</param>
+    public IEnumerable<(TopicPartition First, string Remedy)> MissingIn(SavedMetadata later, Func<SavedTopic, bool> isKnown)
+    {
+        var counts = later.LiveTopics.ToDictionary(static topic => topic.Id, static topic => topic.Partitions);
+        return from topic in LiveTopics
+            let present = counts.GetValueOrDefault(topic.Id)
+            where SavedTopic.HasSavedRecords(topic.Name) && (present == 0 ? !isKnown(topic) : present < topic.Partitions)
+            select (
+                new TopicPartition(topic.Name, present),
+                present > 0
+                    ? $"To get it back, run 'moldau topic alter {topic.Name} --partitions {topic.Partitions}' before you resume retention"
+                : topic.Name.StartsWith("__", StringComparison.Ordinal) ? "An internal topic returns only with a restore of the cluster"
+                : $"Its topic counts as deleted: to get it back, run 'moldau topic restore {topic.Name}' within moldau.backup.deleted.topic.ms"
+            );
+    }
 }
 
 /// <summary>Describes a topic in a backup.</summary>
