@@ -315,6 +315,9 @@ public sealed class PartitionLog
             return true;
         });
 
+    /// <summary>Returns whether the log is of another topic, while the checkpoints under its name have committed records.</summary>
+    public bool MayDisplaceLogOf(Uuid topicId) => TopicId != Uuid.Zero && TopicId != topicId && HighWatermark > 0;
+
     /// <summary>Replaces the topic id if it is a corrupt form of that of the topic with the log's name. Blocking.</summary>
     public void CorrectTopicId(Uuid expected)
     {

@@ -93,25 +93,15 @@ internal sealed class ActiveControllerChannel(
             hasCallerLeft
         );
 
-    /// <summary>
-    /// Returns when each node has last fetched the metadata log, by the clock of the leader, which is among them. Null without an answer of
-    /// a leader, and empty if it refuses.
-    /// </summary>
-    public async Task<(int Node, long FetchedMs)[]?> FindFetchesAsync()
+    /// <summary>Returns when each node has last fetched the metadata log, by the clock of the leader; none unless the leader tells.</summary>
+    public async Task<(int Node, long FetchedMs)[]> FindFetchesAsync()
     {
         if (LeadsHere)
-            return (await raft.DescribeAsync()).Replicas is { Count: > 0 } all
-                ? [.. all.Select(static each => (each.Key.Id, each.LastFetchMs))]
-                : null;
-        return (await TryAsync(forNodes, QuorumAdmin.DescribeRequest(), version: 0, Access.Unrestricted, isOwn: true, null)).Response switch
-        {
-            { Topics: [{ Partitions: [{ ErrorCode: 0 } quorum] }] } =>
-            [
-                .. quorum.CurrentVoters.Concat(quorum.Observers).Select(static each => (each.ReplicaId, each.LastFetchTimestamp)),
-            ],
-            { ErrorCode: not 0 } => [],
-            _ => null,
-        };
+            return [.. (await raft.DescribeAsync()).Replicas.Select(static each => (each.Key.Id, each.LastFetchMs))];
+        var answer = await TryAsync(forNodes, QuorumAdmin.DescribeRequest(), version: 0, Access.Unrestricted, isOwn: true, null);
+        return answer.Response?.Topics is [{ Partitions: [var quorum] }]
+            ? [.. quorum.CurrentVoters.Concat(quorum.Observers).Select(static each => (each.ReplicaId, each.LastFetchTimestamp))]
+            : [];
     }
 
     /// <summary>Closes the connections. Requests that wait for a controller get NOT_CONTROLLER.</summary>

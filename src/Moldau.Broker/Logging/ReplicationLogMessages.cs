@@ -86,8 +86,8 @@ internal static partial class ReplicationLogMessages
     )]
     public static partial void TailsAwaited(this ILogger logger, int logs, long ms, string brokers);
 
-    [LoggerMessage(807, LogLevel.Information, "Brokers {Brokers} are starting, and are awaited for up to {Ms} ms more")]
-    public static partial void StartingBrokersAwaited(this ILogger logger, string brokers, long ms);
+    [LoggerMessage(807, LogLevel.Information, "The broker waits up to {Ms} ms more for brokers {Brokers}: {Reason}")]
+    public static partial void BrokersAwaitedLonger(this ILogger logger, string brokers, long ms, string reason);
 
     [LoggerMessage(
         802,

@@ -225,6 +225,8 @@ internal sealed class BrokerLifecycle(
             return response.BrokerEpoch;
         // Usual reasons: the session of the previous run has not expired yet, or the quorum has no leader yet.
         string error = NodeRefusals.Explain((ErrorCode)response.ErrorCode);
+        if (response.ErrorCode == (short)ErrorCode.DuplicateBrokerRegistration && !isBeating)
+            Tails?.ServeOthers();
         // Logged once and not for each of the many retries.
         if (error != lastError)
             node.Logger.RegistrationRefused(node.Options.NodeId, error);

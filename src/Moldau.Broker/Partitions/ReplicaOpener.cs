@@ -38,6 +38,12 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
             TopicImage? topic = topics.Find(log.Partition.Topic);
             if (topic is not null)
                 log.CorrectTopicId(topic.Id);
+            if (
+                IsAssigned(log.Partition)
+                && log.MayDisplaceLogOf(topic!.Id)
+                && CandidacyOf(topic.Partition(log.Partition.Partition)!) >= Candidacy.Last
+            )
+                store.Vanished.AddDisplacedBy(log);
             if (!IsAssigned(log.Partition) || (log.TopicId != Uuid.Zero && log.TopicId != topic!.Id))
                 store.PutAside(log.Partition);
         }

@@ -74,7 +74,10 @@ public static class FeatureCatalog
     /// <summary>The level of <see cref="MoldauVersion"/> with mirrors. Earlier nodes let clients write to mirror topics.</summary>
     public const short MoldauWithMirrors = 4;
 
-    /// <summary>The level of <see cref="MoldauVersion"/> whose followers ask whether their leader's log may be of another history.</summary>
+    /// <summary>
+    /// The level of <see cref="MoldauVersion"/> whose followers ask whether their leader's log may be of another history, and whose
+    /// controllers keep the session of a broker that waits for other replicas.
+    /// </summary>
     public const short MoldauWithHistories = 5;
 
     /// <summary>

@@ -35,6 +35,11 @@ public sealed record ClusterImage
     public bool HasFastFailover(int controller) =>
         Controllers.GetValueOrDefault(controller)?.SupportedFeatures.ContainsKey(FeatureCatalog.FastFailover) == true;
 
+    /// <summary>Returns whether a controller keeps the session of a broker that waits for other replicas before it registers.</summary>
+    public bool AwaitsStartingBrokers(int controller) =>
+        Controllers.GetValueOrDefault(controller)?.SupportedFeatures.GetValueOrDefault(FeatureCatalog.MoldauVersion).Max
+        >= FeatureCatalog.MoldauWithHistories;
+
     /// <summary>Returns whether a controller is registered with <see cref="FeatureCatalog.Demotion"/>.</summary>
     public bool HasDemotion(int controller) =>
         Controllers.GetValueOrDefault(controller)?.SupportedFeatures.ContainsKey(FeatureCatalog.Demotion) == true;

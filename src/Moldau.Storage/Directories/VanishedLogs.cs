@@ -36,6 +36,13 @@ public sealed class VanishedLogs
         return (lost.Checkpoints.HighWatermark, isCurrent && !explained.Contains(partition));
     }
 
+    /// <summary>Adds the log that a folder of another topic may have displaced. That is certain if the checkpoints reach beyond the folder.</summary>
+    public void AddDisplacedBy(PartitionLog other)
+    {
+        var checkpoints = new LogCheckpoints(other.Directory.WasClean, 0, 0, other.HighWatermark, -1);
+        Add(other.Directory, other.Partition, checkpoints, isExplained: !other.Damage.Any(range => range.To >= other.LogEndOffset));
+    }
+
     /// <summary>Returns whether the last run has ended without the checkpoint of a clean stop for such a log.</summary>
     public bool FollowsCrash(TopicPartition partition) => Logs.Find(partition) is { Checkpoints.Clean: false };
 

@@ -304,13 +304,30 @@ public sealed class TailRecoveryTests
                 cluster.World.Network.Heal();
                 await started;
 
-                Assert.Contains("Brokers 2 are starting", Assert.Single(lines.Of(Starting)), StringComparison.Ordinal);
+                Assert.Contains("brokers 2: they are starting", Assert.Single(lines.Of(Starting)), StringComparison.Ordinal);
                 Assert.Contains("1 of them", Assert.Single(lines.Of(Compared)), StringComparison.Ordinal);
                 await AssertNothingLostAsync(1, 2);
             },
             ("moldau.journal.bytes", "0"),
             ("broker.session.timeout.ms", "4000")
         );
+
+    /// <summary>The controller does not let broker 3 register before the others.</summary>
+    [Fact]
+    public void A_broker_with_an_empty_disk_tells_that_it_has_nothing_while_its_registration_waits() =>
+        Run(async () =>
+        {
+            await CreateAndWriteAsync(1, records: 3, 1, 2, 3);
+            CutPower();
+            cluster.Machines[2].Start();
+            cluster.Machines[2].Disk.DeleteDirectory("/data");
+            await cluster.FormatAsync(3, release: null);
+
+            await cluster.StartAllAsync(1, 2, 3, Controller);
+
+            Assert.Empty(lines.Of(Starting).Concat(lines.Of(NotCompared)));
+            await AssertNothingLostAsync(1, 2, 3);
+        });
 
     [Fact]
     public void A_broker_that_has_awaited_another_in_vain_is_still_in_sync() =>

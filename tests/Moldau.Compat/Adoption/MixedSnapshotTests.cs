@@ -31,7 +31,7 @@ public sealed class MixedSnapshotTests
             new TopicSpecification
             {
                 Name = Topic,
-                NumPartitions = -1,
+                NumPartitions = 1,
                 ReplicasAssignments = new() { [0] = [1, 2] },
                 Configs = new() { ["min.insync.replicas"] = "1" },
             },

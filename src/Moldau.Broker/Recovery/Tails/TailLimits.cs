@@ -1,5 +1,6 @@
 using Moldau.Broker.Controllers;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Recovery.Tails;
@@ -51,23 +52,20 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
             Volatile.Write(ref waitTicks, Math.Min(waitTicks, (Elapsed + ShortWait).Ticks));
     }
 
-    /// <summary>Ends the wait when its time is up, unless the node of a broker fetches the metadata log. One call at a time.</summary>
+    /// <summary>Ends the wait when its time is up, if no node of a silent broker fetches the metadata log. One call at a time.</summary>
     /// <param name="silent">The brokers that have not answered.</param>
     public async Task CheckAsync(int[] silent)
     {
         if (WaitLeft > TimeSpan.Zero || IsWaitOver)
             return;
-        // Without a leader, the broker could not register either.
-        if ((silent.Length == 0 ? [] : await node.Controller.FindFetchesAsync()) is not { } fetches)
-            return;
-        int timeoutMs = node.Options.Values.Get(QuorumKeys.ControllerQuorumFetchTimeoutMs);
-        long nowMs = fetches.Select(static each => each.FetchedMs).DefaultIfEmpty().Max();
-        int[] starting = [.. silent.Intersect(from each in fetches where each.FetchedMs >= nowMs - timeoutMs select each.Node)];
+        (int Node, long FetchedMs)[] fetches = silent.Length == 0 ? [] : await node.Controller.FindFetchesAsync();
+        int[] starting = fetches.Length == 0 ? silent : [.. silent.Intersect(Running(fetches))];
         isNobodyStarting = starting.Length == 0;
         if (isNobodyStarting)
             return;
+        string reason = fetches.Length > 0 ? "they are starting" : "the quorum has no leader, or this node lacks Describe on the cluster";
         if (!isExtended)
-            node.Logger.StartingBrokersAwaited(string.Join(", ", starting.Order()), (long)(LongWait - Elapsed).TotalMilliseconds);
+            node.Logger.BrokersAwaitedLonger(string.Join(", ", starting.Order()), (long)(LongWait - Elapsed).TotalMilliseconds, reason);
         isExtended = true;
         await KeepSessionAsync();
     }
@@ -81,10 +79,18 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
         return true;
     }
 
-    // A controller that does not know the tag takes this for a heartbeat of the last run, whose offset cannot unfence the broker.
+    // The latest fetch is the leader's own, which stands for the present.
+    private IEnumerable<int> Running((int Node, long FetchedMs)[] fetches)
+    {
+        long sinceMs = fetches.Max(static each => each.FetchedMs) - node.Options.Values.Get(QuorumKeys.ControllerQuorumFetchTimeoutMs);
+        return from each in fetches where each.FetchedMs >= sinceMs select each.Node;
+    }
+
+    // Other controllers would take the last run for alive. The offset cannot unfence the broker, should one of them have taken over.
     private async Task KeepSessionAsync()
     {
-        if (node.Metadata.Image.Cluster.Broker(node.Options.NodeId) is not { Fenced: false } last)
+        ClusterImage cluster = node.Metadata.Image.Cluster;
+        if (cluster.Broker(node.Options.NodeId) is not { Fenced: false } last || !cluster.AwaitsStartingBrokers(node.Metadata.ControllerId))
             return;
         await node.Controller.SendOwnAsync(
             new BrokerHeartbeatRequest

@@ -33,6 +33,8 @@ internal sealed class TailRecovery(
     // The quorum may learn what is committed after that was published.
     private static readonly TimeSpan MetadataCheck = TimeSpan.FromMilliseconds(100);
 
+    private bool isServing;
+
     /// <summary>Gets whether the broker has run before, so that it may lack records.</summary>
     public bool IsDue =>
         store.Directories.Any(static directory => directory.RecordedBrokerEpoch >= 0)
@@ -47,12 +49,23 @@ internal sealed class TailRecovery(
             cancellation.ThrowIfCancellationRequested();
     }
 
+    /// <summary>Answers other brokers from now on, if the node knows its ACLs. They would wait for one whose registration waits for them.</summary>
+    public void ServeOthers()
+    {
+        if (isServing || !quorum().HasCaughtUp(node.Metadata.Image.Provenance))
+            return;
+        isServing = true;
+        serveOthers();
+    }
+
     /// <summary>Compares the logs. If one lacks records afterwards, the broker will register as one that may have lost some.</summary>
     /// <exception cref="NodeStartException">A directory is an older copy, and the broker would lead with it.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
         var outdated = new OutdatedDirectories(node, store);
         outdated.RefuseToLead();
+        if (store.Logs.Any(MayDisplace))
+            store.AdmitLoss();
         // Recovered metadata does not know which replicas are in sync.
         bool isComplete = store.WasClosedComplete && TopicSettings.RewindOf(node.Metadata.Image) is null;
         LogTail[] tails = isComplete ? [] : await CompareAsync(cancellation);
@@ -70,7 +83,7 @@ internal sealed class TailRecovery(
     {
         MetadataImage image = node.Metadata.Image;
         if (store.Logs.Any(log => RegistrationOf(image, log) is { Replicas.Length: > 1 }))
-            serveOthers();
+            ServeOthers();
         LogTail[] tails = [.. store.Logs.Select(log => TailOf(image, log)).OfType<LogTail>()];
         if (tails.Length == 0)
             return tails;
@@ -106,6 +119,13 @@ internal sealed class TailRecovery(
     /// <summary>Returns the metadata of the partition of a log; null if there is none.</summary>
     public static PartitionRegistration? RegistrationOf(MetadataImage image, PartitionLog log) =>
         log.TopicId == Uuid.Zero ? null : image.Topics.Find(log.TopicId)?.Partition(log.Partition.Partition);
+
+    // The folder of an earlier topic may have been put in the place of a log on which the cluster counts.
+    private bool MayDisplace(PartitionLog log) =>
+        node.Metadata.Image.Topics.Find(log.Partition.Topic) is { } topic
+        && log.MayDisplaceLogOf(topic.Id)
+        && topic.Partition(log.Partition.Partition) is { Replicas.Length: > 1 } partition
+        && partition.IsCandidate(node.Options.NodeId);
 
     // Returns null if the log need not or cannot be compared.
     private LogTail? TailOf(MetadataImage image, PartitionLog log)

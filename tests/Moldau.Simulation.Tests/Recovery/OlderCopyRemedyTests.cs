@@ -1,0 +1,212 @@
+using System.Text.RegularExpressions;
+using Moldau.Broker.Quorum.Formatting;
+using Moldau.Client.Admin;
+using Moldau.Simulation.Tests.Backups;
+using Moldau.Simulation.Tests.Rewinds;
+using static Moldau.Simulation.Tests.Recovery.Incident;
+
+namespace Moldau.Simulation.Tests.Recovery;
+
+/// <summary>Tests folders and metadata of an earlier time, of whose later records the backup or a checkpoint knows.</summary>
+[Trait("category", "full")]
+public sealed partial class OlderCopyRemedyTests
+{
+    private const string Second = "/second",
+        Metadata = SavedCluster.Data + "/__cluster_metadata-0";
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_folder_from_an_earlier_leader_epoch_is_completed_from_the_backup(int nodes) =>
+        Play(async incident =>
+        {
+            int[] brokers = Numbers(1, nodes);
+            await incident.BeginAsync(nodes, brokers, hasBackup: true);
+            await StopAsync(incident, brokers);
+            DiskCopy[] copies = [.. brokers.Select(broker => new DiskCopy(incident[broker].Host.Disk))];
+            await incident.StartAsync(brokers);
+            await incident.UntilInSyncAsync();
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 10);
+            await incident.Cluster.SavedAsync();
+            await StopAsync(incident, brokers);
+            Array.ForEach(copies, static copy => copy.PutBack(Folder));
+
+            await incident.StartAsync(brokers);
+
+            await incident.Cluster.PauseAsync(20 * SavedCluster.Age);
+            Assert.Empty(incident.Cluster.Damage);
+            await incident.AssertGoesOnAndIsSavedAsync(40);
+        });
+
+    [Fact]
+    public void A_tiered_folder_from_an_earlier_leader_epoch_is_completed_from_tiered_storage_and_the_backup() =>
+        Play(static async incident =>
+        {
+            incident.Cluster = await SavedCluster.StartAsync(incident.World, incident.Store, 1);
+            await incident.Cluster.CreateAsync(Lines.Topic, 1, SavedCluster.Tiered);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 0, 30);
+            await StopAsync(incident, [1]);
+            var copy = new DiskCopy(incident[1].Host.Disk);
+            await incident.StartAsync(1);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 60);
+            await incident.Cluster.UntilAsync(() => incident.LogOf(1).LocalStartOffset >= 60);
+            await incident.Cluster.SavedAsync();
+            await StopAsync(incident, [1]);
+            copy.PutBack(Folder);
+
+            await incident.StartAsync(1);
+
+            await incident.Cluster.PauseAsync(20 * SavedCluster.Age);
+            Assert.Empty(incident.Cluster.Damage);
+            await incident.AssertGoesOnAndIsSavedAsync(90);
+        });
+
+    [Theory]
+    [InlineData(40, true)]
+    [InlineData(20, false)]
+    public void The_folder_of_an_earlier_topic_counts_as_a_missing_one(int records, bool keepsOffsets) =>
+        Play(async incident =>
+        {
+            await CreateAgainAsync(incident, [1], records);
+
+            await incident.StartAsync(1);
+
+            if (keepsOffsets)
+            {
+                Assert.Equal((0, records), await incident.UntilLostAsync(1));
+                await incident.AcceptGapAsync(1, 0, records);
+            }
+            else
+                await incident.UntilLoggedAsync("their offsets may be used again");
+            await incident.AssertGoesOnAsync([], keepsOffsets ? records : 0);
+        });
+
+    [Fact]
+    public void A_broker_with_the_folder_of_an_earlier_topic_does_not_lead_with_an_empty_log() =>
+        Play(static async incident =>
+        {
+            await CreateAgainAsync(incident, [1, 2, 3], records: 20);
+
+            await incident.StartAsync(1, 2);
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
+            await incident.StartAsync(3);
+
+            await incident.AssertGoesOnAsync(Numbers(100, 20), 20);
+        });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Partitions_and_topics_that_recovered_metadata_lack_return_from_the_backup(int nodes) =>
+        Play(async incident =>
+        {
+            int[] all = Numbers(1, nodes);
+            await incident.BeginAsync(nodes, all, hasBackup: true);
+            await StopAsync(incident, all);
+            var older = new DiskCopy(incident[1].Host.Disk);
+            await incident.StartAsync(all);
+            await AddPartitionAsync(incident);
+            await incident.Cluster.CreateOnAsync("later", [1]);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 100, 10, partition: 1);
+            await incident.Cluster.ProduceAsync("later", 200, 10);
+            await incident.Cluster.SavedAsync();
+            await StopAsync(incident, all);
+            older.PutBack(Metadata);
+            incident.Delete(1, SavedCluster.Data + "/lines-1");
+            incident.Delete(1, SavedCluster.Data + "/later-0");
+
+            await RecoverAsync(incident, all);
+
+            await incident.UntilLoggedAsync("run 'moldau topic alter lines --partitions 2'");
+            await incident.UntilLoggedAsync("run 'moldau topic restore later'");
+            await incident.ElectUncleanlyAsync();
+            await incident.Cluster.PauseAsync(20 * SavedCluster.Age);
+            await AddPartitionAsync(incident);
+            await incident.Cluster.AcceptLossAsync("later");
+            await AssertGoesOnAsync(incident, Lines.Topic, partition: 1, first: 100);
+            await AssertGoesOnAsync(incident, "later", partition: 0, first: 200);
+        });
+
+    [Fact]
+    public void A_partition_that_was_on_the_lost_disk_of_the_metadata_does_not_begin_empty_unreported() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: false, $"log.dirs={SavedCluster.Data},{Second}");
+            await AddPartitionAsync(incident);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 100, 10, partition: 1);
+            Assert.Equal(SavedCluster.Data, incident.LogOf(1).Directory.Path);
+            await incident.StopAsync(1);
+            incident.Delete(1);
+            await incident.FormatAsync(1, incident.ClusterIdOf(1, Second), static options =>
+                options with
+                {
+                    Quorum = InitialQuorum.Standalone,
+                    ControllerListener = "PLAINTEXT",
+                    ControllerAddress = ("old1", Nodes.SimulatedNode.Port),
+                    IgnoreFormatted = true,
+                }
+            );
+
+            await RecoverAsync(incident, [1]);
+
+            await incident.UntilLoggedAsync("lines-0 begins empty");
+            await incident.AssertGoesOnAsync([], 0);
+            await AssertGoesOnAsync(incident, Lines.Topic, partition: 1, first: 100);
+        });
+
+    private static async Task StopAsync(Incident incident, int[] brokers)
+    {
+        // The checkpoints of the followers then have all offsets.
+        await incident.Cluster.PauseAsync(SavedCluster.Age);
+        await Task.WhenAll(brokers.Select(broker => incident.StopAsync(broker)));
+        Array.ForEach(brokers, broker => incident[broker].MayBeDamaged = true);
+    }
+
+    // Leaves all brokers stopped, and broker 1 as the last leader with the folder of the deleted topic, which has 30 records.
+    private static async Task CreateAgainAsync(Incident incident, int[] brokers, int records)
+    {
+        await incident.BeginAsync(brokers.Length, brokers);
+        await StopAsync(incident, brokers);
+        var earlier = new DiskCopy(incident[1].Host.Disk);
+        await incident.StartAsync(brokers);
+        (await incident.Cluster.Client.Admin.Topics.DeleteAsync([Lines.Topic]))[0].ThrowIfFailed();
+        await incident.Cluster.CreateOnAsync(Lines.Topic, brokers, $"min.insync.replicas={Math.Min(2, brokers.Length)}");
+        await incident.Cluster.RestartClientAsync();
+        await incident.Cluster.ProduceAsync(Lines.Topic, 100, records);
+        await incident.Cluster.PauseAsync(TimeSpan.FromMinutes(2));
+        await incident.StopAsync([.. brokers.Reverse()]);
+        incident[1].MayBeDamaged = true;
+        earlier.PutBack(Folder);
+    }
+
+    private static async Task AddPartitionAsync(Incident incident) =>
+        (await incident.Cluster.Client.Admin.Topics.AddPartitionsAsync(Lines.Topic, 2)).ThrowIfFailed();
+
+    // Asks node 1 for its plan, and agrees to it.
+    private static async Task RecoverAsync(Incident incident, int[] all)
+    {
+        incident[1].Properties[OperatedCluster.Recover] = "plan";
+        incident[1].MayRefuse = refusal =>
+        {
+            incident[1].Properties[OperatedCluster.Recover] = Consent().Match(refusal.Message).Groups[1].Value;
+            return true;
+        };
+        Task first = incident.StartAsync(1);
+        await incident.Cluster.PauseAsync(TimeSpan.FromSeconds(10));
+        await incident.StartAsync(all[1..]);
+        await first;
+        await incident.Cluster.RestartClientAsync();
+    }
+
+    private static async Task AssertGoesOnAsync(Incident incident, string topic, int partition, int first)
+    {
+        await incident.Cluster.ProduceAsync(topic, first + 10, 5, partition);
+        Assert.Equal(
+            Numbers(0, 15).Select(offset => $"{offset}: {first + offset}"),
+            (await incident.Cluster.ReadAsync(topic, partition)).Select(static each => $"{each.Offset}: {each.Value}")
+        );
+    }
+
+    [GeneratedRegex(@"moldau\.metadata\.recover=([0-9a-f]{8})")]
+    private static partial Regex Consent();
+}
