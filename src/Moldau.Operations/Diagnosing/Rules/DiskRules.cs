@@ -47,7 +47,7 @@ internal static class DiskRules
                 [cause.Remedies[0]]
             ),
             _ => (
-                $"{disk} was full or did not answer for 2 s, or the node lacked file descriptors",
+                $"{disk} was full or did not answer for 2 s, the node lacked file descriptors, or the partition was being filled from the backup",
                 [
                     new Remedy(
                         "The log of that broker has the cause, which its disks no longer show. Producers try again by themselves.",

@@ -42,14 +42,16 @@ internal static class WorkRules
             RuleNames.RecordsDropped,
             severity.Value,
             Subject.Topic(each.Subject),
-            $"Topic {each.Subject} has lost the acknowledged records that broker {each.Node} lacked: it was not in sync, and became the leader of "
+            $"Topic {each.Subject} has lost any acknowledged records that broker {each.Node} lacked: it was not in sync, and became the leader of "
                 + $"{each.Text(EventField.Partitions)} in an unclean election {evidence.Ago(each.LastMs)}.",
             [
                 new Remedy(
                     "The former leader removes these records when it starts. To keep them, copy its log directories first. "
                         + "'moldau storage detach' turns the copy into a cluster from which you can read them."
                 ),
-                new Remedy("Let producers send them again. Consumers that had read them may skip the records that get their offsets."),
+                new Remedy(
+                    "If records are missing, let producers send them again. Consumers that had read them may skip the records that get their offsets."
+                ),
             ]
         );
 
