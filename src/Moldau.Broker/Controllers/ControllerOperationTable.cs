@@ -102,27 +102,19 @@ internal static class ControllerOperationTable
         Func<TRequest, int?>? timeoutMs = null
     )
         where TRequest : class, IRequest<TResponse>, new()
-        where TResponse : class, IResponse, new() => Of(run, timeoutMs, true);
-
-    private static KeyValuePair<ApiKey, ControllerOperation> ForNodes<TRequest, TResponse>(
-        Func<Controller, ControllerContext, TRequest, ControllerResult<TResponse>> run
-    )
-        where TRequest : class, IRequest<TResponse>, new()
-        where TResponse : class, IResponse, new() => Of(run, null, false);
-
-    private static KeyValuePair<ApiKey, ControllerOperation> Of<TRequest, TResponse>(
-        Func<Controller, ControllerContext, TRequest, ControllerResult<TResponse>> run,
-        Func<TRequest, int?>? timeoutMs,
-        bool isForClients
-    )
-        where TRequest : class, IRequest<TResponse>, new()
         where TResponse : class, IResponse, new() =>
         new(
             new TRequest().Key,
             new ControllerOperation<TResponse>(
                 (core, context, request) => run(core, context, (TRequest)request),
                 request => timeoutMs?.Invoke((TRequest)request),
-                isForClients
+                IsForClients: true
             )
         );
+
+    private static KeyValuePair<ApiKey, ControllerOperation> ForNodes<TRequest, TResponse>(
+        Func<Controller, ControllerContext, TRequest, ControllerResult<TResponse>> run
+    )
+        where TRequest : class, IRequest<TResponse>, new()
+        where TResponse : class, IResponse, new() => new(new TRequest().Key, ForClients(run).Value with { IsForClients = false });
 }

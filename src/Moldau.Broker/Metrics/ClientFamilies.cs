@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Moldau.Broker.Metrics;
 
 /// <summary>
@@ -45,13 +43,5 @@ internal static class ClientFamilies
         return plain.StartsWith("__", StringComparison.Ordinal) ? $"client{plain}" : plain;
     }
 
-    private static string Plain(string name)
-    {
-        var text = new StringBuilder(name.Length + 1);
-        if (name.Length == 0 || char.IsAsciiDigit(name[0]))
-            text.Append('_');
-        foreach (char c in name)
-            text.Append(char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '_');
-        return text.ToString();
-    }
+    private static string Plain(string name) => PrometheusNames.Plain(name.Length == 0 || char.IsAsciiDigit(name[0]) ? $"_{name}" : name);
 }

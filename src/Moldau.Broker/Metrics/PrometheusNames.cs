@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Moldau.Broker.Metrics;
 
 /// <summary>
@@ -20,11 +18,10 @@ internal static class PrometheusNames
         string stem = name.EndsWith(Rate, StringComparison.Ordinal) ? name[..^Rate.Length] : name;
         if (stem.EndsWith(Share, StringComparison.Ordinal))
             stem = $"{stem[..^Share.Length]}_percent";
-        var text = new StringBuilder(stem.Length + Total.Length);
-        foreach (char c in stem)
-            text.Append(char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '_');
-        if (kind == MetricKind.Counter && !stem.EndsWith(Total, StringComparison.Ordinal))
-            text.Append(Total);
-        return text.ToString();
+        return Plain(kind == MetricKind.Counter && !stem.EndsWith(Total, StringComparison.Ordinal) ? stem + Total : stem);
     }
+
+    /// <summary>Returns a name in lower case, with underscores for all characters but ASCII letters and digits.</summary>
+    public static string Plain(string name) =>
+        string.Concat(name.Select(static c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '_'));
 }

@@ -53,14 +53,9 @@ public sealed class SegmentReader : IDisposable
             Damage = found switch
             {
                 BatchScan.End => null,
-                BatchScan.TornTail => new FileDamage(
-                    path,
-                    position,
-                    claimed > 0
-                        ? $"an incomplete batch: {available} of its {claimed} bytes"
-                        : $"an incomplete batch header: {available} bytes"
-                ),
-                _ => new FileDamage(path, position, $"no batch starts here: {available} bytes cannot be read"),
+                BatchScan.TornTail when claimed > 0 => DamageHere($"an incomplete batch: {available} of its {claimed} bytes"),
+                BatchScan.TornTail => DamageHere($"an incomplete batch header: {available} bytes"),
+                _ => DamageHere($"no batch starts here: {available} bytes cannot be read"),
             };
             return false;
         }
@@ -69,17 +64,9 @@ public sealed class SegmentReader : IDisposable
         var header = new RecordBatchHeader(head);
         Current = new InspectedBatch(position, head.ToArray());
         if (header.LastOffset < header.BaseOffset)
-            Damage = new FileDamage(
-                path,
-                position,
-                $"the batch ends at offset {header.LastOffset.Value}, before it begins at {header.BaseOffset.Value}"
-            );
+            Damage = DamageHere($"the batch ends at offset {header.LastOffset.Value}, before it begins at {header.BaseOffset.Value}");
         else if (!header.IsLegacy && header.BaseOffset <= lastOffset)
-            Damage = new FileDamage(
-                path,
-                position,
-                $"the batch begins at offset {header.BaseOffset.Value}, the one before ends at {lastOffset}"
-            );
+            Damage = DamageHere($"the batch begins at offset {header.BaseOffset.Value}, the one before ends at {lastOffset}");
         lastOffset = Math.Max(lastOffset, header.LastOffset);
         if (verify)
             Verify(Current);
@@ -111,9 +98,7 @@ public sealed class SegmentReader : IDisposable
         }
         catch (RecordFormatException broken)
         {
-            Damage ??= new FileDamage(
-                path,
-                position,
+            Damage ??= DamageHere(
                 $"the records of the batch at offset {Current!.Header.BaseOffset.Value} cannot be read "
                     + $"after the first {records.Count}: {broken.Message}"
             );
@@ -134,7 +119,7 @@ public sealed class SegmentReader : IDisposable
             ? RecordBatch.IsValid(ReadBatch().Span)
             : batch.Header.Crc == Checksum(position + RecordBatchLayout.Attributes, position + size);
         if (batch.IsCrcRight == false)
-            Damage ??= new FileDamage(path, position, $"the checksum of the batch at offset {batch.Header.BaseOffset.Value} is wrong");
+            Damage ??= DamageHere($"the checksum of the batch at offset {batch.Header.BaseOffset.Value} is wrong");
     }
 
     private uint Checksum(long from, long to)
@@ -167,6 +152,8 @@ public sealed class SegmentReader : IDisposable
 
         return window.AsSpan((int)(at - windowStart), bytes);
     }
+
+    private FileDamage DamageHere(string problem) => new(path, position, problem);
 
     private EndOfStreamException Shortened() => new($"{path}: the file became shorter while it was read");
 }

@@ -199,6 +199,7 @@ public static class LogDirectoryVerifier
     )
     {
         var ids = new Dictionary<string, Uuid>(StringComparer.Ordinal);
+        Response notServed = Response.Kept("the log is not served");
         foreach ((string path, DirectoryCheck check) in checks)
         {
             foreach ((TopicPartition partition, PartitionCheck log) in check.Partitions)
@@ -208,19 +209,11 @@ public static class LogDirectoryVerifier
                 string file = Path.Join(path, partition.ToString(), PartitionMetadataFile.Name);
                 string? known = topics?.GetValueOrDefault(id);
                 if (topics is not null && known is null)
-                    findings.Damage(
-                        file,
-                        $"a stray log: the cluster's metadata has no topic with the id {id}",
-                        Response.Kept("the log is not served")
-                    );
+                    findings.Damage(file, $"a stray log: the cluster's metadata has no topic with the id {id}", notServed);
                 else if (topics is not null && known != partition.Topic)
-                    findings.Damage(file, $"the id {id} is that of topic {known}", Response.Kept("the log is not served"));
+                    findings.Damage(file, $"the id {id} is that of topic {known}", notServed);
                 else if (topics is null && !ids.TryAdd(partition.Topic, id) && ids[partition.Topic] != id)
-                    findings.Damage(
-                        file,
-                        $"the id {id} is not that of the topic's other partitions, {ids[partition.Topic]}",
-                        Response.Kept("the log is not served")
-                    );
+                    findings.Damage(file, $"the id {id} is not that of the topic's other partitions, {ids[partition.Topic]}", notServed);
             }
         }
     }

@@ -16,15 +16,9 @@ internal sealed class DescribeLogDirsHandler(DirectoryUsage directories)
 {
     protected internal override async ValueTask HandleAsync(Context context)
     {
-        HashSet<TopicPartition>? asked = context.Request.Topics is { } topics
-            ?
-            [
-                .. topics.SelectMany(
-                    static topic => topic.Partitions,
-                    static (topic, partition) => new TopicPartition(topic.Topic, partition)
-                ),
-            ]
-            : null;
+        HashSet<TopicPartition>? asked = context
+            .Request.Topics?.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(topic.Topic, partition)))
+            .ToHashSet();
         foreach (DescribedDirectory directory in await directories.DescribeAsync(asked))
         {
             DescribeLogDirsResponse.DescribeLogDirsResult answer = context.Response.Results.Add();

@@ -110,14 +110,7 @@ internal sealed class OffsetFetchHandler(
             // As in Kafka, a name without a topic can have offsets.
             if (error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition))
             {
-                unavailable.Add(
-                    new OffsetFetchResponse.OffsetFetchResponseTopics
-                    {
-                        Name = topic.Name,
-                        TopicId = topic.TopicId,
-                        Partitions = WithoutOffsets(topic.PartitionIndexes, error),
-                    }
-                );
+                unavailable.Add(WithoutOffsets(topic, error));
                 continue;
             }
 
@@ -153,20 +146,21 @@ internal sealed class OffsetFetchHandler(
         return visible;
     }
 
-    private static MessageArray<OffsetFetchResponse.OffsetFetchResponsePartitions> WithoutOffsets(
-        IEnumerable<int> partitions,
+    private static OffsetFetchResponse.OffsetFetchResponseTopics WithoutOffsets(
+        OffsetFetchRequest.OffsetFetchRequestTopics asked,
         ErrorCode error
-    ) =>
-        new(
-            partitions.Select(partition => new OffsetFetchResponse.OffsetFetchResponsePartitions
-            {
-                PartitionIndex = partition,
-                CommittedOffset = -1,
-                CommittedLeaderEpoch = -1,
-                Metadata = "",
-                ErrorCode = (short)error,
-            })
-        );
+    )
+    {
+        var topic = new OffsetFetchResponse.OffsetFetchResponseTopics { Name = asked.Name, TopicId = asked.TopicId };
+        foreach (int index in asked.PartitionIndexes)
+        {
+            OffsetFetchResponse.OffsetFetchResponsePartitions partition = topic.Partitions.Add();
+            (partition.PartitionIndex, partition.ErrorCode) = (index, (short)error);
+            (partition.CommittedOffset, partition.CommittedLeaderEpoch, partition.Metadata) = (-1, -1, "");
+        }
+
+        return topic;
+    }
 
     private static GroupRequest Single(OffsetFetchRequest request)
     {
@@ -175,12 +169,7 @@ internal sealed class OffsetFetchHandler(
             return single;
         single.Topics = [];
         foreach (OffsetFetchRequest.OffsetFetchRequestTopic topic in request.Topics)
-        {
-            single.Topics.Add(
-                new OffsetFetchRequest.OffsetFetchRequestTopics { Name = topic.Name, PartitionIndexes = topic.PartitionIndexes }
-            );
-        }
-
+            single.Topics.Add(new() { Name = topic.Name, PartitionIndexes = topic.PartitionIndexes });
         return single;
     }
 
@@ -190,15 +179,7 @@ internal sealed class OffsetFetchHandler(
         if (context.Version < GroupErrorSince && answer.ErrorCode != (short)ErrorCode.None)
         {
             foreach (OffsetFetchRequest.OffsetFetchRequestTopics topic in request.Topics ?? [])
-            {
-                answer.Topics.Add(
-                    new OffsetFetchResponse.OffsetFetchResponseTopics
-                    {
-                        Name = topic.Name,
-                        Partitions = WithoutOffsets(topic.PartitionIndexes, (ErrorCode)answer.ErrorCode),
-                    }
-                );
-            }
+                answer.Topics.Add(WithoutOffsets(topic, (ErrorCode)answer.ErrorCode));
         }
 
         foreach (OffsetFetchResponse.OffsetFetchResponseTopics topic in answer.Topics)

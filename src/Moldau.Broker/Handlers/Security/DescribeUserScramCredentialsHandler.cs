@@ -25,26 +25,11 @@ internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata
     {
         ScramImage image = metadata.Image.Scram;
         bool withIds = OwnTags.CredentialsAndAcls.Id.In(context.Request.UnknownTags) is not null;
-        if (context.Request.Users is { Count: > 0 } asked)
-        {
-            foreach (
-                IGrouping<string, string> user in asked
-                    .Select(static user => user.Name)
-                    .GroupBy(static name => name, StringComparer.Ordinal)
-            )
-                Add(context.Response, user.Key, user.Count() > 1, withIds, image);
-        }
-        else
-        {
-            foreach (
-                string user in image
-                    .Credentials.Keys.Select(static key => key.User)
-                    .Distinct(StringComparer.Ordinal)
-                    .Order(StringComparer.Ordinal)
-            )
-                Add(context.Response, user, false, withIds, image);
-        }
-
+        IEnumerable<string> users = context.Request.Users is { Count: > 0 } asked
+            ? asked.Select(static each => each.Name)
+            : image.Credentials.Keys.Select(static key => key.User).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
+        foreach (IGrouping<string, string> user in users.GroupBy(static name => name, StringComparer.Ordinal))
+            Add(context.Response, user.Key, user.Count() > 1, withIds, image);
         return ValueTask.CompletedTask;
     }
 
