@@ -236,7 +236,7 @@ public sealed class LogStore
     /// </summary>
     public void Start()
     {
-        foreach (PartitionLog log in logs.Values)
+        foreach (PartitionLog log in Logs)
             LogDeletion.DeleteRemovedFiles(log.State);
         directories.ForEach(static directory => directory.Space.Measure());
         directories.ForEach(static directory => directory.Housekeeping.Start());
