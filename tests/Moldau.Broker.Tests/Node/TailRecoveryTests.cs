@@ -144,6 +144,24 @@ public sealed class TailRecoveryTests
         );
 
     [Fact]
+    public void A_shortened_log_whose_last_batch_has_a_raised_epoch_is_completed() =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 5, 1, 2, 3);
+                CutPower();
+                Shorten(records: 3);
+                Change(SegmentOf(0), static file => file.Write(2 * BatchBytes + RecordBatchLayout.Magic - 1, [32]));
+
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
+
+                Assert.Contains("1 of them", Assert.Single(lines.Of(Compared)), StringComparison.Ordinal);
+                await AssertNothingLostAsync(1, 2, 3);
+            },
+            ("moldau.journal.bytes", "0")
+        );
+
+    [Fact]
     public void A_log_that_has_lost_its_records_and_its_epochs_is_completed_before_the_broker_registers() =>
         Run(
             async () =>

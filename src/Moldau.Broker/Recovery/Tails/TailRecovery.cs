@@ -84,6 +84,10 @@ internal sealed class TailRecovery(
         MetadataImage image = node.Metadata.Image;
         if (store.Logs.Any(log => RegistrationOf(image, log) is { Replicas.Length: > 1 }))
             ServeOthers();
+        // With a damaged epoch in its last batch, a log would seem to have left the others behind.
+        foreach (PartitionLog log in store.Logs)
+            if (RegistrationOf(image, log)?.LeaderEpoch is { } epoch && log.LatestEpoch > epoch)
+                await node.Scheduler.RunBlockingOn(log.Directory.Path, () => log.CheckLatestEpoch((LeaderEpoch)epoch));
         LogTail[] tails = [.. store.Logs.Select(log => TailOf(image, log)).OfType<LogTail>()];
         if (tails.Length == 0)
             return tails;
