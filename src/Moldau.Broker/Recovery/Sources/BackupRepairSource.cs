@@ -24,11 +24,13 @@ internal sealed class BackupRepairSource(BackupServices services, ColdReads read
     /// <inheritdoc/>
     /// <remarks>
     /// The backup is not compacted. Where the cleaner has been, it may have values whose tombstones are gone, and which must not return.
-    /// It is believed there only if its batches fill the damaged bytes exactly.
+    /// It is believed there only if its batches fill the damaged bytes exactly. Intact segments are asked for only if the backup turns out
+    /// to be compacted further than the log, whose own values may then lack their tombstones.
     /// </remarks>
     public override async Task<RepairRead> ReadAsync(HostedPartition partition, long offset, int maxBytes, CancellationToken cancellation)
     {
-        if (offset >= new LocalPart(partition.Log).CleanedTo)
+        long cleanedTo = new LocalPart(partition.Log).CleanedTo;
+        if (offset >= cleanedTo || partition.Log.Damage.All(each => each.SegmentBase >= cleanedTo))
             return await base.ReadAsync(partition, offset, maxBytes, cancellation);
         DamagedRange? range = partition.Log.Damage.FirstOrDefault(each => each.Overlaps(offset, offset + 1));
         (long next, long missingBytes) = (range?.From ?? 0, range is null ? -1 : range.EndPosition - range.Position);
