@@ -24,6 +24,9 @@ public interface ICoordinatorShard
     /// <param name="record">The record.</param>
     void Replay(long offset, ProducerId producer, CoordinatorRecord record);
 
+    /// <summary>Called while the partition is loaded, for offsets whose records were damaged and have been given up.</summary>
+    void ReplayGap() { }
+
     /// <summary>Applies a transaction marker. Only topics that clients write to in transactions have them.</summary>
     void ReplayEndTransaction(long offset, ProducerId producer, bool committed) { }
 

@@ -54,6 +54,9 @@ public sealed class TransactionShard : ICoordinatorShard
     public void Replay(long offset, ProducerId producer, CoordinatorRecord record) => table.Replay(offset, record);
 
     /// <inheritdoc/>
+    public void ReplayGap() => table.ReplayGap();
+
+    /// <inheritdoc/>
     public CoordinatorResult? OnCommitted(long nowMs, long offset)
     {
         table.Committed = Math.Max(table.Committed, offset);

@@ -14,6 +14,7 @@ internal sealed class TransactionTable
 
     // Kafka's records do not have the epoch before the last one. After a reload a producer that repeats its InitProducerId is refused.
     private readonly Dictionary<string, (ProducerId Producer, short Epoch, short Former)> formerEpochs = new(StringComparer.Ordinal);
+    private readonly HashSet<ProducerId> beforeGap = [];
     private long lastOffset = -1;
 
     public TransactionTable(UndoLog undo, IShardContext context)
@@ -51,6 +52,11 @@ internal sealed class TransactionTable
 
     /// <summary>Returns whether there is a state whose record is not committed.</summary>
     public bool IsPending(Transaction? transaction) => transaction?.Offset >= Committed;
+
+    /// <summary>Returns whether records were given up that may have handed out later epochs of a producer id.</summary>
+    public bool MayLackEpochs(Transaction transaction) => beforeGap.Contains(transaction.Producer);
+
+    public void ReplayGap() => beforeGap.UnionWith(All.Select(static each => each.Producer));
 
     public void Replay(long offset, CoordinatorRecord record)
     {

@@ -1,6 +1,7 @@
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Transport;
+using Moldau.Storage.Integrity;
 using PooledBuffer = Moldau.Protocol.Compression.PooledBuffer;
 using Record = Moldau.Protocol.Batches.Record;
 
@@ -79,7 +80,7 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
         var header = new RecordBatchHeader(batch.Span);
         bool discardable = header.IsControl ? rules.Transactions.IsObsoleteMarker(header, batch) : rules.Transactions.IsAborted(header);
         bool discarded = discardable && (!header.IsControl || (HorizonPassed(header) && !KeepForReplicas(header)));
-        bool keepsEmpty = header.LastOffset + 1 == rules.End || rules.Producers.Has(header);
+        bool keepsEmpty = header.LastOffset + 1 == rules.End || rules.Producers.Has(header) || GapBatch.Is(header);
         if (discarded && !keepsEmpty)
             return;
         bool tombstones = false;

@@ -1,6 +1,8 @@
 using System.Text.RegularExpressions;
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Client.Admin;
+using Moldau.Client.Producing;
+using Moldau.Insight;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Rewinds;
 using static Moldau.Simulation.Tests.Recovery.Incident;
@@ -59,6 +61,79 @@ public sealed partial class OlderCopyRemedyTests
             await incident.Cluster.PauseAsync(20 * SavedCluster.Age);
             Assert.Empty(incident.Cluster.Damage);
             await incident.AssertGoesOnAndIsSavedAsync(90);
+        });
+
+    /// <summary>The backup has never had the tombstone, which came and went while the object store was down.</summary>
+    [Fact]
+    public void No_deleted_key_returns_with_an_older_compacted_folder_that_is_completed_from_the_backup() =>
+        Play(static async incident =>
+        {
+            incident.Cluster = await SavedCluster.StartAsync(incident.World, incident.Store, 1);
+            await incident.Cluster.CreateAsync(Lines.Topic, 1, SavedCluster.Compacted);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 0, 30);
+            await incident.Cluster.PauseAsync(TimeSpan.FromSeconds(30));
+            await StopAsync(incident, [1]);
+            var copy = new DiskCopy(incident[1].Host.Disk);
+            await incident.StartAsync(1);
+            incident.Store.IsDown = true;
+            await using (Producer producer = incident.Cluster.NewProducer())
+                await producer.ProduceAsync(SavedCluster.RecordOf(Lines.Topic, 0, "k0", null));
+            int next = 30;
+            for (; (await incident.Cluster.ReadAsync(Lines.Topic)).Exists(static each => each.Key == "k0"); next += 20)
+            {
+                await incident.Cluster.ProduceAsync(Lines.Topic, next, 20);
+                await incident.Cluster.PauseAsync(TimeSpan.FromSeconds(20));
+            }
+
+            incident.Store.IsDown = false;
+            await incident.Cluster.SavedAsync();
+            await StopAsync(incident, [1]);
+            copy.PutBack(Folder);
+
+            await incident.StartAsync(1);
+
+            await incident.Cluster.PauseAsync(20 * SavedCluster.Age);
+            await incident.AssertGoesOnAsync(Numbers(1, next - 1), next + 1);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_transaction_is_stored_after_the_latest_epochs_of_its_id_were_given_up(bool isCompacted) =>
+        Play(async incident =>
+        {
+            const string State = "__transaction_state";
+            await incident.BeginAsync(1, [1], hasBackup: false, "transaction.state.log.num.partitions=1");
+            await CommitAsync(incident, "job", 30);
+            await StopAsync(incident, [1]);
+            var copy = new DiskCopy(incident[1].Host.Disk);
+            await incident.StartAsync(1);
+            await CommitAsync(incident, "job", 31);
+            await StopAsync(incident, [1]);
+            copy.PutBack($"{SavedCluster.Data}/{State}-0");
+            await incident.StartAsync(1);
+            (long from, long to) = await incident.UntilLostAsync(1);
+            await incident.Cluster.OrderAsync(new IntegrityOrder { Gap = new GapOrder(State, 0, from, to) });
+            if (isCompacted)
+            {
+                await incident.Cluster.Client.Admin.Configs.AlterAsync(
+                    new ConfigResource(ConfigResourceType.Topic, State),
+                    [new("segment.ms", ConfigOperation.Set, "1000"), new("min.cleanable.dirty.ratio", ConfigOperation.Set, "0")]
+                );
+                for (int round = 0; round < 3; round++)
+                {
+                    await incident.Cluster.PauseAsync(TimeSpan.FromSeconds(20));
+                    await CommitAsync(incident, "other", 32 + round);
+                }
+
+                await incident.StopAsync(1);
+                await incident.StartAsync(1);
+            }
+
+            int last = isCompacted ? 35 : 32;
+            await CommitAsync(incident, "job", last);
+
+            await incident.AssertGoesOnAsync(Numbers(0, last + 1), 30 + 2 * (last - 29));
         });
 
     [Theory]
@@ -177,6 +252,15 @@ public sealed partial class OlderCopyRemedyTests
         await incident.StopAsync([.. brokers.Reverse()]);
         incident[1].MayBeDamaged = true;
         earlier.PutBack(Folder);
+    }
+
+    private static async Task CommitAsync(Incident incident, string id, int number)
+    {
+        await using Producer producer = incident.Cluster.NewProducer(id);
+        Transaction transaction = await producer.BeginTransactionAsync();
+        await transaction.ProduceAsync(SavedCluster.RecordOf(Lines.Topic, 0, "key", $"{number}"));
+        await transaction.CommitAsync();
+        await incident.Cluster.PauseAsync(SavedCluster.Age);
     }
 
     private static async Task AddPartitionAsync(Incident incident) =>

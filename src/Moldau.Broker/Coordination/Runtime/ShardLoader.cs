@@ -2,6 +2,7 @@ using Moldau.Coordinators.Runtime;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Broker.Coordination.Runtime;
 
@@ -80,6 +81,8 @@ internal sealed class ShardLoader(ICoordinatorShard shard, ICoordinatorLog log, 
 
     private void ReplayBatch(RecordBatchHeader header, ReadOnlyMemory<byte> batch)
     {
+        if (GapBatch.Is(header))
+            shard.ReplayGap();
         ProducerId producer = header.IsTransactional ? header.ProducerId : ProducerId.None;
         foreach (Record record in RecordReader.Open(batch))
         {
