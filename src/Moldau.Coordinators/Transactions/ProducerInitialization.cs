@@ -128,8 +128,8 @@ internal sealed class ProducerInitialization(
             UpdatedMs = result.NowMs,
         };
         short former = continues ? current.Epoch : (short)-1;
-        // With an epoch that was used before, partitions would drop the first batches as duplicates. A producer that continues has the latest.
-        if (continues ? current.IsExhausted && request.ProducerEpoch == current.Epoch : current.IsExhausted || table.MayLackEpochs(current))
+        // With an epoch that was used before, partitions would drop the first batches as duplicates.
+        if ((current.IsExhausted || table.MayLackEpochs(current)) && (!continues || request.ProducerEpoch == current.Epoch))
         {
             ProducerId producer = producerIds.Take();
             if (producer == ProducerId.None)

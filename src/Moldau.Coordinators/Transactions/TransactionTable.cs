@@ -14,8 +14,9 @@ internal sealed class TransactionTable
 
     // Kafka's records do not have the epoch before the last one. After a reload a producer that repeats its InitProducerId is refused.
     private readonly Dictionary<string, (ProducerId Producer, short Epoch, short Former)> formerEpochs = new(StringComparer.Ordinal);
-    private readonly HashSet<ProducerId> beforeGap = [];
+    private readonly HashSet<ProducerId> doubted = [];
     private long lastOffset = -1;
+    private bool hasGap;
 
     public TransactionTable(UndoLog undo, IShardContext context)
     {
@@ -54,9 +55,9 @@ internal sealed class TransactionTable
     public bool IsPending(Transaction? transaction) => transaction?.Offset >= Committed;
 
     /// <summary>Returns whether records were given up that may have handed out later epochs of a producer id.</summary>
-    public bool MayLackEpochs(Transaction transaction) => beforeGap.Contains(transaction.Producer);
+    public bool MayLackEpochs(Transaction transaction) => doubted.Contains(transaction.Producer);
 
-    public void ReplayGap() => beforeGap.UnionWith(All.Select(static each => each.Producer));
+    public void ReplayGap() => hasGap = true;
 
     public void Replay(long offset, CoordinatorRecord record)
     {
@@ -90,6 +91,9 @@ internal sealed class TransactionTable
     public void Loaded()
     {
         LoadedEnd = lastOffset + 1;
+        // Also the ids that follow the gap: their records may continue outdated ones, which compaction has removed since.
+        if (hasGap)
+            doubted.UnionWith(All.Select(static each => each.Producer));
         foreach (Transaction transaction in Ordered)
         {
             if (transaction.IsPrepared)

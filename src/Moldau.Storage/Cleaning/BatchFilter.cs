@@ -28,6 +28,9 @@ internal sealed record CleaningRules
     /// <summary>Gets <c>delete.retention.ms</c>.</summary>
     public required long DeleteRetentionMs { get; init; }
 
+    /// <summary>Gets whether the batches that stand for lost records are kept, because a coordinator has to know of them.</summary>
+    public bool KeepsGaps { get; init; }
+
     /// <summary>Gets or sets the last batches of producers, which are kept, if necessary without records.</summary>
     public LastBatches Producers { get; set; } = LastBatches.None;
 
@@ -80,7 +83,7 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
         var header = new RecordBatchHeader(batch.Span);
         bool discardable = header.IsControl ? rules.Transactions.IsObsoleteMarker(header, batch) : rules.Transactions.IsAborted(header);
         bool discarded = discardable && (!header.IsControl || (HorizonPassed(header) && !KeepForReplicas(header)));
-        bool keepsEmpty = header.LastOffset + 1 == rules.End || rules.Producers.Has(header) || GapBatch.Is(header);
+        bool keepsEmpty = header.LastOffset + 1 == rules.End || rules.Producers.Has(header) || (rules.KeepsGaps && GapBatch.Is(header));
         if (discarded && !keepsEmpty)
             return;
         bool tombstones = false;

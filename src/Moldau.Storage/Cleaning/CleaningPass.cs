@@ -45,6 +45,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
                 Latest = worker.Keys,
                 Transactions = new CleanedTransactions(),
                 End = section.FirstUncleanable,
+                KeepsGaps = log.Partition.Topic == WellKnown.TransactionState,
                 NowMs = now,
                 DeleteRetentionMs = log.Config.DeleteRetentionMs,
             };

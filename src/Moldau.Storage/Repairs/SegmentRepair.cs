@@ -176,7 +176,7 @@ public sealed class SegmentRepair : IDisposable
             return true;
         if (header.LastOffset >= part.Range.To)
             return false;
-        part.IsCompacted |= header.Count <= header.LastOffsetDelta || header.DeleteHorizonMs is not null;
+        part.IsCompacted |= (header.Count <= header.LastOffsetDelta && !GapBatch.Is(header)) || header.DeleteHorizonMs is not null;
         part.HasMarkers |= header.IsControl;
         replacement.Write(part, batch);
         return true;

@@ -1,6 +1,7 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Tiering;
 using Moldau.Tiering;
+using Moldau.Tiering.Backups;
 
 namespace Moldau.Broker.Recovery.Sources;
 
@@ -22,11 +23,16 @@ internal sealed class TierRepairSource(Tier tier, TierServices services) : Store
         TieredPartition tiered = tier.Find(partition.TopicId, partition.Name.Partition)
             ?? throw new TierException("its metadata has not been read yet");
         TierView view = await tiered.ReadLatestAsync(cancellation);
+        RemoteSegment[] finished =
+        [
+            .. view.Remote.EndingAtOrAfter(offset).Where(static each => each.State == RemoteSegmentState.CopyFinished),
+        ];
+        // Segments of a history that an unclean election has ended may still be there.
+        RemoteSegment? latest = finished.MaxBy(each => SavePlan.EpochAt(each.Epochs, offset).Epoch);
         return
         [
-            .. from segment in view.Remote.EndingAtOrAfter(offset)
-            where segment.State == RemoteSegmentState.CopyFinished
-            let later = Math.Min(segment.EndOffset + 1, EndOfLostEpochs(partition, offset, segment.Epochs))
+            .. from segment in finished
+            let later = segment == latest ? Math.Min(segment.EndOffset + 1, EndOfLostEpochs(partition, offset, segment.Epochs)) : 0
             select CopyIn(segment, Math.Max(view.Lineage.MatchingEnd(segment), later)),
         ];
     }
