@@ -30,7 +30,7 @@ internal sealed class BackupRepairSource(BackupServices services, ColdReads read
     public override async Task<RepairRead> ReadAsync(HostedPartition partition, long offset, int maxBytes, CancellationToken cancellation)
     {
         long cleanedTo = new LocalPart(partition.Log).CleanedTo;
-        if (offset >= cleanedTo || partition.Log.Damage.All(each => each.SegmentBase >= cleanedTo))
+        if (offset >= cleanedTo || (partition.Log.Damage is [var first, ..] && first.SegmentBase >= cleanedTo))
             return await base.ReadAsync(partition, offset, maxBytes, cancellation);
         DamagedRange? range = partition.Log.Damage.FirstOrDefault(each => each.Overlaps(offset, offset + 1));
         (long next, long missingBytes) = (range?.From ?? 0, range is null ? -1 : range.EndPosition - range.Position);
