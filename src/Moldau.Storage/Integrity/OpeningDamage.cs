@@ -12,6 +12,9 @@ internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IRead
     /// <summary>Gets the end of the offsets that were damaged. The proof that they had been flushed may be gone, such as an entry of the journal.</summary>
     public long RememberedEnd => remembered.Select(static range => range.To).DefaultIfEmpty().Max();
 
+    /// <summary>Gets the ranges that were damaged.</summary>
+    public IReadOnlyList<OffsetRange> Remembered => remembered;
+
     /// <summary>Gets those ranges that had no bytes.</summary>
     public IReadOnlyList<OffsetRange> Missing => missing;
 

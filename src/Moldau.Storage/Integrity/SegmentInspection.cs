@@ -95,6 +95,11 @@ internal sealed class SegmentInspection : IDisposable
             Missing = segment.Damage is []
                 ? null
                 : [.. from range in segment.Damage where range.EndPosition == range.Position select new OffsetRange(range.From, range.To)],
+            Damaged =
+            [
+                .. log.Damage.Opening?.Remembered ?? [],
+                .. from range in segment.Damage select new OffsetRange(range.From, range.To),
+            ],
             IsCompacted = log.Config.Compact || log.CleanedTo >= 0 || log.Damage.WasCompacted || log.Damage.Opening is not null,
             CleanedTo = log.CleanedTo,
             IndexedPosition = position => IndexedPosition(segment, position),

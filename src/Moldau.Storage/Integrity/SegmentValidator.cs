@@ -126,7 +126,7 @@ public sealed class SegmentValidator : IDisposable
     private bool IsGapConfirmed(in PlacedBatch batch)
     {
         long start = batch.BaseOffset;
-        if (!hasGaps && start > bounds.CleanedTo && bounds.Missing?.Any(range => range.From < start && start < range.To) == true)
+        if (!hasGaps && start > bounds.CleanedTo && bounds.Damaged?.Any(range => range.From < start && start < range.To) == true)
             return false;
         if (reader.ReadHeader(batch.End, out PlacedBatch next) is null)
         {
@@ -142,11 +142,13 @@ public sealed class SegmentValidator : IDisposable
         )
             return false;
 
+        // If the batches after this one are known to be lost, the end of the file confirms nothing.
+        bool isLast = batch.End >= bounds.Size && bounds is not { IsGapsEndExact: true, GapsEnd: < long.MaxValue };
         return batch.IsLegacy
             || (hasGaps && (!bounds.IsGapsEndExact || batch.LastOffset < bounds.GapsEnd))
             || bounds.Missing?.Any(range => range.To == start) == true
             || batch.LastOffset + 1 == bounds.GapsEnd
-            || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || batch.End >= bounds.Size));
+            || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || isLast));
     }
 
     private long EndIfMovedDown(in PlacedBatch batch) => NextOffset + (batch.LastOffset - batch.BaseOffset) + 1;

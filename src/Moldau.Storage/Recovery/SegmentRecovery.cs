@@ -116,6 +116,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             CleanedTo = checkpoints.CleanedTo,
             // Batches that were appended after a missing tail follow a gap.
             Missing = log.Damage.Opening!.Missing,
+            Damaged = log.Damage.Opening.Remembered,
             IsGapsEndExact = IsDurable && log.Directory.HasDurableWatermarks,
             EpochsEnd = checkpoints.ProvenEnd,
             GapsEnd = segment != log.Active ? long.MaxValue : Math.Max(checkpoints.ProvenEnd, checkpoints.HighWatermark),

@@ -79,6 +79,7 @@ public sealed class CorruptionTests
     [InlineData(1220169)] // Two voters copied a replaced record from the third, after which their own salvaged ones did not fit.
     [InlineData(1310352)] // The raised digit of the only epoch was believed, because the last batch was damaged too.
     [InlineData(1420624)] // A destroyed last write led, because the intact replica was starting and answered half a second too late.
+    [InlineData(1460021)] // A raised base offset passed for a gap, because the next segment was lost with the manifest.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => CorruptionScenario.Play(seed, Lie.None);
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
