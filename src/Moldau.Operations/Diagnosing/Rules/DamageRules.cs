@@ -183,7 +183,8 @@ internal static class DamageRules
                 new Remedy(
                     last.Entry.IsInTier
                         ? "Find out what has changed the object, such as a rule of the object store, another program or a failing disk."
-                        : "Its disk may be failing, unless files were put back or metadata recovered. Read the kernel's log and the SMART values, and look for more damage.",
+                        : "Its disk may be failing, unless files were put back or metadata recovered. "
+                            + "Read the kernel's log and the SMART values, and look for more damage.",
                     last.Entry.IsInTier ? null : ScrubOf(last.Broker)
                 ),
             ]
