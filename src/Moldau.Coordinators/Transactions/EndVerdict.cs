@@ -43,7 +43,7 @@ internal readonly record struct EndVerdict(ErrorCode Error, bool IsDone = false)
         if (current.Producer != request.ProducerId && !hasNewId)
             return Unknown;
         bool isDecided = current.Status is not (TransactionStatus.Empty or TransactionStatus.Ongoing);
-        if (isDecided && (hasNewId || current.Epoch == request.ProducerEpoch + 1))
+        if (isDecided && (hasNewId || (current.Epoch == request.ProducerEpoch + 1 && current.Epoch != Transaction.FencingEpoch)))
             return Repeated(current, request);
         if (current.Epoch != request.ProducerEpoch)
             return Fenced;

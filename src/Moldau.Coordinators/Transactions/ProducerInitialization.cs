@@ -128,8 +128,7 @@ internal sealed class ProducerInitialization(
             UpdatedMs = result.NowMs,
         };
         short former = continues ? current.Epoch : (short)-1;
-        // With an epoch that was used before, partitions would drop the first batches as duplicates.
-        if ((current.IsExhausted || table.MayLackEpochs(current)) && (!continues || request.ProducerEpoch == current.Epoch))
+        if (current.IsExhausted && (!continues || request.ProducerEpoch == current.Epoch))
         {
             ProducerId producer = producerIds.Take();
             if (producer == ProducerId.None)

@@ -7,11 +7,10 @@ namespace Moldau.Coordinators.Transactions;
 /// <summary>Represents a transactional id: its producer, and the state of its last transaction. Immutable.</summary>
 internal sealed record Transaction
 {
-    /// <summary>
-    /// The last epoch that a producer gets. The one after it is left for fencing: no producer may write with it, so that it always can be
-    /// replaced.
-    /// </summary>
-    private const short LastEpoch = short.MaxValue - 1;
+    /// <summary>The epoch that is left for fencing: no producer gets it, so that each one can be replaced.</summary>
+    public const short FencingEpoch = short.MaxValue;
+
+    private const short LastEpoch = FencingEpoch - 1;
 
     public required string Id { get; init; }
 
@@ -49,6 +48,12 @@ internal sealed record Transaction
     /// Gets those partitions of the open transaction whose records were committed before this one was appended; null for none.
     /// </summary>
     public IReadOnlySet<TopicPartition>? SettledPartitions { get; init; }
+
+    /// <summary>
+    /// Gets whether the decision was replayed before a gap in the log. Its producer is fenced only after the markers, which would end a later
+    /// transaction if they had a later epoch.
+    /// </summary>
+    public bool PrecedesGap { get; init; }
 
     /// <summary>Gets whether each transaction of the producer has an epoch of its own.</summary>
     public bool HasOwnEpochs => ClientVersion >= TransactionVersions.WithOwnEpochs;

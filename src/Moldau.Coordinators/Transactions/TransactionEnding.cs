@@ -38,7 +38,11 @@ internal sealed class TransactionEnding(TransactionTable table, IProducerIds pro
                 Epoch = EpochToFence(current),
             },
             TransactionStatus.PrepareAbort,
-            ServerVersion >= TransactionVersions.WithOwnEpochs ? ServerVersion : (short)0,
+            // A new producer id would be open to a producer that is fenced already, as to one that has missed the answer.
+            ServerVersion >= TransactionVersions.WithOwnEpochs
+            && current.Epoch != Transaction.FencingEpoch
+                ? ServerVersion
+                : (short)0,
             result,
             out _
         );
@@ -52,7 +56,10 @@ internal sealed class TransactionEnding(TransactionTable table, IProducerIds pro
             Status = decided.Status == TransactionStatus.PrepareCommit ? TransactionStatus.CompleteCommit : TransactionStatus.CompleteAbort,
             Previous = decided.Producer,
             Producer = changesProducer ? decided.Next : decided.Producer,
-            Epoch = changesProducer ? (short)0 : decided.Epoch,
+            Epoch =
+                decided.PrecedesGap ? Transaction.FencingEpoch
+                : changesProducer ? (short)0
+                : decided.Epoch,
             Next = ProducerId.None,
             Partitions = new HashSet<TopicPartition>(),
             UpdatedMs = nowMs,
@@ -88,7 +95,9 @@ internal sealed class TransactionEnding(TransactionTable table, IProducerIds pro
 
     // With own epochs the decision itself increases the epoch. Without, the epoch is increased here.
     private short EpochToFence(Transaction current) =>
-        ServerVersion >= TransactionVersions.WithOwnEpochs || current.Epoch == short.MaxValue ? current.Epoch : (short)(current.Epoch + 1);
+        ServerVersion >= TransactionVersions.WithOwnEpochs || current.Epoch == Transaction.FencingEpoch
+            ? current.Epoch
+            : (short)(current.Epoch + 1);
 
     private ErrorCode Decide(
         Transaction current,
@@ -113,7 +122,7 @@ internal sealed class TransactionEnding(TransactionTable table, IProducerIds pro
             Status = status,
             Previous = current.Producer,
             Next = next,
-            Epoch = hasOwnEpochs && current.Epoch < short.MaxValue ? (short)(current.Epoch + 1) : current.Epoch,
+            Epoch = hasOwnEpochs && current.Epoch < Transaction.FencingEpoch ? (short)(current.Epoch + 1) : current.Epoch,
             StartMs = current.Status == TransactionStatus.Ongoing ? current.StartMs : result.NowMs,
             UpdatedMs = result.NowMs,
             ClientVersion = clientVersion,

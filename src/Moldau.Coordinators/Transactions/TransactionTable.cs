@@ -14,9 +14,7 @@ internal sealed class TransactionTable
 
     // Kafka's records do not have the epoch before the last one. After a reload a producer that repeats its InitProducerId is refused.
     private readonly Dictionary<string, (ProducerId Producer, short Epoch, short Former)> formerEpochs = new(StringComparer.Ordinal);
-    private readonly HashSet<ProducerId> doubted = [];
     private long lastOffset = -1;
-    private bool hasGap;
 
     public TransactionTable(UndoLog undo, IShardContext context)
     {
@@ -54,10 +52,14 @@ internal sealed class TransactionTable
     /// <summary>Returns whether there is a state whose record is not committed.</summary>
     public bool IsPending(Transaction? transaction) => transaction?.Offset >= Committed;
 
-    /// <summary>Returns whether records were given up that may have handed out later epochs of a producer id.</summary>
-    public bool MayLackEpochs(Transaction transaction) => doubted.Contains(transaction.Producer);
-
-    public void ReplayGap() => hasGap = true;
+    /// <summary>
+    /// Fences the producers so far: the records that were given up may have replaced them, and have handed out any later epoch.
+    /// </summary>
+    public void ReplayGap()
+    {
+        foreach (Transaction each in All.ToArray())
+            transactions.Set(each.Id, each.IsPrepared ? each with { PrecedesGap = true } : each with { Epoch = Transaction.FencingEpoch });
+    }
 
     public void Replay(long offset, CoordinatorRecord record)
     {
@@ -91,9 +93,6 @@ internal sealed class TransactionTable
     public void Loaded()
     {
         LoadedEnd = lastOffset + 1;
-        // Also the ids that follow the gap: their records may continue outdated ones, which compaction has removed since.
-        if (hasGap)
-            doubted.UnionWith(All.Select(static each => each.Producer));
         foreach (Transaction transaction in Ordered)
         {
             if (transaction.IsPrepared)
@@ -133,6 +132,6 @@ internal sealed class TransactionTable
         )
             return known.Former;
         bool isAfterTransaction = transaction.HasOwnEpochs && transaction.IsIdle && transaction.Status != TransactionStatus.Empty;
-        return isAfterTransaction ? transaction.EpochBeforeEnd : (short)-1;
+        return isAfterTransaction && transaction.Epoch != Transaction.FencingEpoch ? transaction.EpochBeforeEnd : (short)-1;
     }
 }

@@ -22,6 +22,7 @@ internal sealed class TransactionDriver : IShardContext, IShardServices, IProduc
     private readonly TransactionConfig config;
     private TransactionShard shard;
     private long lastToken;
+    private int gapAt = -1;
 
     public TransactionDriver(short transactionVersion, TransactionConfig? config = null)
     {
@@ -70,6 +71,14 @@ internal sealed class TransactionDriver : IShardContext, IShardServices, IProduc
         shard = Load();
         if (CommitsAtOnce)
             Commit();
+    }
+
+    /// <summary>Replaces the latest records with a gap, and loads the rest.</summary>
+    public void GiveUpFrom(int offset)
+    {
+        log.RemoveRange(offset, log.Count - offset);
+        gapAt = offset;
+        Reload();
     }
 
     public T Ask<T>(Func<TransactionShard, long, ReplyToken, CoordinatorResult> operation)
@@ -197,7 +206,12 @@ internal sealed class TransactionDriver : IShardContext, IShardServices, IProduc
     {
         var loaded = new TransactionShard(config, this, this);
         for (int i = 0; i < log.Count; i++)
+        {
             loaded.Replay(i, ProducerId.None, Codec.Decode(log[i].Key, log[i].Value)!.Value);
+            if (i + 1 == gapAt)
+                loaded.ReplayGap();
+        }
+
         foreach (TimerCommand command in loaded.OnLoaded(NowMs).Timers)
             timers.Apply(command);
         return loaded;
