@@ -5,6 +5,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
+using Moldau.Storage.Recovery;
 
 namespace Moldau.Broker.Partitions;
 
@@ -80,6 +81,12 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
             return new ReplicaRecords(ErrorCode.InconsistentTopicId);
         if (log.Directory.IsOffline || log.IsBlocked)
             return new ReplicaRecords(ErrorCode.KafkaStorageError);
+        // The reader may lead before this log has filled its hole.
+        if (
+            range.From >= log.LogEndOffset
+            && log.FindBehindHole(range.From, (LeaderEpoch)range.LastEpoch, range.MaxBytes) is { IsEmpty: false } cut
+        )
+            return Result(log, ErrorCode.None) with { Records = atLeastOneBatch || cut.Length <= range.MaxBytes ? cut : default };
         if (Compare(log, range) is { } different)
             return different;
         if (range.From == log.LogEndOffset)

@@ -42,13 +42,18 @@ internal static class DamageFile
         }
 
         if (lines is null)
-            return (new OpeningDamage([], []), exists ? new OffsetRange(0, long.MaxValue) : null, null);
+            return (new OpeningDamage([]), exists ? new OffsetRange(0, long.MaxValue) : null, null);
         ILookup<string, OffsetRange> ranges = lines
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(static line => line.Split(' '))
             .ToLookup(static words => words[0], static words => new OffsetRange(Number(words[1]), Number(words[2])));
-        var remembered = new OpeningDamage([.. ranges[Damaged], .. ranges[Missing]], [.. ranges[Missing]]);
-        return (remembered, ranges[Unapplied].FirstOrDefault(), ranges[Epochs].FirstOrDefault());
+        KnownDamage[] known =
+        [
+            .. from kind in (string[])[Damaged, Missing]
+            from each in ranges[kind]
+            select new KnownDamage(each.From, each.To, kind == Damaged),
+        ];
+        return (new OpeningDamage(known), ranges[Unapplied].FirstOrDefault(), ranges[Epochs].FirstOrDefault());
     }
 
     /// <summary>Rewrites the file of a damaged log if it is lost or damaged itself. Blocking.</summary>

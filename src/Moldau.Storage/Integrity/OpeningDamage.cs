@@ -5,18 +5,21 @@ using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Integrity;
 
+/// <summary>Represents damaged offsets, and whether any bytes stand in their place.</summary>
+internal sealed record KnownDamage(long From, long To, bool HasBytes)
+{
+    public static KnownDamage Of(DamagedRange range) => new(range.From, range.To, range.EndPosition > range.Position);
+}
+
 /// <summary>Collects the signs of damage while a log is opened, and examines them when its end is known.</summary>
 /// <param name="remembered">The offsets that were damaged in the last run.</param>
-internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IReadOnlyList<OffsetRange> missing)
+internal sealed class OpeningDamage(IReadOnlyList<KnownDamage> remembered)
 {
     /// <summary>Gets the end of the offsets that were damaged. The proof that they had been flushed may be gone, such as an entry of the journal.</summary>
     public long RememberedEnd => remembered.Select(static range => range.To).DefaultIfEmpty().Max();
 
     /// <summary>Gets the ranges that were damaged.</summary>
-    public IReadOnlyList<OffsetRange> Remembered => remembered;
-
-    /// <summary>Gets those ranges that had no bytes.</summary>
-    public IReadOnlyList<OffsetRange> Missing => missing;
+    public IReadOnlyList<KnownDamage> Remembered => remembered;
 
     /// <summary>Gets or sets the base offset of an empty segment that stands in for first segments that retention may have removed.</summary>
     public long DoubtfulStart { get; set; } = -1;
@@ -37,7 +40,9 @@ internal sealed class OpeningDamage(IReadOnlyList<OffsetRange> remembered, IRead
         foreach (LogSegment segment in log.Segments)
         {
             long next = log.NextOffsetOf(segment);
-            bool wasDamaged = remembered.Append(damage.Unapplied).Any(range => range?.From < next && segment.BaseOffset < range.To);
+            bool wasDamaged =
+                WasDamaged(segment.BaseOffset, next)
+                || (damage.Unapplied is { } missed && missed.From < next && segment.BaseOffset < missed.To);
             segment.HasFullIndexes &= !wasDamaged;
             if (wasDamaged || !ManifestCheck.Matches(log, segment) || (segment.Size == 0 && next > segment.BaseOffset))
                 SegmentInspection.Run(log, segment);

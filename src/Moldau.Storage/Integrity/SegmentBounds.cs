@@ -29,13 +29,10 @@ public readonly record struct SegmentBounds(long BaseOffset, long NextOffset, in
     public long CleanedTo { get; init; } = -1;
 
     /// <summary>
-    /// Gets known damage without bytes; null if there is none. A batch may follow a gap at its end in any case. At the
-    /// end of other damage, such a batch would be the damaged one with a raised base offset.
+    /// Gets the known damage, also that of the last run. No gap ends within it. A batch may follow a gap at the end of damage without bytes.
+    /// At the end of other damage, such a batch would be the damaged one with a raised base offset.
     /// </summary>
-    internal IReadOnlyList<OffsetRange>? Missing { get; init; }
-
-    /// <summary>Gets all known damage, also that of the last run; null if there is none. No gap ends within it.</summary>
-    internal IReadOnlyList<OffsetRange>? Damaged { get; init; }
+    internal IReadOnlyList<KnownDamage> Damaged { get; init; } = [];
 
     /// <summary>Gets a function that returns the position of the first index entry at or after a position, or -1; null without an index.</summary>
     public Func<int, int>? IndexedPosition { get; init; }

@@ -92,14 +92,7 @@ internal sealed class SegmentInspection : IDisposable
         return new SegmentBounds(segment.BaseOffset, isLast ? end.Offset : log.NextOffsetOf(segment), isLast ? end.Position : segment.Size)
         {
             Epochs = log.Epochs.Entries,
-            Missing = segment.Damage is []
-                ? null
-                : [.. from range in segment.Damage where range.EndPosition == range.Position select new OffsetRange(range.From, range.To)],
-            Damaged =
-            [
-                .. log.Damage.Opening?.Remembered ?? [],
-                .. from range in segment.Damage select new OffsetRange(range.From, range.To),
-            ],
+            Damaged = [.. log.Damage.Opening?.Remembered ?? [], .. segment.Damage.Select(KnownDamage.Of)],
             IsCompacted = log.Config.Compact || log.CleanedTo >= 0 || log.Damage.WasCompacted || log.Damage.Opening is not null,
             CleanedTo = log.CleanedTo,
             IndexedPosition = position => IndexedPosition(segment, position),

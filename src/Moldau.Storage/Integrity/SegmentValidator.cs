@@ -126,7 +126,7 @@ public sealed class SegmentValidator : IDisposable
     private bool IsGapConfirmed(in PlacedBatch batch)
     {
         long start = batch.BaseOffset;
-        if (!hasGaps && start > bounds.CleanedTo && bounds.Damaged?.Any(range => range.From < start && start < range.To) == true)
+        if (!hasGaps && start > bounds.CleanedTo && bounds.Damaged.Any(range => range.From < start && start < range.To))
             return false;
         if (reader.ReadHeader(batch.End, out PlacedBatch next) is null)
         {
@@ -146,7 +146,7 @@ public sealed class SegmentValidator : IDisposable
         bool isLast = batch.End >= bounds.Size && bounds is not { IsGapsEndExact: true, GapsEnd: < long.MaxValue };
         return batch.IsLegacy
             || (hasGaps && (!bounds.IsGapsEndExact || batch.LastOffset < bounds.GapsEnd))
-            || bounds.Missing?.Any(range => range.To == start) == true
+            || bounds.Damaged.Any(range => !range.HasBytes && range.To == start)
             || batch.LastOffset + 1 == bounds.GapsEnd
             || (batch.LastOffset < bounds.GapsEnd && (bounds.IsCompacted || isLast));
     }

@@ -197,7 +197,7 @@ internal sealed class LogState
         set => Volatile.Write(ref cleanedTo, value);
     }
 
-    /// <summary>Gets or sets whether the cleaner's checkpoint lacks a cleaned log, which is how operators ask for a full pass.</summary>
+    /// <summary>Gets or sets whether the cleaner's checkpoint lacks a cleaned log, which is how operators and repairs ask for a full pass.</summary>
     public bool IsWhollyDirty { get; set; }
 
     /// <summary>Gets the offset at which the cleaner continues, as in its checkpoint; -1 for the start of the log.</summary>

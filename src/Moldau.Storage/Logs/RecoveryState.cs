@@ -60,6 +60,6 @@ internal sealed class RecoveryState(LogState log)
         return taken;
     }
 
-    /// <summary>Gets or sets the bytes from the first intact batch on that recovery has cut off behind a hole; empty if there are none.</summary>
+    /// <summary>Gets or sets what <see cref="Recovery.BehindHole"/> keeps; empty if there is nothing.</summary>
     public ReadOnlyMemory<byte> BehindHole { get; set; }
 }

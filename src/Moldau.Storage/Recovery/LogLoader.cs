@@ -53,6 +53,7 @@ internal static class LogLoader
         };
         IReadOnlyList<string> names = log.Files.ListFiles(folder);
         OpeningDamage damage = log.Damage.BeginOpening(names);
+        BehindHole.Load(log, names);
         damage.Recorded = ManifestCheck.Read(log, names, checkpoints.Clean);
         log.TransactionChecksums.Words = damage.Recorded.Aborted;
         DamagedEpochs? damagedEpochs = EpochCheck.Load(log, damage.Recorded);

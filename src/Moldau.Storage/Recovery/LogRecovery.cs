@@ -45,6 +45,8 @@ internal static class LogRecovery
             log.Producers.EndOffset = Math.Max(log.Producers.EndOffset, next.BaseOffset);
         }
 
+        foreach (LogSegment cut in log.Segments[(last + 1)..])
+            recovery.KeepBehindHole(cut, 0);
         if (last < log.Segments.Length - 1)
             Drop(log, log.Segments, last + 1);
         if (Math.Max(recovery.NextOffset, log.LogStartOffset) < checkpoints.ProvenEnd)

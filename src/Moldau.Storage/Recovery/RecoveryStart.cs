@@ -45,16 +45,18 @@ internal readonly record struct RecoveryStart(int Position, long Offset, Timesta
         if (from < 0 || from >= position)
             from = 0;
         bool confirmed = largest.TimestampMs < 0;
-        TimestampOffset known = largest;
+        (TimestampOffset known, int largestAt) = (largest, -1);
         var walk = new BatchWalker(file, from, position, stackalloc byte[Limits.WalkWindowBytes]);
         while (walk.MoveNext())
         {
             confirmed |= walk.Header.LastOffset == known.Offset && walk.Header.MaxTimestamp == known.TimestampMs;
             if (walk.Header.MaxTimestamp > largest.TimestampMs)
-                largest = new TimestampOffset(walk.Header.MaxTimestamp, walk.Header.LastOffset);
+                (largest, largestAt) = (new TimestampOffset(walk.Header.MaxTimestamp, walk.Header.LastOffset), walk.Position);
         }
 
-        if (walk.State != BatchScan.End || !confirmed)
+        // A damaged timestamp would outlive the repair of its batch.
+        using var reader = new BatchReader(file, position, Limits.VerifiedWindowBytes);
+        if (walk.State != BatchScan.End || !confirmed || (largestAt >= 0 && !reader.TryRead(largestAt, out _)))
             return null;
         return new RecoveryStart(position, offset, largest, offset);
     }

@@ -26,9 +26,6 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
     // The unit in which a disk writes, or fails to.
     private const int SectorBytes = 512;
 
-    // Few logs have such bytes, and they stay in memory until the replicas are compared.
-    private const int BehindHoleBytesMax = 1024 * 1024;
-
     // The table itself loses its later entries when a batch precedes its first one, and gets them back batch by batch.
     private readonly EpochStart[] storedEpochs = log.Epochs.Entries;
 
@@ -72,6 +69,13 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
     public void AddMissing(LogSegment segment, long to) =>
         Keep(segment, new DamagedRange(NextOffset, to, DamageKind.Missing, segment.BaseOffset, segment.Size, segment.Size));
 
+    /// <summary>Keeps the rest of a segment before it is cut off, if it may have been acknowledged. The quorum judges its own log.</summary>
+    public void KeepBehindHole(LogSegment segment, int position)
+    {
+        if (IsDurable && log.Partition != WellKnown.ClusterMetadata)
+            BehindHole.Keep(log, segment, position);
+    }
+
     // Returns the position at which the segment ends, and whether the rest has become another segment.
     private (int Valid, bool IsSplit) Scan(LogSegment segment, OpenFile file, int start)
     {
@@ -95,8 +99,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             damage ??= new DamagedRange(NextOffset, long.MaxValue, DamageKind.Offsets, segment.BaseOffset, validator.Position, bounds.Size);
             if (!IsCorruption(file, damage))
             {
-                int behind = IsDurable ? Math.Min(bounds.Size - damage.EndPosition, BehindHoleBytesMax) : 0;
-                log.Recovery.BehindHole = behind > 0 ? new FileRegion(file, damage.EndPosition, behind).ReadAll() : default;
+                KeepBehindHole(segment, damage.EndPosition);
                 return (Cut(file, damage with { EndPosition = bounds.Size }), false);
             }
 
@@ -115,8 +118,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             IsCompacted = checkpoints.IsForeign || checkpoints.CleanedTo >= 0,
             CleanedTo = checkpoints.CleanedTo,
             // Batches that were appended after a missing tail follow a gap.
-            Missing = log.Damage.Opening!.Missing,
-            Damaged = log.Damage.Opening.Remembered,
+            Damaged = log.Damage.Opening!.Remembered,
             IsGapsEndExact = IsDurable && log.Directory.HasDurableWatermarks,
             EpochsEnd = checkpoints.ProvenEnd,
             GapsEnd = segment != log.Active ? long.MaxValue : Math.Max(checkpoints.ProvenEnd, checkpoints.HighWatermark),

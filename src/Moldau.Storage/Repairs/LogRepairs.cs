@@ -1,5 +1,4 @@
 using Moldau.Protocol;
-using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 
@@ -13,31 +12,6 @@ public static class LogRepairs
 
     /// <inheritdoc cref="LogDamage.MayLackEpochAt"/>
     public static bool MayLackEpochAt(this PartitionLog log, long offset) => log.State.Damage.MayLackEpochAt(offset);
-
-    /// <summary>
-    /// Returns the intact batches that continue a log in its last epoch, of those that recovery has cut off behind a hole. The hole may have
-    /// been damage, which another replica has filled since. The leader of an epoch writes each offset once.
-    /// </summary>
-    public static ReadOnlyMemory<byte> FindBehindHole(this PartitionLog log)
-    {
-        ReadOnlyMemory<byte> bytes = log.State.Recovery.BehindHole;
-        if (bytes.IsEmpty)
-            return bytes;
-        using var batches = new SegmentValidator(new MemoryFile(bytes), new SegmentBounds(0, long.MaxValue, bytes.Length));
-        (int from, int to, long next) = (0, 0, log.LogEndOffset);
-        while (batches.MoveToIntact(bytes.Length) && batches.Header.BaseOffset <= next)
-        {
-            if (batches.Header.BaseOffset < next)
-                from = to = batches.EndPosition;
-            else if (batches.Header.LeaderEpoch == log.LatestEpoch)
-                (to, next) = (batches.EndPosition, batches.NextOffset);
-        }
-
-        return bytes[from..to];
-    }
-
-    /// <summary>Frees what <see cref="FindBehindHole"/> searches.</summary>
-    public static void ForgetBehindHole(this PartitionLog log) => log.State.Recovery.BehindHole = default;
 
     /// <summary>Marks the last batch as damaged if it has an epoch that the partition has not reached. Called once, after a start.</summary>
     public static void CheckLatestEpoch(this PartitionLog log, LeaderEpoch current) =>
@@ -78,14 +52,14 @@ public static class LogRepairs
 
     /// <summary>
     /// Has the cleaner compact the whole log again, after segments were taken from a replica that may have compacted less. It would remove
-    /// their tombstones otherwise, and keep the values before them.
+    /// their tombstones otherwise, and keep the values before them. The manifest still tells how far records may be gone.
     /// </summary>
     public static void ForgetCleaning(this PartitionLog log)
     {
         LogState state = log.State;
         if (!state.Config.Compact || state.CleanedTo == 0)
             return;
-        state.CleanedTo = 0;
+        (state.IsWhollyDirty, state.CleanedTo) = (state.CleanedTo > 0, Math.Max(0, state.CleanedTo));
         log.ChangeFiles(state.Directory.Checkpoints.WriteCleaned);
     }
 }

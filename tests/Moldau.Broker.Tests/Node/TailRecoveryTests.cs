@@ -4,7 +4,6 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Recovery.Tails;
 using Moldau.Broker.Replication;
 using Moldau.Insight;
-using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -14,29 +13,10 @@ using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Node;
 
-/// <summary>
-/// Takes acknowledged records from broker 1 after a crash. The controller runs apart, so that it can be the first broker to return, and no
-/// checkpoint shows the loss.
-/// </summary>
-public sealed class TailRecoveryTests
+/// <summary>Tests that a broker gets the ends of its logs back from the other replicas.</summary>
+public sealed class TailRecoveryTests : TailScenario
 {
-    private const int Compared = 800,
-        Awaited = 801,
-        NotCompared = 802,
-        Incomplete = 803,
-        Waiting = 804,
-        Starting = 807;
-    private const int Controller = 4;
     private const string Journal = "/data/moldau.journal-0";
-
-    private static readonly int BatchBytes = Batches.Of(0, "00").Length;
-
-    private readonly LoggedLines lines = new();
-    private ClusterWorld cluster = null!;
-    private int partitions,
-        written;
-
-    private IFileSystem Disk => cluster.Machines[0].Disk;
 
     /// <summary>The other brokers return later than it waits for them.</summary>
     [Theory]
@@ -56,8 +36,8 @@ public sealed class TailRecoveryTests
             await RestartAsync(othersAfter: TailLimits.LongWait + TimeSpan.FromSeconds(5));
 
             await AssertNothingLostAsync(1, 2, 3);
-            Assert.All(Enumerable.Range(0, partitions), partition => Assert.NotEqual(1, Registration(partition).Leader));
-            Assert.Contains(lines.Of(902), static line => line.StartsWith($"{Journal} is corrupt", StringComparison.Ordinal));
+            Assert.All(Enumerable.Range(0, Partitions), partition => Assert.NotEqual(1, Registration(partition).Leader));
+            Assert.Contains(Lines.Of(902), static line => line.StartsWith($"{Journal} is corrupt", StringComparison.Ordinal));
             Assert.Equal(DamageStates.Repaired, StateOfJournal());
         });
 
@@ -68,17 +48,17 @@ public sealed class TailRecoveryTests
         Run(async () =>
         {
             Task started = await LoseJournalOfLastInSyncAsync();
-            Assert.Contains("t-0", lines.Of(Waiting).First(), StringComparison.Ordinal);
-            Assert.Contains("back: 2, 3.", lines.Of(Waiting).First(), StringComparison.Ordinal);
+            Assert.Contains("t-0", Lines.Of(Waiting).First(), StringComparison.Ordinal);
+            Assert.Contains("back: 2, 3.", Lines.Of(Waiting).First(), StringComparison.Ordinal);
             if (isRestarted)
             {
-                cluster.Kill(1);
-                started = cluster.StartAsync(1);
+                Cluster.Kill(1);
+                started = Cluster.StartAsync(1);
                 await PassAsync(2 * TailLimits.LongWait);
             }
 
             Assert.False(started.IsCompleted);
-            await cluster.StartAllAsync(2, 3);
+            await Cluster.StartAllAsync(2, 3);
             await started;
             await AssertNothingLostAsync(1, 2, 3);
         });
@@ -88,12 +68,12 @@ public sealed class TailRecoveryTests
         Run(async () =>
         {
             await LoseJournalOfLastInSyncAsync();
-            cluster.Kill(1);
+            Cluster.Kill(1);
 
-            await cluster.StartWithAsync(1, ("unclean.leader.election.enable", "true"));
+            await Cluster.StartWithAsync(1, ("unclean.leader.election.enable", "true"));
 
-            await cluster.UntilAsync(() => Registration(0).Leader == 1);
-            Assert.InRange(cluster.Replica(1, "t")!.Log.LogEndOffset.Value, 0, 10);
+            await Cluster.UntilAsync(() => Registration(0).Leader == 1);
+            Assert.InRange(Cluster.Replica(1, "t")!.Log.LogEndOffset.Value, 0, 10);
             Assert.False(Disk.FileExists("/data/moldau.lost-journal"));
         });
 
@@ -103,7 +83,7 @@ public sealed class TailRecoveryTests
     public void A_missing_journal_stays_damaged_until_all_replicas_are_in_sync_with_another(bool hasSingleReplica, string state) =>
         Run(async () =>
         {
-            await cluster.CreateTopicAsync("other", [hasSingleReplica ? [1] : [2, 1]]);
+            await Cluster.CreateTopicAsync("other", [hasSingleReplica ? [1] : [2, 1]]);
             await CreateAndWriteAsync(16, records: 40, 1, 2, 3);
             CutPower();
             Array.ForEach([Journal, "/data/moldau.journal-1"], Disk.DeleteFile);
@@ -135,10 +115,10 @@ public sealed class TailRecoveryTests
 
                 await AssertNothingLostAsync([1, .. others]);
                 string copied = damage == "shortened" ? $"4 of them lacked records at their ends, and {12 * BatchBytes}" : "1 of them";
-                Assert.Contains(copied, Assert.Single(lines.Of(Compared)), StringComparison.Ordinal);
-                Assert.Contains("broker 2", Assert.Single(lines.Of(Awaited)), StringComparison.Ordinal);
-                Assert.Equal(3 - returning, lines.Of(NotCompared).Count());
-                Assert.Empty(lines.Of(Incomplete));
+                Assert.Contains(copied, Assert.Single(Lines.Of(Compared)), StringComparison.Ordinal);
+                Assert.Contains("broker 2", Assert.Single(Lines.Of(Awaited)), StringComparison.Ordinal);
+                Assert.Equal(3 - returning, Lines.Of(NotCompared).Count());
+                Assert.Empty(Lines.Of(Incomplete));
             },
             ("moldau.journal.bytes", "0")
         );
@@ -155,7 +135,7 @@ public sealed class TailRecoveryTests
 
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
 
-                Assert.Contains("1 of them", Assert.Single(lines.Of(Compared)), StringComparison.Ordinal);
+                Assert.Contains("1 of them", Assert.Single(Lines.Of(Compared)), StringComparison.Ordinal);
                 await AssertNothingLostAsync(1, 2, 3);
             },
             ("moldau.journal.bytes", "0")
@@ -178,7 +158,7 @@ public sealed class TailRecoveryTests
                 await AssertNothingLostAsync(1, 2, 3);
                 Assert.Contains(
                     $"1 of them lacked records at their ends, and {3 * BatchBytes}",
-                    lines.Of(Compared).First(),
+                    Lines.Of(Compared).First(),
                     StringComparison.Ordinal
                 );
             },
@@ -194,13 +174,49 @@ public sealed class TailRecoveryTests
                 await CreateAndWriteAsync(1, records: 12, 1, 2);
                 CutPower();
                 Change(SegmentOf(0), static file => file.Write(0, new byte[512]));
-                cluster.Machines[1].Disk.Damage.FlipBit(SegmentOf(0), (11 * BatchBytes) - 2, 0);
-                cluster.Machines[1].Disk.Damage.Evict(SegmentOf(0));
+                Cluster.Machines[1].Disk.Damage.FlipBit(SegmentOf(0), (11 * BatchBytes) - 2, 0);
+                Cluster.Machines[1].Disk.Damage.Evict(SegmentOf(0));
 
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(1));
 
                 await AssertNothingLostAsync(1, 2);
-                Assert.Empty(lines.Of(Incomplete));
+                Assert.Empty(Lines.Of(Incomplete));
+            },
+            ("moldau.journal.bytes", "0")
+        );
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1000, false)]
+    [InlineData(1000, true)]
+    public void Segments_behind_a_lost_one_are_kept_if_the_other_replica_has_lost_its_last_write(int otherAfterMs, bool isKilled) =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 3, 1, 2);
+                foreach (int records in (int[])[3, 3])
+                {
+                    await Cluster.Machines[0].Process!.Scheduler.RunBlocking(Cluster.Replica(1, "t")!.Log.Roll);
+                    await WriteAsync(records);
+                }
+
+                CutPower();
+                foreach (string name in Disk.ListFiles("/data/t-0"))
+                    if (name.StartsWith("moldau.", StringComparison.Ordinal) || name.StartsWith($"{3:D20}", StringComparison.Ordinal))
+                        Disk.DeleteFile($"/data/t-0/{name}");
+                Cluster.Machines[1].Disk.Damage.Shorten(SegmentOf(0), 8 * BatchBytes);
+                Cluster.Machines[1].Disk.Damage.Evict(SegmentOf(0));
+                if (isKilled)
+                {
+                    _ = Cluster.StartAsync(1);
+                    await PassAsync(TimeSpan.FromSeconds(1));
+                    Cluster.Kill(1);
+                }
+
+                await RestartAsync(othersAfter: TimeSpan.FromMilliseconds(otherAfterMs));
+
+                await AssertNothingLostAsync(1, 2);
+                Assert.False(Disk.FileExists("/data/t-0/moldau.behind-hole"));
             },
             ("moldau.journal.bytes", "0")
         );
@@ -212,33 +228,33 @@ public sealed class TailRecoveryTests
         Run(
             async () =>
             {
-                await cluster.CreateTopicAsync(
+                await Cluster.CreateTopicAsync(
                     "t",
                     [
                         [1, 2, 3],
                     ],
                     ("cleanup.policy", "compact")
                 );
-                long now = cluster.World.Driver.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+                long now = Cluster.World.Driver.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
                 using var batch = new RecordBatchBuilder(new RecordBatchOptions());
                 batch.Append(now, "key"u8.ToArray(), "value"u8.ToArray());
                 byte[] bytes = batch.BuildArray();
                 for (int offset = 0; offset < 6; offset++)
-                    await cluster.AskAsync(1, Batches.Produce("t", 0, [.. bytes]), 9);
+                    await Cluster.AskAsync(1, Batches.Produce("t", 0, [.. bytes]), 9);
                 await PassAsync(TimeSpan.FromSeconds(1));
                 // Only the followers compact.
-                PartitionLog[] others = [cluster.Replica(2, "t", 0)!.Log, cluster.Replica(3, "t", 0)!.Log];
+                PartitionLog[] others = [Cluster.Replica(2, "t", 0)!.Log, Cluster.Replica(3, "t", 0)!.Log];
                 Array.ForEach(others, static log => log.Roll());
-                await cluster.UntilAsync(() => others.All(log => log.SizeInBytes == bytes.Length));
+                await Cluster.UntilAsync(() => others.All(log => log.SizeInBytes == bytes.Length));
                 CutPower();
                 Change(SegmentOf(0), file => file.SetLength(kept * bytes.Length));
 
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
 
-                Assert.Empty(lines.Of(Incomplete));
-                await cluster.UntilAsync(() => Registration(0).Isr.Length == 3);
-                Assert.All(Enumerable.Range(1, 3), broker => Assert.Equal(6, cluster.Replica(broker, "t", 0)!.LogEndOffset));
-                Assert.Empty(cluster.Replica(1, "t", 0)!.Log.Damage);
+                Assert.Empty(Lines.Of(Incomplete));
+                await Cluster.UntilAsync(() => Registration(0).Isr.Length == 3);
+                Assert.All(Enumerable.Range(1, 3), broker => Assert.Equal(6, Cluster.Replica(broker, "t", 0)!.LogEndOffset));
+                Assert.Empty(Cluster.Replica(1, "t", 0)!.Log.Damage);
             },
             ("moldau.journal.bytes", "0"),
             ("log.cleaner.backoff.ms", "1000"),
@@ -256,7 +272,7 @@ public sealed class TailRecoveryTests
                     TimeoutMs = 5000,
                     Topics = [new() { Name = "t", Partitions = [new() { Offset = 3 }] }],
                 };
-                Assert.Equal(3, (await cluster.AskAsync(1, delete, 2)).Topics[0].Partitions[0].LowWatermark);
+                Assert.Equal(3, (await Cluster.AskAsync(1, delete, 2)).Topics[0].Partitions[0].LowWatermark);
                 await PassAsync(TimeSpan.FromSeconds(1));
                 CutPower();
                 Shorten(records: 1);
@@ -269,118 +285,8 @@ public sealed class TailRecoveryTests
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
 
                 await AssertNothingLostAsync(1, 2, 3);
-                Assert.Contains("t-0", Assert.Single(lines.Of(Incomplete)), StringComparison.Ordinal);
-                Assert.Equal(-1, cluster.Node(1).Services.Store.PreviousBrokerEpoch);
-            },
-            ("moldau.journal.bytes", "0")
-        );
-
-    [Theory]
-    [InlineData(new[] { 1 }, 0)]
-    [InlineData(new[] { 1, 2, 3 }, 1)]
-    [InlineData(new[] { 2, 1, 3 }, 1)]
-    public void A_single_crashed_broker_waits_for_nobody(int[] replicas, int comparisons) =>
-        Run(async () =>
-        {
-            await CreateAndWriteAsync(2, records: 2, replicas);
-            // A running leader speaks for all replicas.
-            if (replicas[0] == 2)
-                cluster.Kill(3);
-            cluster.Kill(1);
-            await cluster.StartAsync(1);
-            Assert.Equal(comparisons, lines.Of(Compared).Count());
-            Assert.Empty(lines.Of(Awaited).Concat(lines.Of(NotCompared)));
-        });
-
-    [Fact]
-    public void Clients_are_not_answered_while_a_broker_waits_and_it_starts_alone_in_the_end() =>
-        Run(async () =>
-        {
-            await CreateAndWriteAsync(1, records: 2, 1, 2, 3);
-            CutPower();
-            Task started = cluster.StartAllAsync(1, Controller);
-            await cluster.UntilAsync(() => lines.Of(Awaited).Any());
-            RawClient client = await cluster.ConnectAsync(1);
-            int asked = await client.SendAsync(new ApiVersionsRequest(), 0);
-
-            Assert.True(await client.IsSilentForAsync(TimeSpan.FromSeconds(3)));
-            await started;
-
-            Assert.Equal(0, (await client.AnswerAsync<ApiVersionsResponse>(ApiKey.ApiVersions, 0, asked)).ErrorCode);
-            Assert.Single(lines.Of(NotCompared));
-            await cluster.UntilAsync(() => Registration(0).Leader == 1);
-        });
-
-    /// <summary>Broker 2 fetches the metadata log, and answers broker 1 only after twice the session.</summary>
-    [Fact]
-    public void A_broker_that_is_starting_is_awaited_for_longer_than_a_session() =>
-        Run(
-            async () =>
-            {
-                Task started = await StartApartAsync(records: 2);
-
-                cluster.World.Network.Heal();
-                await started;
-
-                Assert.Contains("brokers 2: they are starting", Assert.Single(lines.Of(Starting)), StringComparison.Ordinal);
-                Assert.Contains("1 of them", Assert.Single(lines.Of(Compared)), StringComparison.Ordinal);
-                await AssertNothingLostAsync(1, 2);
-            },
-            ("moldau.journal.bytes", "0"),
-            ("broker.session.timeout.ms", "4000")
-        );
-
-    /// <summary>The controller does not let broker 3 register before the others.</summary>
-    [Fact]
-    public void A_broker_with_an_empty_disk_tells_that_it_has_nothing_while_its_registration_waits() =>
-        Run(async () =>
-        {
-            await CreateAndWriteAsync(1, records: 3, 1, 2, 3);
-            CutPower();
-            cluster.Machines[2].Start();
-            cluster.Machines[2].Disk.DeleteDirectory("/data");
-            await cluster.FormatAsync(3, release: null);
-
-            await cluster.StartAllAsync(1, 2, 3, Controller);
-
-            Assert.Empty(lines.Of(Starting).Concat(lines.Of(NotCompared)));
-            await AssertNothingLostAsync(1, 2, 3);
-        });
-
-    [Fact]
-    public void A_broker_that_has_awaited_another_in_vain_is_still_in_sync() =>
-        Run(
-            async () =>
-            {
-                _ = await StartApartAsync(records: 3);
-
-                cluster.Kill(2);
-
-                await cluster.UntilAsync(() => lines.Of(NotCompared).Any() && Registration(0) is { Leader: 1, Isr: [1] });
-                await cluster.UntilAsync(() => cluster.Node(1).Context.Metadata.Image.Cluster.IsActive(1));
-                await AssertNothingLostAsync(1);
-            },
-            ("moldau.journal.bytes", "0"),
-            ("broker.session.timeout.ms", "4000")
-        );
-
-    [Fact]
-    public void A_broker_that_is_killed_while_it_waits_compares_its_logs_at_the_next_start() =>
-        Run(
-            async () =>
-            {
-                await CreateAndWriteAsync(1, records: 3, 1, 2, 3);
-                CutPower();
-                Shorten(records: 2);
-                _ = cluster.StartAsync(1);
-                await cluster.StartAsync(Controller);
-                await cluster.UntilAsync(() => lines.Of(Awaited).Any());
-                cluster.Kill(1);
-
-                await cluster.StartAllAsync(1, 2, 3);
-
-                Assert.Contains("1 of them", Assert.Single(lines.Of(Compared)), StringComparison.Ordinal);
-                await AssertNothingLostAsync(1, 2, 3);
+                Assert.Contains("t-0", Assert.Single(Lines.Of(Incomplete)), StringComparison.Ordinal);
+                Assert.Equal(-1, Cluster.Node(1).Services.Store.PreviousBrokerEpoch);
             },
             ("moldau.journal.bytes", "0")
         );
@@ -392,21 +298,21 @@ public sealed class TailRecoveryTests
             async () =>
             {
                 await CreateAndWriteAsync(1, records: 2, 2, 1, 3);
-                foreach (SimulatedHost other in cluster.Machines.Where((_, index) => index != 1))
-                    cluster.World.Network.Block(cluster.Machines[1], other);
-                await cluster.AskAsync(2, Batches.Produce("t", 0, Batches.Of(0, "xx"), acks: 1), 9);
-                await cluster.UntilAsync(() => cluster.Replica(2, "t")!.Log.FlushedOffset == 3);
-                cluster.Kill(2);
-                await cluster.UntilAsync(() => Registration(0).Leader == 1);
+                foreach (SimulatedHost other in Cluster.Machines.Where((_, index) => index != 1))
+                    Cluster.World.Network.Block(Cluster.Machines[1], other);
+                await Cluster.AskAsync(2, Batches.Produce("t", 0, Batches.Of(0, "xx"), acks: 1), 9);
+                await Cluster.UntilAsync(() => Cluster.Replica(2, "t")!.Log.FlushedOffset == 3);
+                Cluster.Kill(2);
+                await Cluster.UntilAsync(() => Registration(0).Leader == 1);
                 await WriteAsync(1);
-                cluster.World.Network.Heal();
+                Cluster.World.Network.Heal();
                 CutPower();
                 Shorten(records: 2);
 
-                Task started = cluster.StartAllAsync(1, 2, Controller);
-                await cluster.UntilAsync(() => lines.Of(Awaited).Any());
+                Task started = Cluster.StartAllAsync(1, 2, Controller);
+                await Cluster.UntilAsync(() => Lines.Of(Awaited).Any());
                 await PassAsync(TimeSpan.FromSeconds(1));
-                await cluster.StartAsync(3);
+                await Cluster.StartAsync(3);
                 await started;
 
                 await AssertNothingLostAsync(1, 2, 3);
@@ -420,8 +326,8 @@ public sealed class TailRecoveryTests
         Run(
             async () =>
             {
-                partitions = 1;
-                await cluster.CreateTopicAsync(
+                Partitions = 1;
+                await Cluster.CreateTopicAsync(
                     "t",
                     [
                         [3, 1, 2],
@@ -431,16 +337,16 @@ public sealed class TailRecoveryTests
                 await WriteAsync(3);
                 CutPower();
                 Shorten(records: 2);
-                cluster.Machines[1].Start();
-                cluster.Machines[1].Disk.DeleteDirectory("/data/t-1");
-                cluster.Machines[1].Disk.Open("/broken", FileOpen.CreateEmpty).Dispose();
+                Cluster.Machines[1].Start();
+                Cluster.Machines[1].Disk.DeleteDirectory("/data/t-1");
+                Cluster.Machines[1].Disk.Open("/broken", FileOpen.CreateEmpty).Dispose();
 
-                await Task.WhenAll(cluster.StartAllAsync(1, Controller), cluster.StartWithAsync(2, ("log.dirs", "/data,/broken")));
+                await Task.WhenAll(Cluster.StartAllAsync(1, Controller), Cluster.StartWithAsync(2, ("log.dirs", "/data,/broken")));
 
-                Assert.Contains(lines.Of(NotCompared), static line =>
+                Assert.Contains(Lines.Of(NotCompared), static line =>
                     line.Contains("KAFKA_STORAGE_ERROR for t-1", StringComparison.Ordinal)
                 );
-                Assert.Contains("1 of them", Assert.Single(lines.Of(Compared)), StringComparison.Ordinal);
+                Assert.Contains("1 of them", Assert.Single(Lines.Of(Compared)), StringComparison.Ordinal);
             },
             ("moldau.journal.bytes", "0")
         );
@@ -454,10 +360,10 @@ public sealed class TailRecoveryTests
             {
                 // An empty log stands in for that of broker 1 before it registers.
                 LogStore store = await LogStore.OpenAsync(new() { Directories = ["/empty"] }, Disk, node.Scheduler, NullLogger.Instance);
-                PartitionLog log = store.Create(new("t", 0), cluster.Replica(1, "t")!.TopicId, LogConfig.Default);
+                PartitionLog log = store.Create(new("t", 0), Cluster.Replica(1, "t")!.TopicId, LogConfig.Default);
                 TailSource[] sources = [new(2, () => ReaderOf(2), node.Scheduler), new(3, () => ReaderOf(3), node.Scheduler)];
                 await Task.WhenAll(sources.Select(source => ReachAsync(source, node)));
-                cluster.Machines[1].Pause();
+                Cluster.Machines[1].Pause();
 
                 var comparison = new TailComparison(node, sources, new TailLimits(node, isDamaged: false));
                 Assert.Empty(await comparison.RunAsync([new LogTail(log, Registration(0), [2, 3])], CancellationToken.None));
@@ -473,7 +379,7 @@ public sealed class TailRecoveryTests
         Run(async () =>
         {
             await CreateAndWriteAsync(1, records: 3, 1, 2, 3);
-            var tail = new LogTail(cluster.Replica(1, "t")!.Log, Registration(0), [2]);
+            var tail = new LogTail(Cluster.Replica(1, "t")!.Log, Registration(0), [2]);
 
             TailVerdict verdict = tail.Judge(2, new ReplicaRecords(error, LogStart: 5, HighWatermark: 9), hadRoom: true);
 
@@ -486,13 +392,13 @@ public sealed class TailRecoveryTests
             OnBrokerAsync(async node =>
             {
                 // Broker 3 stands in for a connection attempt that hangs.
-                cluster.Machines[2].Pause();
+                Cluster.Machines[2].Pause();
                 int connections = 0;
                 var source = new TailSource(2, () => ReaderOf(connections++ == 0 ? 3 : 2), node.Scheduler);
                 await ReachAsync(source, node);
                 Assert.Equal(2, connections);
 
-                cluster.Kill(3);
+                Cluster.Kill(3);
                 await node.Scheduler.Delay(TimeSpan.FromSeconds(5));
 
                 Assert.Null(source.Problem);
@@ -505,35 +411,9 @@ public sealed class TailRecoveryTests
             source.Probe(static () => { });
     }
 
-    private static string SegmentOf(int partition) => $"/data/t-{partition}/00000000000000000000.log";
-
-    private void Run(Func<Task> scenario, params (string Key, string Value)[] settings) =>
-        ClusterWorld.Run(
-            1,
-            3,
-            1,
-            async world =>
-            {
-                cluster = world;
-                cluster.Calm();
-                cluster.Logs = id => id == 1 ? lines : new LoggedLines();
-                for (int id = 1; id <= Controller; id++)
-                    await cluster.FormatAsync(id, release: null);
-                await cluster.StartAllAsync(1, 2, 3, Controller);
-                await scenario();
-            },
-            [
-                // Brokers without a majority then wait for 5 s.
-                ("broker.session.timeout.ms", "30000"),
-                ("log.initial.task.delay.ms", "3600000"),
-                ("replica.high.watermark.checkpoint.interval.ms", "3600000"),
-                .. settings,
-            ]
-        );
-
     private Task OnBrokerAsync(Func<TailServices, Task> work)
     {
-        var node = cluster.Node(1).Context;
+        var node = Cluster.Node(1).Context;
         return node.Scheduler.Start("test", () =>
             work(
                 new(
@@ -549,133 +429,33 @@ public sealed class TailRecoveryTests
         );
     }
 
-    private ReplicaReader ReaderOf(int broker) => new(cluster.Node(1).Part<ReplicationPart>().ConnectTo((BrokerId)broker));
-
-    private async Task CreateAndWriteAsync(int count, int records, params int[] replicas)
-    {
-        partitions = count;
-        await cluster.CreateTopicAsync("t", [.. Enumerable.Repeat(replicas, count)]);
-        await WriteAsync(records);
-    }
-
-    private async Task WriteAsync(int records)
-    {
-        RawClient producer = await cluster.ConnectAsync(Registration(0).Leader);
-        long now = cluster.World.Driver.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        for (int end = written + records; written < end; written++)
-        {
-            var request = new ProduceRequest { Acks = -1, TimeoutMs = 30_000 };
-            for (int partition = 0; partition < partitions; partition++)
-                Batches.Add(request, "t", partition, Batches.Of(now, $"{written:D2}"));
-            ProduceResponse response = await producer.AskAsync(request, 9);
-            Assert.All(response.Responses.SelectMany(static topic => topic.PartitionResponses), static each =>
-                Assert.Equal(0, each.ErrorCode)
-            );
-        }
-    }
-
-    private void CutPower()
-    {
-        foreach (SimulatedHost machine in cluster.Machines)
-            machine.PowerCut();
-        // Without a node, so that the test can change the disk.
-        cluster.Machines[0].Start();
-    }
-
-    private void Shorten(int records)
-    {
-        for (int partition = 0; partition < partitions; partition++)
-            Change(SegmentOf(partition), file => file.SetLength(Math.Min(file.Length, records * BatchBytes)));
-    }
-
-    private void Change(string path, Action<IFile> change)
-    {
-        using IFile file = Disk.Open(path, FileOpen.ReadWrite);
-        change(file);
-        file.Flush();
-    }
+    private ReplicaReader ReaderOf(int broker) => new(Cluster.Node(1).Part<ReplicationPart>().ConnectTo((BrokerId)broker));
 
     private async Task RestartAsync(TimeSpan othersAfter, int[]? others = null)
     {
-        Task first = cluster.StartAsync(1);
-        await cluster.StartAsync(Controller);
+        Task first = Cluster.StartAsync(1);
+        await Cluster.StartAsync(Controller);
         await PassAsync(othersAfter);
-        await cluster.StartAllAsync(others ?? [2, 3]);
+        await Cluster.StartAllAsync(others ?? [2, 3]);
         await first;
-    }
-
-    // Leaves broker 1 some of three records. Returns the start of brokers 1 and 2, which have not reached each other for 8 s.
-    private async Task<Task> StartApartAsync(int records)
-    {
-        await CreateAndWriteAsync(1, records: 3, 1, 2);
-        CutPower();
-        Shorten(records);
-        cluster.World.Network.Reject(cluster.Machines[0], cluster.Machines[1]);
-        cluster.World.Network.Reject(cluster.Machines[1], cluster.Machines[0]);
-        Task started = cluster.StartAllAsync(1, 2, Controller);
-        await PassAsync(TimeSpan.FromSeconds(8));
-        return started;
     }
 
     // Returns the start of broker 1.
     private async Task<Task> LoseJournalOfLastInSyncAsync()
     {
         await CreateAndWriteAsync(16, records: 20, 1, 2, 3);
-        cluster.Kill(2);
-        cluster.Kill(3);
-        await cluster.UntilAsync(() => Registration(0).Isr is [1]);
+        Cluster.Kill(2);
+        Cluster.Kill(3);
+        await Cluster.UntilAsync(() => Registration(0).Isr is [1]);
         CutPower();
         Shorten(records: 10);
         Array.ForEach([Journal, "/data/moldau.journal-1"], Disk.DeleteFile);
-        Task started = cluster.StartAsync(1);
-        await cluster.StartAsync(Controller);
+        Task started = Cluster.StartAsync(1);
+        await Cluster.StartAsync(Controller);
         await PassAsync(2 * TailLimits.LongWait);
         return started;
     }
 
     private string StateOfJournal() =>
-        cluster.Node(1).Part<IntegrityPart>().History.Entries.Single(static each => each.Path == Journal).State;
-
-    private Task PassAsync(TimeSpan time) => cluster.World.Driver.Scheduler.Delay(time);
-
-    private PartitionRegistration Registration(int partition) =>
-        cluster.Node(1).Context.Metadata.Image.Topics.Find("t")!.Partition(partition)!;
-
-    // A record that all of them acknowledge shows that they follow the leaders.
-    private async Task AssertNothingLostAsync(params int[] brokers)
-    {
-        await cluster.UntilAsync(() =>
-            Enumerable.Range(0, partitions).Select(Registration).All(each => each.HasLeader && each.Isr.Order().SequenceEqual(brokers))
-        );
-        for (int partition = 0; partition < partitions; partition++)
-        {
-            ProduceRequest last = Batches.Produce("t", partition, Batches.Of(0, $"{written:D2}"));
-            Assert.Equal(
-                written,
-                (await cluster.AskAsync(Registration(partition).Leader, last, 9)).Responses[0].PartitionResponses[0].BaseOffset
-            );
-            foreach (PartitionLog log in brokers.Select(broker => cluster.Replica(broker, "t", partition)!.Log))
-            {
-                // The repair of damaged ranges has tests of its own.
-                if (log.Damage.Count > 0)
-                    continue;
-                int start = (int)log.LogStartOffset.Value;
-                Assert.Equal(Enumerable.Range(start, written + 1 - start).Select(static offset => $"{offset:D2}"), ValuesOf(log));
-            }
-        }
-    }
-
-    private static List<string> ValuesOf(PartitionLog log)
-    {
-        List<string> values = [];
-        while (log.LogStartOffset.Value + values.Count is var next && next < log.LogEndOffset)
-        {
-            LogReadResult read = log.Read((Offset)next, int.MaxValue, log.LogEndOffset, atLeastOneBatch: true);
-            Assert.Equal(ErrorCode.None, read.Error);
-            values.AddRange(Batches.Values(read.Records));
-            read.Records.Region?.File.Release();
-        }
-
-        return values;
-    }
+        Cluster.Node(1).Part<IntegrityPart>().History.Entries.Single(static each => each.Path == Journal).State;
 }

@@ -32,6 +32,32 @@ public sealed class TwoFaultsTests
     }
 
     [Fact]
+    public async Task A_raised_base_offset_is_no_gap_at_any_start_if_the_next_segment_is_lost_with_the_manifest()
+    {
+        await WriteAsync();
+        await (await TestStore.Open(disk, "/data")).Close(clean: false);
+        Flip(0, 3, BaseOffset, bit: 2);
+        Flip(0, 3, BaseOffset, bit: 1);
+        foreach (
+            string path in disk
+                .Damage.ListFiles()
+                .Where(static path =>
+                    path.Contains("manifest", StringComparison.Ordinal) || path.Contains("00004.", StringComparison.Ordinal)
+                )
+                .ToList()
+        )
+            disk.Damage.Lose(path);
+
+        foreach (bool isClean in (bool[])[false, true, false])
+        {
+            TestStore store = await TestStore.Open(disk, "/data");
+            store["t", 0].Inspect(Offset.Zero);
+            Assert.Equal(3, DamageOf(store)[0].Item1);
+            await store.Close(isClean);
+        }
+    }
+
+    [Fact]
     public async Task The_last_batch_of_a_segment_is_not_believed_after_damage_if_it_ends_too_early()
     {
         await WriteAsync();

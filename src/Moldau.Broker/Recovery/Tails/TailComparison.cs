@@ -17,6 +17,7 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
         SilentWait = TimeSpan.FromMilliseconds(500);
 
     private readonly DirectoryThreads threads = new(node.Scheduler);
+    private readonly StartingBrokers starting = new(node, limits);
     private readonly ConcurrentQueue<(LogTail Tail, BrokerProblem Problem)> leftOut = [];
     private volatile TaskCompletionSource nextRound = NewSignal(),
         wake = NewSignal();
@@ -45,7 +46,7 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
             if (check.IsCompleted)
             {
                 await check;
-                check = limits.CheckAsync([.. from source in awaited where !source.HasAnswered select source.Broker]);
+                check = starting.CheckAsync([.. from source in awaited where !source.HasAnswered select source.Broker]);
             }
 
             Report(open, awaited);
@@ -58,6 +59,8 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
         List<PartitionLog> grown = [.. targets.Where(static each => each.HasGrown).Select(static each => each.Tail.Log)];
         node.Logger.TailsCompared(tails.Length, grown.Count, limits.CopiedBytes);
         await FlushAsync(grown, cancellation);
+        // A heartbeat for the last run must not follow the registration, which needs the same controller.
+        await check.WaitAsync(cancellation);
         return
         [
             .. from target in targets where target.Lack is not null select (target.Tail.Log, target.Lack),

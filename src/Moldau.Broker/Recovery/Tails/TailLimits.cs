@@ -1,7 +1,4 @@
-using Moldau.Broker.Controllers;
 using Moldau.Metadata.Configuration;
-using Moldau.Metadata.Image;
-using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Recovery.Tails;
 
@@ -28,7 +25,6 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
         : Math.Min(LongWait.Ticks, TimeSpan.TicksPerMillisecond * node.Options.Values.Get(NodeKeys.BrokerSessionTimeoutMs) / 6);
     private long copiedBytes;
     private volatile bool isNobodyStarting;
-    private bool isExtended;
 
     /// <summary>Gets the time since the comparison began.</summary>
     public TimeSpan Elapsed => node.Scheduler.Time.GetElapsedTime(began);
@@ -52,23 +48,8 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
             Volatile.Write(ref waitTicks, Math.Min(waitTicks, (Elapsed + ShortWait).Ticks));
     }
 
-    /// <summary>Ends the wait when its time is up, if no node of a silent broker fetches the metadata log. One call at a time.</summary>
-    /// <param name="silent">The brokers that have not answered.</param>
-    public async Task CheckAsync(int[] silent)
-    {
-        if (WaitLeft > TimeSpan.Zero || IsWaitOver)
-            return;
-        (int Node, long FetchedMs)[] fetches = silent.Length == 0 ? [] : await node.Controller.FindFetchesAsync();
-        int[] starting = fetches.Length == 0 ? silent : [.. silent.Intersect(Running(fetches))];
-        isNobodyStarting = starting.Length == 0;
-        if (isNobodyStarting)
-            return;
-        string reason = fetches.Length > 0 ? "they are starting" : "the quorum has no leader, or this node lacks Describe on the cluster";
-        if (!isExtended)
-            node.Logger.BrokersAwaitedLonger(string.Join(", ", starting.Order()), (long)(LongWait - Elapsed).TotalMilliseconds, reason);
-        isExtended = true;
-        await KeepSessionAsync();
-    }
+    /// <summary>Ends the wait, because no broker that has not answered is starting.</summary>
+    public void NobodyIsStarting() => isNobodyStarting = true;
 
     /// <summary>Counts bytes that are to be copied. Returns false if no more may be.</summary>
     public bool TryCopy(int bytes)
@@ -77,29 +58,5 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
             return false;
         Interlocked.Add(ref copiedBytes, bytes);
         return true;
-    }
-
-    // The latest fetch is the leader's own, which stands for the present.
-    private IEnumerable<int> Running((int Node, long FetchedMs)[] fetches)
-    {
-        long sinceMs = fetches.Max(static each => each.FetchedMs) - node.Options.Values.Get(QuorumKeys.ControllerQuorumFetchTimeoutMs);
-        return from each in fetches where each.FetchedMs >= sinceMs select each.Node;
-    }
-
-    // Other controllers would take the last run for alive. The offset cannot unfence the broker, should one of them have taken over.
-    private async Task KeepSessionAsync()
-    {
-        ClusterImage cluster = node.Metadata.Image.Cluster;
-        if (cluster.Broker(node.Options.NodeId) is not { Fenced: false } last || !cluster.AwaitsStartingBrokers(node.Metadata.ControllerId))
-            return;
-        await node.Controller.SendOwnAsync(
-            new BrokerHeartbeatRequest
-            {
-                BrokerId = last.Id,
-                BrokerEpoch = last.Epoch,
-                CurrentMetadataOffset = -1,
-                UnknownTags = [OwnTags.BrokerHeartbeat.IsStarting.With([])],
-            }
-        );
     }
 }

@@ -8,7 +8,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
 using Moldau.Replication;
 using Moldau.Storage;
-using Moldau.Storage.Repairs;
+using Moldau.Storage.Recovery;
 
 namespace Moldau.Broker.Recovery.Tails;
 
@@ -157,13 +157,11 @@ internal sealed class TailTarget(
             read = read with { LeadsIn = tail.Epoch };
         // Each of the two may have what the other has lost.
         bool isAtEnd = hadRoom && read is { Error: ErrorCode.None, Divergence: null, LeadsIn: null };
-        return (isAtEnd || read.Error == ErrorCode.CorruptMessage) && tail.Log.FindBehindHole() is { IsEmpty: false } own
-            ? read with
-            {
-                Error = ErrorCode.None,
-                Records = own,
-            }
-            : read;
+        ReadOnlyMemory<byte> own =
+            isAtEnd || read.Error == ErrorCode.CorruptMessage
+                ? tail.Log.FindBehindHole(tail.Log.LogEndOffset, tail.Log.LatestEpoch)
+                : default;
+        return own.IsEmpty ? read : read with { Error = ErrorCode.None, Records = own };
     }
 
     // After a broker is left out, it may be the turn of others.
