@@ -1,3 +1,4 @@
+using Moldau.Broker.Recovery.Sources;
 using Moldau.Protocol;
 
 namespace Moldau.Broker.Recovery;
@@ -33,6 +34,9 @@ internal interface IRangeTarget : ICopyTarget
 
     /// <summary>Takes batches from the damaged bytes. Returns false if the next one is not among them.</summary>
     Task<bool> SalvageAsync();
+
+    /// <summary>Takes damaged batches whose offsets only the next batch of a source can confirm, and reads that if there are any.</summary>
+    Task<bool> PlaceAsync(Func<Task<RepairRead>> readNext) => Task.FromResult(false);
 
     /// <summary>Returns the next later offset at which the target knows of a batch, or the end of the range.</summary>
     Task<long> NextKnownAsync();

@@ -50,6 +50,21 @@ internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource>
         return true;
     }
 
+    /// <summary>Collects the batches of the only source, without any salvage. Returns its first refusal that is not for a hole.</summary>
+    public async Task<RepairRead?> CopyAsync(Func<long, bool> isHole, CancellationToken cancellation)
+    {
+        while (await copy.RunAsync(cancellation) is [var refusal])
+        {
+            if (refusal.Read.Outcome != RepairOutcome.Absent || !isHole(copy.Asked.Offset))
+                return refusal.Read;
+            await PassAsync(copy.Asked.Offset, copy.Asked.End, [refusal], cancellation);
+            if (Missing is [.., { IsCertain: false } open])
+                return RepairRead.Unreachable(open.Reason);
+        }
+
+        return null;
+    }
+
     private static MissingRecords Describe(long from, long to, List<Refusal> refusals) =>
         new(
             from,
@@ -71,6 +86,18 @@ internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource>
         }
 
         Invariant.That(offset < resume && resume <= end);
+        foreach (Refusal refusal in resume < end ? refusals : [])
+        {
+            if (
+                refusal.Read.Outcome == RepairOutcome.Absent
+                && await target.PlaceAsync(() => refusal.Source.ReadAsync(resume, 1, cancellation))
+            )
+            {
+                hasSalvaged = true;
+                return;
+            }
+        }
+
         if (await target.PassAsync(Describe(offset, resume, refusals) with { OtherLogStart = Math.Min(end, otherLogStart) }) is { } left)
             Missing.Add(left);
     }
@@ -88,7 +115,7 @@ internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource>
             RepairRead read = await refusal.Source.ReadAsync(offset, 1, cancellation);
             if (read is { Outcome: RepairOutcome.Unreachable, Batches.IsEmpty: true })
                 return (present, refusal with { Read = read });
-            if (BeginsWithOwnBatch(read.Batches.Span, absent))
+            if (BeginsWithOwnBatch(read, absent))
                 present = offset;
             else
                 absent = offset;
@@ -97,12 +124,12 @@ internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource>
         return (present, refusal);
     }
 
-    private bool BeginsWithOwnBatch(ReadOnlySpan<byte> batches, long after)
+    private bool BeginsWithOwnBatch(in RepairRead read, long after)
     {
-        var walk = new RecordBatchEnumerator(batches);
+        var walk = new RecordBatchEnumerator(read.Batches.Span);
         if (!walk.MoveNext() || walk.Current.BaseOffset <= after || !RecordBatch.IsValid(walk.CurrentBytes))
             return false;
         LeaderEpoch own = target.EpochAt(walk.Current.BaseOffset);
-        return own.Value < 0 || walk.Current.IsLegacy || own == walk.Current.LeaderEpoch;
+        return own.Value < 0 || read.HasLostEpochs || walk.Current.IsLegacy || own == walk.Current.LeaderEpoch;
     }
 }

@@ -35,7 +35,12 @@ internal sealed class Replacement(LogState log, LogSegment segment, DamagedRange
 
     /// <summary>Gets whether the segment would have less damage with the batches.</summary>
     public bool HasProgress =>
-        isWhole ? Parts[0] is { IsComplete: true, Skipped.Count: 0 } : Array.Exists(Parts, static part => part.HasProgress);
+        isWhole
+            ? Parts[0].Remaining.Sum(static left => left.To - left.From) < Math.Max(1, known.Sum(static range => range.To - range.From))
+            : Array.Exists(Parts, static part => part.HasProgress);
+
+    /// <summary>Gets whether the batches for a whole segment lack only offsets for which it has no bytes either.</summary>
+    public bool ReplacesAllBytes => Parts[0].Remaining.All(left => left.To <= HoleAt(left.From)?.To);
 
     /// <summary>Gets whether the batches are the very bytes that were damaged, so that positions and indexes stay as they are.</summary>
     public bool FitsInPlace =>
@@ -49,6 +54,10 @@ internal sealed class Replacement(LogState log, LogSegment segment, DamagedRange
         !log.Closed && log.Truncations == truncations && segment.Damage == known && Array.IndexOf(log.Segments, segment) >= 0;
 
     private string FilePath => Path.Join(log.Folder, SegmentNames.File(segment.BaseOffset, ".repair" + SegmentNames.Temporary));
+
+    /// <summary>Returns the damaged range without bytes that has an offset; null if there is none.</summary>
+    public DamagedRange? HoleAt(long offset) =>
+        Array.Find(known, each => each.Position == each.EndPosition && each.Overlaps(offset, offset + 1));
 
     /// <summary>Adds a batch to the part that is being filled.</summary>
     /// <exception cref="DiskException">The volume is full.</exception>

@@ -42,6 +42,33 @@ public sealed class SalvagedBatches(IRegionFile file, DamagedRange range, Leader
         return Read(batch.Position, batch.Size);
     }
 
+    /// <summary>
+    /// Returns the first two batches of the range, whose offsets overlap, if another copy has the second at a higher offset; otherwise none.
+    /// </summary>
+    /// <param name="other">Batches of that copy, from the first one that it has in the range.</param>
+    public byte[][] Place(ReadOnlySpan<byte> other)
+    {
+        var walk = new RecordBatchEnumerator(other);
+        using var reader = new BatchReader(file, range.EndPosition, Limits.WalkWindowBytes);
+        if (position != range.Position || !walk.MoveNext() || !reader.TryRead(position, out PlacedBatch first))
+            return [];
+        if (!reader.TryRead(first.End, out PlacedBatch moved) || moved.BaseOffset >= walk.Current.BaseOffset || moved.IsLegacy)
+            return [];
+        byte[] second = Read(moved.Position, moved.Size)!;
+        RecordBatch.SetBaseOffset(second, walk.Current.BaseOffset);
+        if (first.LastOffset >= walk.Current.BaseOffset || !walk.CurrentBytes.SequenceEqual(second))
+            return [];
+        position = moved.End;
+        return [Read(first.Position, first.Size)!, second];
+    }
+
+    /// <summary>Passes over the first batch if another copy has it at another offset. That clears the batches that it has overlapped.</summary>
+    public void PassIfMoved(in RecordBatchHeader other)
+    {
+        if (position == range.Position && ReadFirstHeader() is { } head && new RecordBatchHeader(head) is var own && own.Crc == other.Crc)
+            position += own.BaseOffset == other.BaseOffset ? 0 : other.SizeInBytes;
+    }
+
     /// <summary>Returns the base offset of the first intact batch after an offset, or the end of the range.</summary>
     public long NextAfter(long offset) => Find(offset + 1) is { } batch ? Math.Max(offset + 1, batch.BaseOffset) : range.To;
 

@@ -93,6 +93,12 @@ public sealed class SegmentRepair : IDisposable
         return repair;
     }
 
+    /// <summary>Returns whether the batches for a whole segment can replace it, and if required leave it with less damage.</summary>
+    public bool Suffices(bool mustMend) => replacement.ReplacesAllBytes && (!mustMend || replacement.HasProgress);
+
+    /// <summary>Returns whether an offset is damaged, and the segment has no bytes for it.</summary>
+    public bool IsHole(long offset) => replacement.HoleAt(offset) is not null;
+
     /// <summary>Takes the batches of another copy that continue the range. Returns false if the first one is not fit for that.</summary>
     /// <param name="batches">Batches from the one that has <see cref="NextOffset"/> on.</param>
     /// <param name="committedEnd">The offset below which the copy is known to be committed.</param>
@@ -106,6 +112,8 @@ public sealed class SegmentRepair : IDisposable
             {
                 if (!Take(part, batches.Span[validator.Position..validator.EndPosition], committedEnd, standing))
                     break;
+                if (part.Range.Kind == DamageKind.Offsets)
+                    Salvaged.PassIfMoved(validator.Header);
             }
 
             part.IsForeign |= part.NextOffset > before;
@@ -116,6 +124,15 @@ public sealed class SegmentRepair : IDisposable
         Step(part =>
         {
             while (!part.IsComplete && !IsFull && Salvaged.Take(part.NextOffset, NextOffset) is { } batch && Take(part, batch, -1)) { }
+        });
+
+    /// <summary>Takes batches whose offsets are in doubt, if a batch of another copy settles it. Returns false if it does not.</summary>
+    public bool Place(ReadOnlyMemory<byte> other) =>
+        Step(part =>
+        {
+            foreach (byte[] batch in Salvaged.Place(other.Span))
+                if (!Take(part, batch, -1))
+                    break;
         });
 
     /// <summary>
@@ -136,7 +153,9 @@ public sealed class SegmentRepair : IDisposable
     /// Puts what was collected in place, and keeps the damaged bytes in the quarantine. Returns false, without an effect, if nothing was
     /// collected, the segment has changed meanwhile, or the cleaner has not let go of the log yet.
     /// </summary>
-    public bool Commit() => replacement.HasProgress && owner.Unlocked(() => SegmentReplacement.Run(owner, replacement));
+    public bool Commit() =>
+        (replacement.IsWhole ? replacement.ReplacesAllBytes : replacement.HasProgress)
+        && owner.Unlocked(() => SegmentReplacement.Run(owner, replacement));
 
     /// <inheritdoc/>
     public void Dispose() => replacement.Dispose();

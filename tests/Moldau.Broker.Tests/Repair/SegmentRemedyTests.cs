@@ -64,6 +64,27 @@ public sealed class SegmentRemedyTests
             await AssertWritesAsync(cluster, ["b", "c", "z"]);
         });
 
+    /// <summary>Compaction leaves the offsets 1 and 4 in one segment, and one of them gets the base offset of the other.</summary>
+    [Theory]
+    [InlineData(4, 1)]
+    [InlineData(1, 4)]
+    public void A_batch_that_its_neighbour_overlaps_is_kept_if_another_replica_has_only_the_neighbour(int moved, int intact) =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await CompactAsync(cluster, 1, 2);
+            (string path, int position) = cluster.PlaceOf(1, moved);
+            Assert.Equal((First + ".log", moved), (path, cluster.Disk(1).Read(path)[position + sizeof(long) - 1]));
+
+            cluster.Flip(2, intact);
+            Array.ForEach([0, 2], bit => cluster.Disk(1).FlipBit(path, position + sizeof(long) - 1, bit));
+            cluster.Disk(1).Evict(path);
+            await cluster.InspectAsync(2, 1);
+            await cluster.InspectAsync(1, 1);
+
+            await cluster.AssertEqualAsync(1, 2);
+            await AssertWritesAsync(cluster, ["b", "c", "z"]);
+        });
+
     [Theory]
     [InlineData("today's copy", new[] { "b", "c", "z" })]
     [InlineData("accept-gap", new[] { "z" })]

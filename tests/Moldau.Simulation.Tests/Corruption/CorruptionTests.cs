@@ -79,7 +79,11 @@ public sealed class CorruptionTests
     [InlineData(1220169)] // Two voters copied a replaced record from the third, after which their own salvaged ones did not fit.
     [InlineData(1310352)] // The raised digit of the only epoch was believed, because the last batch was damaged too.
     [InlineData(1420624)] // A destroyed last write led, because the intact replica was starting and answered half a second too late.
+    [InlineData(1450247)] // A lowered base offset put its intact neighbour in doubt, of which no other replica had a copy.
     [InlineData(1460021)] // A raised base offset passed for a gap, because the next segment was lost with the manifest.
+    [InlineData(1500204)] // Segments behind a lost one were cut off, although the other replica had lost its last write.
+    [InlineData(1510136)] // A start took the largest timestamp from a damaged header, and the time index got it after the repair.
+    [InlineData(1510185)] // What was cut off behind a hole was only in memory, and the node crashed before it had compared its logs.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => CorruptionScenario.Play(seed, Lie.None);
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>

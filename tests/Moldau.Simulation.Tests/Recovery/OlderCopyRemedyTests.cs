@@ -3,6 +3,7 @@ using Moldau.Broker.Quorum.Formatting;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Insight;
+using Moldau.Protocol.Batches;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Rewinds;
 using static Moldau.Simulation.Tests.Recovery.Incident;
@@ -14,6 +15,7 @@ namespace Moldau.Simulation.Tests.Recovery;
 public sealed partial class OlderCopyRemedyTests
 {
     private const string Second = "/second",
+        State = "__transaction_state",
         Metadata = SavedCluster.Data + "/__cluster_metadata-0";
 
     [Theory]
@@ -63,37 +65,118 @@ public sealed partial class OlderCopyRemedyTests
             await incident.AssertGoesOnAndIsSavedAsync(90);
         });
 
-    /// <summary>The backup has never had the tombstone, which came and went while the object store was down.</summary>
-    [Fact]
-    public void No_deleted_key_returns_with_an_older_compacted_folder_that_is_completed_from_the_backup() =>
-        Play(static async incident =>
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void No_deleted_key_returns_with_an_older_compacted_folder_that_is_completed_from_the_backup(bool isDamaged, bool hasUnsaved) =>
+        Play(async incident =>
         {
-            incident.Cluster = await SavedCluster.StartAsync(incident.World, incident.Store, 1);
-            await incident.Cluster.CreateAsync(Lines.Topic, 1, SavedCluster.Compacted);
-            await incident.Cluster.ProduceAsync(Lines.Topic, 0, 30);
-            await incident.Cluster.PauseAsync(TimeSpan.FromSeconds(30));
-            await StopAsync(incident, [1]);
-            var copy = new DiskCopy(incident[1].Host.Disk);
-            await incident.StartAsync(1);
-            incident.Store.IsDown = true;
-            await using (Producer producer = incident.Cluster.NewProducer())
-                await producer.ProduceAsync(SavedCluster.RecordOf(Lines.Topic, 0, "k0", null));
-            int next = 30;
-            for (; (await incident.Cluster.ReadAsync(Lines.Topic)).Exists(static each => each.Key == "k0"); next += 20)
-            {
-                await incident.Cluster.ProduceAsync(Lines.Topic, next, 20);
-                await incident.Cluster.PauseAsync(TimeSpan.FromSeconds(20));
-            }
-
-            incident.Store.IsDown = false;
-            await incident.Cluster.SavedAsync();
-            await StopAsync(incident, [1]);
-            copy.PutBack(Folder);
+            int next = await PutBackCompactedAsync(incident, hasUnsaved ? 3 : 0);
+            if (isDamaged)
+                incident[1].Host.Disk.Damage.Shorten(Folder + "/00000000000000000000.log", 100);
 
             await incident.StartAsync(1);
 
             await incident.Cluster.PauseAsync(20 * SavedCluster.Age);
-            await incident.AssertGoesOnAsync(Numbers(1, next - 1), next + 1);
+            if (hasUnsaved)
+            {
+                Assert.Equal((next + 2, next + 5), await incident.UntilLostAsync(1));
+                await incident.AcceptGapAsync(1, next + 2, next + 5);
+            }
+
+            await incident.AssertGoesOnAsync([.. Numbers(0, next).Except([0, 29])], next + (hasUnsaved ? 5 : 2));
+        });
+
+    [Theory]
+    [InlineData("put the object back")]
+    [InlineData("accept-gap")]
+    public void An_older_compacted_folder_is_not_completed_from_a_backup_that_cannot_replace_its_own_records(string remedy) =>
+        Play(async incident =>
+        {
+            // So many that the later records are not downloaded in one block with the damage.
+            const int Older = 500;
+            int next = await PutBackCompactedAsync(incident, unsaved: 0, Older);
+            FlipSaved(incident, offset: 1);
+
+            await incident.StartAsync(1);
+
+            Assert.Equal((Older, next + 2), await incident.UntilLostAsync(1));
+            Assert.True(incident.HasLogged("it is compacted further, and cannot replace the earlier records too"));
+            if (remedy == "accept-gap")
+                await incident.AcceptGapAsync(1, Older, next + 2);
+            else
+                FlipSaved(incident, offset: 1);
+            await incident.Cluster.PauseAsync(20 * SavedCluster.Age);
+            await incident.AssertGoesOnAsync(remedy == "accept-gap" ? Numbers(0, Older) : [.. Numbers(0, next).Except([0, 29])], next + 2);
+        });
+
+    [Fact]
+    public void An_older_folder_gets_the_records_after_a_damaged_object_although_it_does_not_know_their_epoch() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            await StopAsync(incident, [1]);
+            var copy = new DiskCopy(incident[1].Host.Disk);
+            await incident.StartAsync(1);
+            foreach (int first in (int[])[30, 60])
+            {
+                await incident.Cluster.ProduceAsync(Lines.Topic, first, 30);
+                await incident.Cluster.SavedAsync();
+            }
+
+            await StopAsync(incident, [1]);
+            copy.PutBack(Folder);
+            FlipSaved(incident, offset: 30);
+
+            await incident.StartAsync(1);
+
+            (long from, long to) = await incident.UntilLostAsync(1);
+            Assert.InRange(to, 31, 60);
+            await incident.AcceptGapAsync(1, from, to);
+            await incident.AssertGoesOnAsync([.. Numbers(0, 30), .. Numbers((int)to, 90 - (int)to)], 90);
+        });
+
+    [Fact]
+    public void An_older_compacted_folder_gets_the_records_around_a_damaged_object_of_the_backup() =>
+        Play(static async incident =>
+        {
+            int next = await PutBackCompactedAsync(incident, unsaved: 0);
+            FlipSaved(incident, offset: next - 40);
+
+            await incident.StartAsync(1);
+
+            (long from, long to) = await incident.UntilLostAsync(1);
+            Assert.True(from > 32 && to < next, $"{from} to {to} of {next}");
+            await incident.AcceptGapAsync(1, from, to);
+            // The two tombstones have had the offsets 30 and 31.
+            int[] kept = [.. Numbers(0, next).Except([0, 29]).Where(number => number < 30 || number + 2 < from || number + 2 >= to)];
+            await incident.AssertGoesOnAsync(kept, next + 2);
+        });
+
+    [Fact]
+    public void A_transaction_that_began_within_a_gap_of_the_coordinator_is_found_and_aborted() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: false, "transaction.state.log.num.partitions=1");
+            await CommitAsync(incident, "job", 30);
+            await StopAsync(incident, [1]);
+            var copy = new DiskCopy(incident[1].Host.Disk);
+            await incident.StartAsync(1);
+            Producer stopped = incident.Cluster.NewProducer("job");
+            await (await stopped.BeginTransactionAsync()).ProduceAsync(SavedCluster.RecordOf(Lines.Topic, 0, "key", "-1"));
+            await StopAsync(incident, [1]);
+            await incident.Cluster.RestartClientAsync();
+            copy.PutBack($"{SavedCluster.Data}/{State}-0");
+            await incident.StartAsync(1);
+            (long from, long to) = await incident.UntilLostAsync(1);
+
+            await incident.Cluster.OrderAsync(new IntegrityOrder { Gap = new GapOrder(State, 0, from, to) });
+            await CommitAsync(incident, "job", 31);
+            TransactionAdmin admin = incident.Cluster.Client.Admin.Transactions;
+            await admin.AbortAsync(Assert.Single(await admin.FindHangingAsync([Lines], idle: null)));
+
+            await incident.AssertGoesOnAsync(Numbers(0, 32), 36);
         });
 
     [Theory]
@@ -102,7 +185,6 @@ public sealed partial class OlderCopyRemedyTests
     public void A_transaction_is_stored_after_the_latest_epochs_of_its_id_were_given_up(bool isCompacted) =>
         Play(async incident =>
         {
-            const string State = "__transaction_state";
             await incident.BeginAsync(1, [1], hasBackup: false, "transaction.state.log.num.partitions=1");
             await CommitAsync(incident, "job", 30);
             await StopAsync(incident, [1]);
@@ -235,6 +317,59 @@ public sealed partial class OlderCopyRemedyTests
         await incident.Cluster.PauseAsync(SavedCluster.Age);
         await Task.WhenAll(brokers.Select(broker => incident.StopAsync(broker)));
         Array.ForEach(brokers, broker => incident[broker].MayBeDamaged = true);
+    }
+
+    // Leaves the node stopped, with the folder from before the keys 0 and 29 were deleted. The backup has never had the
+    // tombstones, which came and went while the object store was down. Returns the number of keys that it knows of.
+    private static async Task<int> PutBackCompactedAsync(Incident incident, int unsaved, int older = 30)
+    {
+        incident.Cluster = await SavedCluster.StartAsync(incident.World, incident.Store, 1);
+        await incident.Cluster.CreateAsync(Lines.Topic, 1, SavedCluster.Compacted);
+        await incident.Cluster.ProduceAsync(Lines.Topic, 0, older);
+        await incident.Cluster.PauseAsync(TimeSpan.FromSeconds(30));
+        await StopAsync(incident, [1]);
+        var copy = new DiskCopy(incident[1].Host.Disk);
+        await incident.StartAsync(1);
+        incident.Store.IsDown = true;
+        await using (Producer producer = incident.Cluster.NewProducer())
+        {
+            await producer.ProduceAsync(SavedCluster.RecordOf(Lines.Topic, 0, "k0", null));
+            await producer.ProduceAsync(SavedCluster.RecordOf(Lines.Topic, 0, "k29", null));
+        }
+
+        int next = older;
+        for (; (await incident.Cluster.ReadAsync(Lines.Topic)).Exists(static each => each.Key is "k0" or "k29"); next += 20)
+        {
+            await incident.Cluster.ProduceAsync(Lines.Topic, next, 20);
+            await incident.Cluster.PauseAsync(TimeSpan.FromSeconds(20));
+        }
+
+        incident.Store.IsDown = false;
+        await incident.Cluster.SavedAsync();
+        // Each round becomes an object.
+        for (int round = 0; round < 2; round++, next += 30)
+        {
+            await incident.Cluster.ProduceAsync(Lines.Topic, next, 30);
+            await incident.Cluster.SavedAsync();
+        }
+
+        incident.Store.IsDown = true;
+        await incident.Cluster.ProduceAsync(Lines.Topic, next, unsaved);
+        await StopAsync(incident, [1]);
+        incident.Store.IsDown = false;
+        copy.PutBack(Folder);
+        return next;
+    }
+
+    private static void FlipSaved(Incident incident, long offset)
+    {
+        foreach (string key in incident.Store.Memory.Keys.Where(static key => key.EndsWith(".log", StringComparison.Ordinal)))
+        {
+            byte[] bytes = incident.Store.Memory.Find(key)!;
+            for (var walk = new RecordBatchEnumerator(bytes); key.StartsWith(Lines.Topic, StringComparison.Ordinal) && walk.MoveNext(); )
+                if (walk.Current.BaseOffset == offset)
+                    bytes[walk.Position + RecordBatchLayout.HeaderBytes + 20] ^= 1;
+        }
     }
 
     // Leaves all brokers stopped, and broker 1 as the last leader with the folder of the deleted topic, which has 30 records.

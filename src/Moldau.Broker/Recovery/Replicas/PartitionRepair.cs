@@ -5,6 +5,7 @@ using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;
+using Moldau.Storage.Tiers;
 
 namespace Moldau.Broker.Recovery.Replicas;
 
@@ -36,6 +37,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     private long foundMs;
     private long? unprovenAtMs;
     private int attempts;
+    private CompactedCopy? compacted;
 
     // The gap that the running attempt may give up.
     private AcceptedGap? accepted;
@@ -46,6 +48,8 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     public long DueMs { get; private set; }
 
     private PartitionLog Log => partition.Log;
+
+    private CompactedCopy Compacted => compacted ??= new(partition, account, Answered, CommitAsync, services.Scheduler);
 
     private long NowMs => services.Scheduler.Time.MonotonicMs;
 
@@ -72,7 +76,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             if (Log.IsBlocked || partition.IsHanging)
                 throw new LogUnavailableException(partition.Name, new IOException("the disk does not answer"));
             foreach (long segment in Log.Damage.Select(static range => range.SegmentBase).Distinct().ToArray())
-                await RepairAsync(segment, mayMix: false, cancellation);
+                await RepairAsync(segment, services.Sources.Of(partition), mayMix: false, cancellation);
             await services.Scheduler.RunBlockingOn(Log.Directory.Path, Log.FinishRepairs);
         }
         catch (LogUnavailableException failure)
@@ -90,33 +94,42 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         DueMs = Math.Min(DueMs, NowMs + (long)Backoff.WithoutJitter(FirstRetry, LongestRetry, attempts - 1).TotalMilliseconds);
     }
 
-    private async Task RepairAsync(long segment, bool mayMix, CancellationToken cancellation)
+    private async Task RepairAsync(long segment, RangeSource[] sources, bool mayMix, CancellationToken cancellation)
     {
-        RangeSource[] sources = services.Sources.Of(partition);
         await CheckHeadAsync(segment, sources, cancellation);
         if (await OnDiskAsync(() => SegmentRepair.Begin(Log, segment)) is not { } repair)
             return;
         bool hadUnproven = NowMs - unprovenAtMs < UnprovenMs;
         var target = new ReplicaTarget(partition, repair, Answered, services.Scheduler) { Accepted = accepted, HadUnproven = hadUnproven };
         var fetch = new RangeFetch(target, sources, accepted is { IsForced: true });
-        long? wholeEnd;
+        RangeSource? origin = null;
+        long wholeEnd;
         try
         {
             bool mayCommit = await fetch.RunAsync(cancellation);
-            wholeEnd = mayMix || !mayCommit ? null : repair.WholeSegmentsEnd;
+            wholeEnd = mayMix || !mayCommit ? -1 : repair.WholeSegmentsEnd ?? -1;
+            // Where the cleaner has been, a source that may not be mixed has given only what fills the damaged bytes.
+            if (wholeEnd >= 0)
+                origin = fetch.Used.Find(each => each.ReadWholeAsync is null || wholeEnd > new LocalPart(Log).CleanedTo);
             Invariant.That(accepted is not null || !target.HasGivenUp);
-            if (mayCommit && wholeEnd is null)
-                await CommitAsync(repair, target.HasGivenUp, fetch.Origin);
+            // There may be more than one repair takes, and another source may have what follows.
+            if (mayCommit && origin is null && await CommitAsync(repair, target.HasGivenUp ? null : fetch.Origin))
+                DueMs = NowMs;
         }
         finally
         {
             await services.Scheduler.RunBlockingOn(Log.Directory.Path, repair.Dispose);
         }
 
-        if (wholeEnd is null)
+        if (origin is null)
             await JudgeAsync(fetch.Missing);
-        else if (await CopyCompactedAsync(segment, wholeEnd.Value, fetch.Used[0], cancellation))
-            await RepairAsync(segment, mayMix: true, cancellation);
+        else if (await Compacted.RunAsync(segment, wholeEnd, origin, accepted, cancellation) is { Outcome: RepairOutcome.Absent } lack)
+        {
+            RepairRead refusal = RepairRead.Absent($"it is compacted further, and cannot replace the earlier records too: {lack.Reason}");
+            mayMix = origin.ReadWholeAsync is null;
+            RangeSource rest = mayMix ? origin : new(origin.Name, (_, _, _) => Task.FromResult(refusal));
+            await RepairAsync(segment, [.. sources.Select(each => each == origin ? rest : each)], mayMix, cancellation);
+        }
     }
 
     // Adds the head of a segment to its damage if a source has other batches there, and none has the same.
@@ -138,69 +151,18 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             await services.Scheduler.RunBlockingOn(Log.Directory.Path, head.Reject);
     }
 
-    private async Task CommitAsync(SegmentRepair repair, bool hasGivenUp, string origin)
+    // Without an origin, the operator has accepted a gap.
+    private async Task<bool> CommitAsync(SegmentRepair repair, string? origin)
     {
         Notice();
         if (!await OnDiskAsync(repair.Commit))
-            return;
-        if (hasGivenUp)
+            return false;
+        if (origin is null)
             Update(DamageState.Accepted, "the operator has accepted the gap");
         else
             Update(DamageState.Repaired, $"from {origin}");
-        // There may be more than one repair takes, and another source may have what follows.
-        DueMs = NowMs;
+        return true;
     }
-
-    // Takes the compacted part of the log from one source (see SegmentRepair.WholeSegmentsEnd). The damaged segment comes last: until then
-    // the cleaner waits, and a crash begins the copy again. Returns whether the source lacks a part of that segment, so that only its
-    // damaged ranges can be replaced.
-    private async Task<bool> CopyCompactedAsync(long damaged, long end, RangeSource source, CancellationToken cancellation)
-    {
-        foreach (long segment in Log.SegmentsBelow(end).Where(each => each != damaged))
-        {
-            if (await CopyAsync(segment, damaged, source, cancellation) == RepairOutcome.Unreachable)
-                return false;
-        }
-
-        await services.Scheduler.RunBlockingOn(Log.Directory.Path, Log.ForgetCleaning);
-        return await CopyAsync(damaged, damaged, source, cancellation) == RepairOutcome.Absent;
-    }
-
-    // Returns Unreachable if the copy is worth another attempt. With force, segments without proof count as absent.
-    private async Task<RepairOutcome> CopyAsync(long segment, long damaged, RangeSource source, CancellationToken cancellation)
-    {
-        if (await OnDiskAsync(() => SegmentRepair.Begin(Log, segment, isWhole: true)) is not { } repair)
-            return RepairOutcome.Read;
-        try
-        {
-            // A follower may have emptied its log since the copy was decided. From here on, the commit notices that.
-            if (!DamageIn(damaged).Any())
-                return RepairOutcome.Unreachable;
-            var copy = new RangeCopy(new ReplicaTarget(partition, repair, Answered, services.Scheduler), [source]);
-            if (await copy.RunAsync(cancellation) is [{ Read: var refusal }])
-            {
-                foreach (DamagedRange range in refusal.IsUnproven ? DamageIn(damaged) : [])
-                    account.Judge(range.From, range.To, DamageState.Waiting, $"{source.Name}: {refusal.Reason}");
-                bool isForced = accepted is { IsForced: true } gap && DamageIn(damaged).Any(range => range.Overlaps(gap.From, gap.To));
-                return refusal.IsUnproven && isForced ? RepairOutcome.Absent : refusal.Outcome;
-            }
-
-            // The segment is larger than one repair takes.
-            if (repair.Range is not null)
-                return RepairOutcome.Absent;
-            Notice();
-            if (!await OnDiskAsync(repair.Commit))
-                return RepairOutcome.Unreachable;
-            Update(DamageState.Repaired, $"from {source.Name}");
-            return RepairOutcome.Read;
-        }
-        finally
-        {
-            await services.Scheduler.RunBlockingOn(Log.Directory.Path, repair.Dispose);
-        }
-    }
-
-    private IEnumerable<DamagedRange> DamageIn(long segment) => Log.Damage.Where(range => range.SegmentBase == segment);
 
     private async Task JudgeAsync(List<MissingRecords> all)
     {

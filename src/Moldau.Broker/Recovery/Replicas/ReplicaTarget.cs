@@ -5,6 +5,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
 using Moldau.Replication;
 using Moldau.Storage;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Recovery.Replicas;
@@ -87,6 +88,12 @@ internal sealed class ReplicaTarget(
 
     /// <inheritdoc/>
     public Task<bool> SalvageAsync() => OnDiskAsync(repair.Salvage);
+
+    /// <inheritdoc/>
+    public async Task<bool> PlaceAsync(Func<Task<RepairRead>> readNext) =>
+        repair.Range?.Kind == DamageKind.Offsets
+        && await readNext() is { Outcome: RepairOutcome.Read } read
+        && await OnDiskAsync(() => repair.Place(read.Batches));
 
     /// <inheritdoc/>
     public Task<long> NextKnownAsync() => OnDiskAsync(repair.NextSalvageable);

@@ -16,21 +16,24 @@ namespace Moldau.Broker.Recovery.Sources;
 /// <param name="reads">Reads segments.</param>
 /// <param name="known">Returns the state of the backup that this node has read last.</param>
 internal sealed class BackupRepairSource(BackupServices services, ColdReads reads, Func<BackupState> known)
-    : StoreRepairSource(reads, services.Scheduler)
+    : StoreRepairSource(reads, services.Scheduler),
+        IRepairSource
 {
     /// <inheritdoc/>
     public override string Name => "the backup";
 
     /// <inheritdoc/>
+    public RangeRead WholeOf(HostedPartition partition) =>
+        (offset, maxBytes, cancellation) => base.ReadAsync(partition, offset, maxBytes, cancellation);
+
+    /// <inheritdoc/>
     /// <remarks>
-    /// The backup is not compacted. Where the cleaner has been, it may have values whose tombstones are gone, and which must not return.
-    /// It is believed there only if its batches fill the damaged bytes exactly. Intact segments are asked for only if the backup turns out
-    /// to be compacted further than the log, whose own values may then lack their tombstones.
+    /// Where the cleaner has been, the backup may have values whose tombstones are gone, and which must not return. It is believed there
+    /// only if its batches fill the damaged bytes exactly.
     /// </remarks>
     public override async Task<RepairRead> ReadAsync(HostedPartition partition, long offset, int maxBytes, CancellationToken cancellation)
     {
-        long cleanedTo = new LocalPart(partition.Log).CleanedTo;
-        if (offset >= cleanedTo || (partition.Log.Damage is [var first, ..] && first.SegmentBase >= cleanedTo))
+        if (offset >= new LocalPart(partition.Log).CleanedTo)
             return await base.ReadAsync(partition, offset, maxBytes, cancellation);
         DamagedRange? range = partition.Log.Damage.FirstOrDefault(each => each.Overlaps(offset, offset + 1));
         (long next, long missingBytes) = (range?.From ?? 0, range is null ? -1 : range.EndPosition - range.Position);

@@ -64,6 +64,11 @@ internal interface IRepairSource
     /// <param name="maxBytes">The size that the result should not exceed. The first batch is returned completely in any case.</param>
     /// <param name="cancellation">Ends the read when the node stops.</param>
     Task<RepairRead> ReadAsync(HostedPartition partition, long offset, int maxBytes, CancellationToken cancellation);
+
+    /// <summary>
+    /// Returns how a caller reads who replaces a compacted log from its start, if this copy may not be mixed with it; otherwise null.
+    /// </summary>
+    RangeRead? WholeOf(HostedPartition partition) => null;
 }
 
 /// <summary>Reads batches of one log from an offset, as <see cref="IRepairSource.ReadAsync"/> does.</summary>
@@ -72,9 +77,11 @@ internal delegate Task<RepairRead> RangeRead(long offset, int maxBytes, Cancella
 /// <summary>Represents a place that may have batches of one log.</summary>
 /// <param name="Name">The name for messages.</param>
 /// <param name="ReadAsync">Reads from it.</param>
-internal sealed record RangeSource(string Name, RangeRead ReadAsync)
+/// <param name="ReadWholeAsync">The result of <see cref="IRepairSource.WholeOf"/>.</param>
+internal sealed record RangeSource(string Name, RangeRead ReadAsync, RangeRead? ReadWholeAsync = null)
 {
     /// <summary>Initializes the source for one replica.</summary>
     public RangeSource(IRepairSource source, HostedPartition partition)
-        : this(source.Name, (offset, maxBytes, cancellation) => source.ReadAsync(partition, offset, maxBytes, cancellation)) { }
+        : this(source.Name, (offset, maxBytes, token) => source.ReadAsync(partition, offset, maxBytes, token), source.WholeOf(partition))
+    { }
 }
