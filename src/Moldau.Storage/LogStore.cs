@@ -534,7 +534,8 @@ public sealed class LogStore
     public bool IsOffline(TopicPartition partition) => offline.ContainsKey(partition);
 
     /// <summary>Returns whether a partition without an open log may have one: it is left untouched, or a directory is offline.</summary>
-    public bool MayHaveClosedLog(TopicPartition partition) => Untouched.Contains(partition) || OnlineDirectories < Directories.Count;
+    public bool MayHaveClosedLog(TopicPartition partition) =>
+        Untouched.Find(partition) is not null || OnlineDirectories < Directories.Count;
 
     internal void LogOffline(TopicPartition partition) => offline[partition] = true;
 

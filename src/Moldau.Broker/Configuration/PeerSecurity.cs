@@ -27,8 +27,12 @@ internal sealed class PeerSecurity
             NodeClaim.AddTo(security with { Tls = security.Tls with { ReadFile = ReadStore } }, () => claim);
     }
 
-    /// <summary>Gets or sets what the listeners for nodes have accepted; null without TLS.</summary>
-    public IAcceptedStores? Accepted { get; set; }
+    /// <summary>
+    /// Gets or sets the function that returns a keystore or truststore as the listeners for nodes have accepted it, or null if none uses
+    /// the file; null without TLS. A certificate that a listener refuses, for example for its name, would lock this node out if it were
+    /// presented to the others.
+    /// </summary>
+    public Func<string, byte[]?>? Accepted { get; set; }
 
     /// <summary>Gets the security of connections to brokers.</summary>
     public ClientSecurity ToBrokers => brokers.Get(config.Current.Values);
@@ -36,7 +40,7 @@ internal sealed class PeerSecurity
     /// <summary>Gets the security of connections to controllers.</summary>
     public ClientSecurity ToControllers => controllers.Get(config.Current.Values);
 
-    private byte[] ReadStore(string path) => Accepted?.FileAt(path) ?? File.ReadAllBytes(path);
+    private byte[] ReadStore(string path) => Accepted?.Invoke(path) ?? File.ReadAllBytes(path);
 
     // The same object is returned until the configuration changes, because clients keep parsed certificates for it.
     private sealed class Cached(Func<ConfigValues, ClientSecurity> read, DynamicConfig config)

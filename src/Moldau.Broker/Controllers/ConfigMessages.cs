@@ -49,24 +49,16 @@ internal static class ConfigMessages
     public static void Add(AlterConfigsResponse response, ConfigResource resource, ApiError error)
     {
         AlterConfigsResponse.AlterConfigsResourceResponse result = response.Responses.Add();
-        (result.ResourceType, result.ResourceName, result.ErrorCode, result.ErrorMessage) = (
-            (sbyte)resource.Type,
-            resource.Name,
-            (short)error.Code,
-            error.Message
-        );
+        (result.ResourceType, result.ResourceName) = ((sbyte)resource.Type, resource.Name);
+        (result.ErrorCode, result.ErrorMessage) = ((short)error.Code, error.Message);
     }
 
     /// <inheritdoc cref="Add(AlterConfigsResponse, ConfigResource, ApiError)"/>
     public static void Add(IncrementalAlterConfigsResponse response, ConfigResource resource, ApiError error)
     {
         IncrementalAlterConfigsResponse.AlterConfigsResourceResponse result = response.Responses.Add();
-        (result.ResourceType, result.ResourceName, result.ErrorCode, result.ErrorMessage) = (
-            (sbyte)resource.Type,
-            resource.Name,
-            (short)error.Code,
-            error.Message
-        );
+        (result.ResourceType, result.ResourceName) = ((sbyte)resource.Type, resource.Name);
+        (result.ErrorCode, result.ErrorMessage) = ((short)error.Code, error.Message);
     }
 
     /// <summary>Combines the results of this node with those of the controller, which may come in another order.</summary>

@@ -10,7 +10,7 @@ internal static class ClientFamilies
         Others = "client_";
 
     /// <summary>Returns a metric for each name that clients use at present.</summary>
-    public static IEnumerable<MetricFamily> Of(IClientTelemetry clients) =>
+    public static IEnumerable<MetricFamily> Of(ClientTelemetryTable clients) =>
         from series in clients.Latest()
         group series by PrometheusNames.Of(Plain(series.Name), series.IsCounter ? MetricKind.Counter : MetricKind.Gauge) into same
         orderby same.Key

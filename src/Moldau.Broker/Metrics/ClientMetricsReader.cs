@@ -31,13 +31,8 @@ internal readonly record struct ClientPoint(
     public long Bytes => BytesWithoutTexts + Name.Length + Unit.Length + BytesOf(Labels);
 
     /// <summary>Returns the part of labels in <see cref="Bytes"/>.</summary>
-    public static long BytesOf(IReadOnlyList<KeyValuePair<string, string>> labels)
-    {
-        long bytes = 0;
-        for (int i = 0; i < labels.Count; i++)
-            bytes += BytesOfLabel + labels[i].Key.Length + labels[i].Value.Length;
-        return bytes;
-    }
+    public static long BytesOf(IReadOnlyList<KeyValuePair<string, string>> labels) =>
+        labels.Sum(static label => (long)BytesOfLabel + label.Key.Length + label.Value.Length);
 }
 
 /// <summary>

@@ -1,15 +1,5 @@
 namespace Moldau.Broker.Metrics;
 
-/// <summary>Provides the metrics that clients have pushed to this node (KIP-714). Thread-safe.</summary>
-internal interface IClientTelemetry
-{
-    /// <summary>
-    /// Returns the latest value of each series of each client. A client's values are there until it has pushed nothing for three of its
-    /// intervals. Every series has the labels of <see cref="ClientLabels"/>, followed by those that the client has given it, which differ.
-    /// </summary>
-    IReadOnlyList<ClientSeries> Latest();
-}
-
 /// <summary>Represents a value that a client has pushed.</summary>
 /// <param name="Name">The name that the client uses: <c>org.apache.kafka.producer.connection.creation.total</c>.</param>
 /// <param name="Unit">The unit; usually empty.</param>

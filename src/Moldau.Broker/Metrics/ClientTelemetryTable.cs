@@ -4,7 +4,7 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Broker.Metrics;
 
 /// <summary>Holds the latest values that clients have pushed, up to <see cref="BytesMax"/>. Thread-safe.</summary>
-internal sealed class ClientTelemetryTable(TimeProvider time) : IClientTelemetry
+internal sealed class ClientTelemetryTable(TimeProvider time)
 {
     private readonly Lock gate = new();
     private readonly Dictionary<Uuid, Client> clients = [];
@@ -41,6 +41,10 @@ internal sealed class ClientTelemetryTable(TimeProvider time) : IClientTelemetry
         }
     }
 
+    /// <summary>
+    /// Returns the latest value of each series of each client. A client's values are there until it has pushed nothing for three of its
+    /// intervals. Every series has the labels of <see cref="ClientLabels"/>, followed by those that the client has given it, which differ.
+    /// </summary>
     public IReadOnlyList<ClientSeries> Latest()
     {
         lock (gate)
@@ -95,17 +99,7 @@ internal sealed class ClientTelemetryTable(TimeProvider time) : IClientTelemetry
 
         public bool Equals(ClientSeries? x, ClientSeries? y) => x!.Name == y!.Name && x.Labels.SequenceEqual(y.Labels);
 
-        public int GetHashCode(ClientSeries obj)
-        {
-            var hash = default(HashCode);
-            hash.Add(obj.Name);
-            foreach ((string name, string value) in obj.Labels)
-            {
-                hash.Add(name);
-                hash.Add(value);
-            }
-
-            return hash.ToHashCode();
-        }
+        public int GetHashCode(ClientSeries obj) =>
+            obj.Labels.Aggregate(HashCode.Combine(obj.Name), static (hash, label) => HashCode.Combine(hash, label.Key, label.Value));
     }
 }

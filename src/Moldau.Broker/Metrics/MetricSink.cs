@@ -1,9 +1,16 @@
+using System.Globalization;
+using Moldau.Protocol;
+
 namespace Moldau.Broker.Metrics;
 
 /// <summary>Represents a label of a series.</summary>
 /// <param name="Name">The name.</param>
 /// <param name="Value">The value; any text.</param>
-internal readonly record struct MetricLabel(string Name, string Value);
+internal readonly record struct MetricLabel(string Name, string Value)
+{
+    public static MetricLabel[] Of(TopicPartition name) =>
+        [new("topic", name.Topic), new("partition", name.Partition.ToString(CultureInfo.InvariantCulture))];
+}
 
 /// <summary>
 /// Receives the values of metrics. Each scrape has its own sink, by which a source recognizes the calls that belong together.

@@ -17,7 +17,7 @@ internal sealed class NodeMetrics : IDisposable
     /// <summary>
     /// Gets or sets the metrics that clients push; null: none. They are shown to scrapes only, because their names are not known before.
     /// </summary>
-    public IClientTelemetry? Clients { get; set; }
+    public ClientTelemetryTable? Clients { get; set; }
 
     public void Add(IEnumerable<MetricFamily> added)
     {

@@ -2,7 +2,6 @@ namespace Moldau.Broker.Metrics;
 
 /// <summary>Computes a value once for all metrics of a scrape, and does not keep it after that. Thread-safe.</summary>
 internal sealed class ScrapeCache<T>(Func<T> compute)
-    where T : class
 {
     private readonly WeakReference<Entry?> last = new(null);
 

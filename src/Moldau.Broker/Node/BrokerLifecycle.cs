@@ -293,23 +293,15 @@ internal sealed class BrokerLifecycle(
         return response is null && interval > HeartbeatRetry ? HeartbeatRetry : interval;
     }
 
+    private Uuid[] IdsOfDirectories(Func<LogDirectory, bool> isWanted) => [.. directories().Where(isWanted).Select(static each => each.Id)];
+
     // A directory without an id failed before its meta.properties was read. It was not part of the registration.
-    private Uuid[] OfflineDirectories() =>
-        [
-            .. directories()
-                .Where(static directory => directory.IsOffline && directory.Id != Uuid.Zero)
-                .Select(static directory => directory.Id),
-        ];
+    private Uuid[] OfflineDirectories() => IdsOfDirectories(static directory => directory.IsOffline && directory.Id != Uuid.Zero);
 
     // Null if no directory is cordoned and the controller knows that.
     private MessageArray<Uuid>? CordonedDirectories()
     {
-        Uuid[] cordoned =
-        [
-            .. directories()
-                .Where(static directory => directory.IsCordoned && !directory.IsOffline)
-                .Select(static directory => directory.Id),
-        ];
+        Uuid[] cordoned = IdsOfDirectories(static directory => directory.IsCordoned && !directory.IsOffline);
         bool mustReport =
             cordoned.Length > 0 || node.Metadata.Image.Cluster.Broker(node.Options.NodeId)?.CordonedDirectories is { Length: > 0 };
         return mustReport ? [.. cordoned] : null;

@@ -15,6 +15,7 @@ using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Pipeline;
 using Moldau.Broker.Scheduling;
 using Moldau.Broker.Tiering;
+using Moldau.Broker.Tiering.Metadata;
 using Moldau.Client;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
@@ -158,7 +159,7 @@ internal sealed class NodeContext(
     /// <summary>
     /// Gets or sets the metadata of tiered segments; null without a store. Set by the start of the part that provides it.
     /// </summary>
-    public IRemoteLogMetadata? RemoteMetadata { get; set; }
+    public RemoteLogTopic? RemoteMetadata { get; set; }
 
     /// <summary>Gets the random id of this run. The controller uses it to distinguish the runs of a node.</summary>
     public Uuid IncarnationId { get; } = RandomIds.Next(scheduler);

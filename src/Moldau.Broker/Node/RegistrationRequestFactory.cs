@@ -75,12 +75,8 @@ internal sealed class RegistrationRequestFactory(
         }
 
         // Directories that fail after this are reported by the first heartbeat.
-        foreach (LogDirectory directory in store.Directories)
-        {
-            if (directory.Id != Uuid.Zero && !directory.IsOffline)
-                request.LogDirs.Add(directory.Id);
-        }
-
+        foreach (LogDirectory directory in store.Directories.Where(static each => each.Id != Uuid.Zero && !each.IsOffline))
+            request.LogDirs.Add(directory.Id);
         return request;
     }
 

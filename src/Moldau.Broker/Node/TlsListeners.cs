@@ -7,7 +7,7 @@ using Moldau.Security.Tls;
 namespace Moldau.Broker.Node;
 
 /// <summary>Reads the certificates of the listeners that use TLS, and replaces them when the configuration or their files change.</summary>
-internal sealed class TlsListeners : IAcceptedStores
+internal sealed class TlsListeners
 {
     /// <summary>Interval at which the files of certificates are read again.</summary>
     private static readonly TimeSpan CertificateCheck = TimeSpan.FromSeconds(10);
@@ -47,7 +47,7 @@ internal sealed class TlsListeners : IAcceptedStores
             if (listeners.Count == 0)
             {
                 node.DynamicConfig.CheckChanges(CheckAsync);
-                node.PeerSecurity.Accepted = this;
+                node.PeerSecurity.Accepted = FileAt;
                 watch = BackgroundLoop.Every(
                     node.Scheduler,
                     "certificates",

@@ -3,6 +3,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Tiering.Cache;
+using Moldau.Broker.Tiering.Metadata;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
@@ -17,7 +18,7 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
 {
     public required EventLog Events { get; init; }
 
-    public required IRemoteLogMetadata Metadata { get; init; }
+    public required RemoteLogTopic Metadata { get; init; }
 
     public required SegmentObjects Objects { get; init; }
 

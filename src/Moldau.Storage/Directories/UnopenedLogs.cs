@@ -13,9 +13,6 @@ internal sealed class UnopenedLogs
 
     public ICollection<TopicPartition> Partitions => logs.Keys;
 
-    /// <summary>Returns whether a partition has such a log.</summary>
-    public bool Contains(TopicPartition partition) => logs.ContainsKey(partition);
-
     /// <summary>Returns the log of a partition; null if there is none.</summary>
     public FoundLog? Find(TopicPartition partition) => logs.TryGetValue(partition, out FoundLog log) ? log : null;
 

@@ -1,3 +1,6 @@
+using Microsoft.Win32.SafeHandles;
+using Moldau.Protocol.Transport;
+
 namespace Moldau.Storage.Files;
 
 /// <summary>The system calls of a folder's flush. Each returns 0 or an error number.</summary>
@@ -5,7 +8,11 @@ internal interface IFolderCalls
 {
     int Open(string directory, out int descriptor);
 
-    int Flush(int descriptor);
+    int Flush(int descriptor)
+    {
+        using var handle = new SafeFileHandle(descriptor, ownsHandle: false);
+        return DiskFlush.WithMetadata(handle);
+    }
 
     void Close(int descriptor);
 }

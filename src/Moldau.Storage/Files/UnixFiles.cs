@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
-using Moldau.Protocol.Transport;
 
 namespace Moldau.Storage.Files;
 
@@ -127,12 +126,6 @@ internal static partial class UnixFiles
             int errno = Retry(() => opened = open(directory, ReadOnly | closeOnExec));
             descriptor = opened;
             return errno;
-        }
-
-        public int Flush(int descriptor)
-        {
-            using var handle = new SafeFileHandle(descriptor, ownsHandle: false);
-            return DiskFlush.WithMetadata(handle);
         }
 
         public void Close(int descriptor) => _ = close(descriptor);

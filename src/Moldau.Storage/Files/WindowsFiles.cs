@@ -1,6 +1,4 @@
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
-using Moldau.Protocol.Transport;
 
 namespace Moldau.Storage.Files;
 
@@ -71,12 +69,6 @@ internal static partial class WindowsFiles
         {
             descriptor = (int)CreateFileW(Extended(directory), Write, ShareAll, 0, OpenExisting, Folder, 0);
             return descriptor == -1 ? Marshal.GetLastPInvokeError() : 0;
-        }
-
-        public int Flush(int descriptor)
-        {
-            using var handle = new SafeFileHandle(descriptor, ownsHandle: false);
-            return DiskFlush.WithMetadata(handle);
         }
 
         public void Close(int descriptor) => _ = CloseHandle(descriptor);

@@ -111,24 +111,15 @@ public sealed class RecordDecoder
     }
 
     // Subscriptions and assignments are opaque to the broker, but useful in a dump.
-    private static JsonArray Members(GroupMetadataValue group)
-    {
-        var members = new JsonArray();
-        foreach (GroupMetadataValue.MemberMetadata member in group.Members)
-        {
-            members.Add(
-                (JsonNode)
-                    new JsonObject
-                    {
-                        ["memberId"] = member.MemberId,
-                        ["subscription"] = ConsumerProtocol(new ConsumerProtocolSubscription(), member.Subscription),
-                        ["assignment"] = ConsumerProtocol(new ConsumerProtocolAssignment(), member.Assignment),
-                    }
-            );
-        }
-
-        return members;
-    }
+    private static JsonArray Members(GroupMetadataValue group) =>
+        new([
+            .. group.Members.Select(static member => new JsonObject
+            {
+                ["memberId"] = member.MemberId,
+                ["subscription"] = ConsumerProtocol(new ConsumerProtocolSubscription(), member.Subscription),
+                ["assignment"] = ConsumerProtocol(new ConsumerProtocolAssignment(), member.Assignment),
+            }),
+        ]);
 
     private static JsonObject? ConsumerProtocol(IMessage message, ReadOnlyMemory<byte> bytes)
     {

@@ -9,25 +9,17 @@ using Moldau.Storage.Segments;
 namespace Moldau.Storage.Scrubbing;
 
 /// <summary>Checks the files of a segment's indexes while its batches are read, and replaces wrong ones. Blocking.</summary>
-internal sealed class IndexScrub
+/// <remarks>Created with the lock held, to note the entries that the files should have.</remarks>
+internal sealed class IndexScrub(LogState log, LogSegment segment)
 {
-    private readonly LogState log;
-    private readonly LogSegment segment;
-    private readonly int rebuilds;
-    private readonly bool isClosed;
-    private readonly IndexFile.View offsets,
-        times;
+    private readonly int rebuilds = segment.IndexRebuilds;
+
+    // The active segment of an unchanged log is as the clean stop has closed it.
+    private readonly bool isClosed = segment != log.Active || !log.Touched;
+    private readonly IndexFile.View offsets = segment.Offsets.File.Current,
+        times = segment.Times.File.Current;
     private IndexComparison? comparison;
     private FileDamage? damage;
-
-    /// <summary>Notes the entries that the files should have. Called with the lock held.</summary>
-    public IndexScrub(LogState log, LogSegment segment)
-    {
-        (this.log, this.segment, rebuilds, isClosed) = (log, segment, segment.IndexRebuilds, segment != log.Active);
-        // The active segment of an unchanged log is as the clean stop has closed it.
-        isClosed |= !log.Touched;
-        (offsets, times) = (segment.Offsets.File.Current, segment.Times.File.Current);
-    }
 
     /// <summary>Gets the size of the files.</summary>
     public long Bytes => (long)offsets.InFile * OffsetIndex.EntryBytes + (long)times.InFile * TimeIndex.EntryBytes;

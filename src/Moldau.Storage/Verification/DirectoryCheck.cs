@@ -11,6 +11,8 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, Findin
 {
     private readonly Dictionary<TopicPartition, PartitionCheck> partitions = [];
 
+    public string Folder => directory;
+
     /// <summary>Gets the <c>meta.properties</c>, or null.</summary>
     public MetaProperties? Properties { get; private set; }
 

@@ -65,25 +65,25 @@ public static class LogDirectoryVerifier
     )
     {
         FindingList findings = [];
-        List<(string Path, DirectoryCheck Check)> checks = [];
+        List<DirectoryCheck> checks = [];
         files = JournalCheck.Replay(files, directories, findings);
         foreach (string directory in directories)
         {
             var check = new DirectoryCheck(files, directory, findings);
-            long before = checks.Sum(static earlier => earlier.Check.Partitions.Values.Sum(static log => log.Bytes));
+            long before = checks.Sum(static earlier => earlier.Partitions.Values.Sum(static log => log.Bytes));
             check.Run(deep, (path, bytes) =>
                 progress?.Report(new VerifyProgress(path, before + check.Partitions.Values.Sum(static log => log.Bytes) + bytes))
             );
-            checks.Add((directory, check));
+            checks.Add(check);
         }
 
         CompareDirectories(checks, clusterId, findings);
         Dictionary<Uuid, string>? topics = ReadTopics(files, checks);
         CompareTopics(topics, checks, findings);
         StartForecast start = await StartForecast.RunAsync(files, directories, LogConfig.Default, scheduler);
-        AddReported(start, checks.SelectMany(static check => check.Check.Partitions), findings);
+        AddReported(start, checks.SelectMany(static check => check.Partitions), findings);
         AddVanished(start, topics, findings);
-        PartitionCheck[] logs = [.. checks.SelectMany(static check => check.Check.Partitions.Values)];
+        PartitionCheck[] logs = [.. checks.SelectMany(static check => check.Partitions.Values)];
         Finding[] complete =
         [
             .. findings
@@ -94,7 +94,7 @@ public static class LogDirectoryVerifier
         LogLoss[] losses =
         [
             .. checks
-                .SelectMany(static check => check.Check.Partitions)
+                .SelectMany(static check => check.Partitions)
                 .Select(log => new LogLoss(log.Key, log.Value.EndOffset, start.EndOffset(log.Key) ?? log.Value.EndOffset))
                 .Where(static loss => loss.EndOffsetAfter < loss.EndOffset),
         ];
@@ -142,15 +142,14 @@ public static class LogDirectoryVerifier
         }
     }
 
-    private static void CompareDirectories(List<(string Path, DirectoryCheck Check)> checks, string? clusterId, FindingList findings)
+    private static void CompareDirectories(List<DirectoryCheck> checks, string? clusterId, FindingList findings)
     {
-        MetaProperties? first = checks
-            .Select(static check => check.Check.Properties)
-            .FirstOrDefault(static properties => properties is not null);
+        MetaProperties? first = checks.Select(static check => check.Properties).FirstOrDefault(static properties => properties is not null);
         var ids = new Dictionary<Uuid, string>();
         var owners = new Dictionary<TopicPartition, string>();
-        foreach ((string path, DirectoryCheck check) in checks)
+        foreach (DirectoryCheck check in checks)
         {
+            string path = check.Folder;
             string file = Path.Join(path, MetaProperties.FileName);
             if (check.Properties is { } properties)
             {
@@ -186,27 +185,23 @@ public static class LogDirectoryVerifier
         }
     }
 
-    private static Dictionary<Uuid, string>? ReadTopics(IFileSystem files, List<(string Path, DirectoryCheck Check)> checks) =>
-        checks.FirstOrDefault(static check => check.Check.Partitions.ContainsKey(WellKnown.ClusterMetadata)).Path is { } home
+    private static Dictionary<Uuid, string>? ReadTopics(IFileSystem files, List<DirectoryCheck> checks) =>
+        checks.Find(static check => check.Partitions.ContainsKey(WellKnown.ClusterMetadata))?.Folder is { } home
             ? MetadataTopics.Read(files, Path.Join(home, WellKnown.ClusterMetadata.ToString()))
             : null;
 
     // The folder name has the topic of a log, and a file in it the topic id. The metadata log, if the node has one, shows which ids exist.
-    private static void CompareTopics(
-        Dictionary<Uuid, string>? topics,
-        List<(string Path, DirectoryCheck Check)> checks,
-        FindingList findings
-    )
+    private static void CompareTopics(Dictionary<Uuid, string>? topics, List<DirectoryCheck> checks, FindingList findings)
     {
         var ids = new Dictionary<string, Uuid>(StringComparer.Ordinal);
         Response notServed = Response.Kept("the log is not served");
-        foreach ((string path, DirectoryCheck check) in checks)
+        foreach (DirectoryCheck check in checks)
         {
             foreach ((TopicPartition partition, PartitionCheck log) in check.Partitions)
             {
                 if (log.TopicId is not { } id || partition == WellKnown.ClusterMetadata)
                     continue;
-                string file = Path.Join(path, partition.ToString(), PartitionMetadataFile.Name);
+                string file = Path.Join(check.Folder, partition.ToString(), PartitionMetadataFile.Name);
                 string? known = topics?.GetValueOrDefault(id);
                 if (topics is not null && known is null)
                     findings.Damage(file, $"a stray log: the cluster's metadata has no topic with the id {id}", notServed);

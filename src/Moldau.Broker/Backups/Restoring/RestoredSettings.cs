@@ -51,9 +51,7 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
             return null;
         try
         {
-            Dictionary<string, string> keys = new(StringComparer.Ordinal);
-            foreach ((string key, string value) in PropertiesText.Parse(text))
-                keys[key] = value;
+            Dictionary<string, string> keys = PropertiesText.Parse(text).ToDictionary(StringComparer.Ordinal);
             keys.Remove(ClusterKey, out string? cluster);
             keys.Remove(NodeKey, out string? node);
             keys.Remove(OriginKey, out string? origin);

@@ -58,27 +58,21 @@ internal sealed class GroupCounters
 
     public void Count(CoordinatorRecord record)
     {
-        switch (record.Value)
+        GroupCount? count = record.Value switch
         {
-            case OffsetCommitValue:
-                Add(GroupCount.Offsets, 1);
-                break;
-            case GroupMetadataValue { Members.Count: > 0 }:
-                Add(GroupCount.ClassicAssignments, 1);
-                break;
-            case ConsumerGroupMetadataValue:
-                Add(GroupCount.ConsumerEpochs, 1);
-                break;
-            case ShareGroupMetadataValue:
-                Add(GroupCount.ShareEpochs, 1);
-                break;
-            case StreamsGroupMetadataValue:
-                Add(GroupCount.StreamsEpochs, 1);
-                break;
-            case null when GroupOf(record.Key) is { } deleted:
-                lock (gate)
-                    rebalances.Remove(deleted);
-                break;
+            OffsetCommitValue => GroupCount.Offsets,
+            GroupMetadataValue { Members.Count: > 0 } => GroupCount.ClassicAssignments,
+            ConsumerGroupMetadataValue => GroupCount.ConsumerEpochs,
+            ShareGroupMetadataValue => GroupCount.ShareEpochs,
+            StreamsGroupMetadataValue => GroupCount.StreamsEpochs,
+            _ => null,
+        };
+        if (count is not null)
+            Add(count.Value, 1);
+        else if (record.Value is null && GroupOf(record.Key) is { } deleted)
+        {
+            lock (gate)
+                rebalances.Remove(deleted);
         }
     }
 
@@ -104,13 +98,7 @@ internal sealed class GroupCounters
             rebalances[group] = (rebalances.GetValueOrDefault(group).Count + 1, ++allRebalances);
             if (rebalances.Count <= CountedGroups)
                 return;
-            foreach (
-                string calm in rebalances
-                    .OrderBy(static each => each.Value.Last)
-                    .Take(CountedGroups / 2)
-                    .Select(static each => each.Key)
-                    .ToArray()
-            )
+            foreach ((string calm, _) in rebalances.OrderBy(static each => each.Value.Last).Take(CountedGroups / 2).ToArray())
                 rebalances.Remove(calm);
         }
     }

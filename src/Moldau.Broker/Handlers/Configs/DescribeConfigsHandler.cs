@@ -43,9 +43,8 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, DynamicConf
             result.ErrorMessage = error.Message ?? "";
             foreach (DescribedConfig described in found)
             {
-                if (asked.ConfigurationKeys is { Count: > 0 } keys && !keys.Contains(described.Name))
-                    continue;
-                Write(result.Configs.Add(), described, context.Request, context.Version);
+                if (asked.ConfigurationKeys is not { Count: > 0 } keys || keys.Contains(described.Name))
+                    Write(result.Configs.Add(), described, context.Request, context.Version);
             }
         }
 

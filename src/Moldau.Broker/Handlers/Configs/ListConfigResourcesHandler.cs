@@ -40,11 +40,7 @@ internal sealed class ListConfigResourcesHandler(MetadataCache metadata)
         foreach (ConfigResourceType type in asked)
         {
             foreach (string name in Names(type, image))
-            {
-                ListConfigResourcesResponse.ConfigResource resource = context.Response.ConfigResources.Add();
-                resource.ResourceType = (sbyte)type;
-                resource.ResourceName = name;
-            }
+                context.Response.ConfigResources.Add(new() { ResourceType = (sbyte)type, ResourceName = name });
         }
 
         return ValueTask.CompletedTask;

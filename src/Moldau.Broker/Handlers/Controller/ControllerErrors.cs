@@ -35,10 +35,7 @@ internal static class ControllerErrors
     public static void Fill(CreatePartitionsRequest request, CreatePartitionsResponse response, ApiError error)
     {
         foreach (CreatePartitionsRequest.CreatePartitionsTopic topic in request.Topics)
-        {
-            CreatePartitionsResponse.CreatePartitionsTopicResult result = response.Results.Add();
-            (result.Name, result.ErrorCode) = (topic.Name, (short)error.Code);
-        }
+            response.Results.Add(new() { Name = topic.Name, ErrorCode = (short)error.Code });
     }
 
     public static void Fill(AlterClientQuotasRequest request, AlterClientQuotasResponse response, ApiError error)
@@ -59,19 +56,13 @@ internal static class ControllerErrors
     public static void Fill(CreateAclsRequest request, CreateAclsResponse response, ApiError error)
     {
         for (int i = 0; i < request.Creations.Count; i++)
-        {
-            CreateAclsResponse.AclCreationResult result = response.Results.Add();
-            (result.ErrorCode, result.ErrorMessage) = ((short)error.Code, error.Message);
-        }
+            response.Results.Add(new() { ErrorCode = (short)error.Code, ErrorMessage = error.Message });
     }
 
     public static void Fill(DeleteAclsRequest request, DeleteAclsResponse response, ApiError error)
     {
         for (int i = 0; i < request.Filters.Count; i++)
-        {
-            DeleteAclsResponse.DeleteAclsFilterResult result = response.FilterResults.Add();
-            (result.ErrorCode, result.ErrorMessage) = ((short)error.Code, error.Message);
-        }
+            response.FilterResults.Add(new() { ErrorCode = (short)error.Code, ErrorMessage = error.Message });
     }
 
     public static void Fill(ElectLeadersRequest request, ElectLeadersResponse response, ApiError error)
@@ -105,12 +96,8 @@ internal static class ControllerErrors
 
     public static void Fill(AlterUserScramCredentialsRequest request, AlterUserScramCredentialsResponse response, ApiError error)
     {
-        foreach (
-            string user in request
-                .Deletions.Select(static deletion => deletion.Name)
-                .Concat(request.Upsertions.Select(static upsertion => upsertion.Name))
-                .Distinct(StringComparer.Ordinal)
-        )
+        IEnumerable<string> deleted = request.Deletions.Select(static deletion => deletion.Name);
+        foreach (string user in deleted.Union(request.Upsertions.Select(static upsertion => upsertion.Name), StringComparer.Ordinal))
         {
             AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult result = response.Results.Add();
             (result.User, result.ErrorCode, result.ErrorMessage) = (user, (short)error.Code, error.Message);

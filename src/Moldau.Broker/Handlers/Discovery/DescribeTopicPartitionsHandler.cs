@@ -36,8 +36,9 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
         {
             if (context.Check(ResourceType.Topic, name) is not ErrorCode.None and var refusal)
             {
+                // The same for a topic that does not exist.
                 if (request.Topics.Count > 0)
-                    AddRefused(response, name, refusal);
+                    response.Topics.Add(new() { Name = name, ErrorCode = (short)refusal });
                 continue;
             }
 
@@ -134,13 +135,6 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
         // Access is granted to names, whether or not the topic exists.
         if (error == ErrorCode.UnknownTopicOrPartition)
             answer.TopicAuthorizedOperations = AuthorizedOperations.Of(context.Access, ResourceType.Topic, name);
-    }
-
-    // The same for a topic that does not exist.
-    private static void AddRefused(DescribeTopicPartitionsResponse response, string name, ErrorCode error)
-    {
-        DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic answer = response.Topics.Add();
-        (answer.ErrorCode, answer.Name) = ((short)error, name);
     }
 
     private static void SetCursor(DescribeTopicPartitionsResponse response, string topic, int partition) =>

@@ -29,9 +29,7 @@ internal sealed class AlterReplicaLogDirsHandler(DirectoryPlacement placement)
                 foreach (int number in topic.Partitions)
                 {
                     ErrorCode error = await placement.PlaceAsync(new TopicPartition(topic.Name, number), asked.Path);
-                    AlterReplicaLogDirsResponse.AlterReplicaLogDirPartitionResult partition = answer.Partitions.Add();
-                    partition.PartitionIndex = number;
-                    partition.ErrorCode = (short)error;
+                    answer.Partitions.Add(new() { PartitionIndex = number, ErrorCode = (short)error });
                 }
             }
         }
@@ -41,19 +39,12 @@ internal sealed class AlterReplicaLogDirsHandler(DirectoryPlacement placement)
     internal override void Refuse(RequestContext context, ErrorCode error)
     {
         var refused = (Context)context;
-        foreach (
-            AlterReplicaLogDirsRequest.AlterReplicaLogDirTopic topic in refused.Request.Dirs.SelectMany(static directory =>
-                directory.Topics
-            )
-        )
+        foreach (var topic in refused.Request.Dirs.SelectMany(static directory => directory.Topics))
         {
             AlterReplicaLogDirsResponse.AlterReplicaLogDirTopicResult answer = refused.Response.Results.Add();
             answer.TopicName = topic.Name;
             foreach (int number in topic.Partitions)
-            {
-                AlterReplicaLogDirsResponse.AlterReplicaLogDirPartitionResult partition = answer.Partitions.Add();
-                (partition.PartitionIndex, partition.ErrorCode) = (number, (short)error);
-            }
+                answer.Partitions.Add(new() { PartitionIndex = number, ErrorCode = (short)error });
         }
     }
 }

@@ -177,24 +177,16 @@ internal sealed class ListOffsetsHandler(
             _ => short.MaxValue,
         };
 
-    // Returns null if there are no duplicates.
+    // Returns null for a single partition.
     private static HashSet<TopicPartition>? FindDuplicates(ListOffsetsRequest request)
     {
         if (request.Topics.Count == 1 && request.Topics[0].Partitions.Count == 1)
             return null;
         var seen = new HashSet<TopicPartition>();
-        HashSet<TopicPartition>? duplicates = null;
-        foreach (ListOffsetsRequest.ListOffsetsTopic topic in request.Topics)
-        {
-            foreach (ListOffsetsRequest.ListOffsetsPartition partition in topic.Partitions)
-            {
-                var name = new TopicPartition(topic.Name, partition.PartitionIndex);
-                if (!seen.Add(name))
-                    (duplicates ??= []).Add(name);
-            }
-        }
-
-        return duplicates;
+        return request
+            .Topics.SelectMany(static topic => topic.Partitions.Select(each => new TopicPartition(topic.Name, each.PartitionIndex)))
+            .Where(name => !seen.Add(name))
+            .ToHashSet();
     }
 
     private readonly record struct Search(IPartition Partition, long Timestamp, ListOffsetsResponse.ListOffsetsPartitionResponse Answer);

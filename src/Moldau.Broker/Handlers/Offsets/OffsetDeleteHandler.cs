@@ -55,6 +55,7 @@ internal sealed class OffsetDeleteHandler(GroupCoordinator coordinator, GroupTop
         foreach (OffsetDeleteRequest.OffsetDeleteRequestTopic asked in context.Request.Topics)
         {
             ErrorCode error = topics.Find(context.Access, Key, byId: false, asked.Name, Uuid.Zero, out TopicImage? topic);
+            ErrorCode refusal = error == ErrorCode.None ? ErrorCode.UnknownTopicOrPartition : error;
             var taken = new OffsetDeleteRequest.OffsetDeleteRequestTopic { Name = asked.Name };
             var missing = new OffsetDeleteResponse.OffsetDeleteResponseTopic { Name = asked.Name };
             foreach (OffsetDeleteRequest.OffsetDeleteRequestPartition partition in asked.Partitions)
@@ -62,9 +63,7 @@ internal sealed class OffsetDeleteHandler(GroupCoordinator coordinator, GroupTop
                 if (topic?.Partition(partition.PartitionIndex) is not null)
                     taken.Partitions.Add(partition);
                 else
-                    missing.Partitions.Add(
-                        Missing(partition.PartitionIndex, error == ErrorCode.None ? ErrorCode.UnknownTopicOrPartition : error)
-                    );
+                    missing.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)refusal });
             }
 
             if (taken.Partitions.Count > 0)
@@ -75,9 +74,6 @@ internal sealed class OffsetDeleteHandler(GroupCoordinator coordinator, GroupTop
 
         return existing;
     }
-
-    private static OffsetDeleteResponse.OffsetDeleteResponsePartition Missing(int partition, ErrorCode error) =>
-        new() { PartitionIndex = partition, ErrorCode = (short)error };
 
     private static OffsetDeleteResponse Refused(ErrorCode error) => new() { ErrorCode = (short)error };
 }

@@ -33,20 +33,17 @@ internal sealed class TxnOffsetCommitHandler(GroupCoordinator groups, GroupTopic
             refusal = context.Check(ResourceType.Group, request.GroupId);
         if (refusal == ErrorCode.None)
             refusal = RequestChecks.GroupId(request.GroupId);
-        var response = new OffsetCommitResponse();
-        if (refusal == ErrorCode.None)
+        if (refusal != ErrorCode.None)
         {
-            var answer = new OffsetCommitAnswer(response);
-            OffsetCommitRequest existing = filter.SelectExisting(context.Access, request, byId: context.Version >= ByIdSince, answer);
-            if (existing.Topics.Count > 0)
-                answer.Merge(await CommitAsync(context, existing));
-        }
-        else
-        {
-            response = OffsetCommitFilter.Refused(request, refusal);
+            Fill(context, OffsetCommitFilter.Refused(request, refusal));
+            return;
         }
 
-        Fill(context, response);
+        var answer = new OffsetCommitAnswer(new OffsetCommitResponse());
+        OffsetCommitRequest existing = filter.SelectExisting(context.Access, request, byId: context.Version >= ByIdSince, answer);
+        if (existing.Topics.Count > 0)
+            answer.Merge(await CommitAsync(context, existing));
+        Fill(context, answer.Response);
     }
 
     private async Task<OffsetCommitResponse> CommitAsync(Context context, OffsetCommitRequest existing)

@@ -64,11 +64,9 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata, AclAuthorizer?
         )
         {
             DescribeAclsResponse.DescribeAclsResource entry = response.Resources.Add();
-            (entry.ResourceType, entry.ResourceName, entry.PatternType) = (
-                (sbyte)resource.Key.ResourceType,
-                resource.Key.ResourceName,
-                (sbyte)resource.Key.PatternType
-            );
+            entry.ResourceType = (sbyte)resource.Key.ResourceType;
+            entry.ResourceName = resource.Key.ResourceName;
+            entry.PatternType = (sbyte)resource.Key.PatternType;
             foreach (Acl acl in resource)
             {
                 DescribeAclsResponse.AclDescription description = entry.Acls.Add();

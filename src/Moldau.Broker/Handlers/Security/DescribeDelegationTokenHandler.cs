@@ -50,11 +50,9 @@ internal sealed class DescribeDelegationTokenHandler(MetadataCache metadata, Tok
         (described.PrincipalType, described.PrincipalName) = Principal.Parse(token.Owner);
         if (version >= FirstVersionWithRequester)
             (described.TokenRequesterPrincipalType, described.TokenRequesterPrincipalName) = Principal.Parse(token.Requester);
-        (described.IssueTimestamp, described.ExpiryTimestamp, described.MaxTimestamp) = (
-            token.IssueTimestamp,
-            token.ExpirationTimestamp,
-            token.MaxTimestamp
-        );
+        described.IssueTimestamp = token.IssueTimestamp;
+        described.ExpiryTimestamp = token.ExpirationTimestamp;
+        described.MaxTimestamp = token.MaxTimestamp;
         described.TokenId = token.TokenId;
         described.Hmac = secrets!.SecretOf(token.TokenId);
         foreach (string name in token.Renewers)

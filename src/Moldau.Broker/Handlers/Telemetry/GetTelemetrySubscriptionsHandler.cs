@@ -44,13 +44,11 @@ internal sealed class GetTelemetrySubscriptionsHandler(TelemetryInstanceCache in
         instance.LastError = ErrorCode.None;
         response.ClientInstanceId = instance.Id;
         response.SubscriptionId = instance.SubscriptionId;
-        foreach (CompressionType codec in Codecs)
-            response.AcceptedCompressionTypes.Add((sbyte)codec);
+        response.AcceptedCompressionTypes.AddRange(Codecs.Select(static codec => (sbyte)codec));
         response.PushIntervalMs = instance.IntervalMs;
         response.TelemetryMaxBytes = maxBytes;
         // Totals, so that a lost push loses nothing, and another node continues with the right values.
         response.DeltaTemporality = false;
-        foreach (string metric in instance.Metrics)
-            response.RequestedMetrics.Add(metric);
+        response.RequestedMetrics.AddRange(instance.Metrics.AsSpan());
     }
 }

@@ -27,11 +27,10 @@ internal sealed class InheritedFile(IFileSystem files, string directory)
     {
         if (AtomicFile.Read(files, directory, Name, FileBytesMax) is not { } text)
             return null;
-        Dictionary<string, string> settings = new(StringComparer.Ordinal);
+        Dictionary<string, string> settings;
         try
         {
-            foreach ((string key, string value) in PropertiesText.Parse(text))
-                settings[key] = value;
+            settings = PropertiesText.Parse(text).ToDictionary(StringComparer.Ordinal);
         }
         catch (FormatException malformed)
         {

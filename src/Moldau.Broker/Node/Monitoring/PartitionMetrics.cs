@@ -1,4 +1,3 @@
-using System.Globalization;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
@@ -18,7 +17,13 @@ internal sealed class PartitionMetrics(PartitionTable partitions, MetadataCache 
         Manager = "kafka.server.ReplicaManager.";
 
     private readonly ScrapeCache<Replica[]> replicas = new(() =>
-        [.. partitions.All.Select(hosted => new Replica(hosted, metadata.Image, nodeId))]
+        [
+            .. partitions.All.Select(hosted => new Replica(
+                hosted,
+                metadata.Image.Topics.Partition(hosted.TopicId, hosted.Name.Partition),
+                nodeId
+            )),
+        ]
     );
 
     public IEnumerable<MetricFamily> Create() =>
@@ -98,30 +103,15 @@ internal sealed class PartitionMetrics(PartitionTable partitions, MetadataCache 
             )
         );
 
-    private sealed class Replica
+    private sealed record Replica(HostedPartition Hosted, PartitionRegistration? Registration, int NodeId)
     {
-        private readonly int minInSync;
+        // A partition with fewer replicas than min.insync.replicas accepts writes when all are in sync.
+        private readonly int minInSync =
+            Registration?.Leader == NodeId ? Math.Min(Hosted.MinInSyncReplicas, Registration!.Replicas.Length) : 0;
 
-        public Replica(HostedPartition hosted, MetadataImage image, int nodeId)
-        {
-            Hosted = hosted;
-            Labels = new LabelSet(
-                new MetricLabel("topic", hosted.Name.Topic),
-                new MetricLabel("partition", hosted.Name.Partition.ToString(CultureInfo.InvariantCulture))
-            );
-            Registration = image.Topics.Partition(hosted.TopicId, hosted.Name.Partition);
-            IsLeader = Registration?.Leader == nodeId;
-            // A partition with fewer replicas than min.insync.replicas accepts writes when all are in sync.
-            minInSync = IsLeader ? Math.Min(hosted.MinInSyncReplicas, Replicas) : 0;
-        }
+        public LabelSet Labels { get; } = new(MetricLabel.Of(Hosted.Name));
 
-        public HostedPartition Hosted { get; }
-
-        public LabelSet Labels { get; }
-
-        public PartitionRegistration? Registration { get; }
-
-        public bool IsLeader { get; }
+        public bool IsLeader => Registration?.Leader == NodeId;
 
         public int InSync => Registration!.Isr.Length;
 

@@ -31,7 +31,7 @@ internal sealed class QuorumMetrics(RaftNode raft, MetadataCache metadata, TimeP
                 $"{Raft}current_state",
                 "1",
                 "Always 1; the label says what this node is in the KRaft quorum: leader, follower, observer or unattached.",
-                sink => sink.Add(1, "current_state", State)
+                sink => sink.Add(1, "current_state", StateOf(raft.Status))
             ),
             Gauge($"{Applied}offset", "{record}", "Offset of the last metadata record that the node has applied.", () =>
                 metadata.Image.Provenance.LastContainedOffset
@@ -76,16 +76,9 @@ internal sealed class QuorumMetrics(RaftNode raft, MetadataCache metadata, TimeP
             ? null
             : Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - metadata.Image.Provenance.LastContainedLogTimeMs);
 
-    private string State
-    {
-        get
-        {
-            QuorumStatus now = raft.Status;
-            if (now.LeaderId == nodeId)
-                return "leader";
-            if (now.LeaderId < 0)
-                return "unattached";
-            return now.Voters.Nodes.Any(voter => voter.Id == nodeId) ? "follower" : "observer";
-        }
-    }
+    private string StateOf(QuorumStatus status) =>
+        status.LeaderId == nodeId ? "leader"
+        : status.LeaderId < 0 ? "unattached"
+        : status.Voters.Nodes.Any(voter => voter.Id == nodeId) ? "follower"
+        : "observer";
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Replication;
 using static Moldau.Broker.Metrics.MetricFamily;
@@ -37,14 +36,6 @@ internal sealed class ReplicationMetrics(ReplicaFetcherPool fetchers)
                 .Followed.OrderBy(static one => one.Partition.Name.Topic, StringComparer.Ordinal)
                 .ThenBy(static one => one.Partition.Name.Partition)
         )
-        {
-            sink.Add(
-                followed.Lag,
-                [
-                    new("topic", followed.Partition.Name.Topic),
-                    new("partition", followed.Partition.Name.Partition.ToString(CultureInfo.InvariantCulture)),
-                ]
-            );
-        }
+            sink.Add(followed.Lag, MetricLabel.Of(followed.Partition.Name));
     }
 }

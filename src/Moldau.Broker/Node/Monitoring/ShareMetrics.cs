@@ -1,4 +1,3 @@
-using System.Globalization;
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Sharing;
 using Moldau.Coordinators.Sharing;
@@ -100,13 +99,6 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
         new(name, kind, unit, help, sink =>
         {
             foreach (HostedSharePartition share in partitions.All)
-                sink.Add(
-                    value(share),
-                    [
-                        new("group", share.Key.GroupId),
-                        new("topic", share.Log.Name.Topic),
-                        new("partition", share.Key.Partition.ToString(CultureInfo.InvariantCulture)),
-                    ]
-                );
+                sink.Add(value(share), [new("group", share.Key.GroupId), .. MetricLabel.Of(share.Log.Name)]);
         });
 }

@@ -10,11 +10,9 @@ namespace Moldau.Broker.Node.Monitoring;
 /// </summary>
 internal sealed class TrafficMetrics(PartitionTable partitions)
 {
-    private readonly ScrapeCache<Sums> sums = new(() =>
-    {
-        (IReadOnlyList<(string, long[])> topics, long[] node) = partitions.Traffic.Sum(partitions.All);
-        return new Sums(topics, node);
-    });
+    private readonly ScrapeCache<(IReadOnlyList<(string, long[])> Topics, long[] Node)> sums = new(() =>
+        partitions.Traffic.Sum(partitions.All)
+    );
 
     public IEnumerable<MetricFamily> Create() =>
         [
@@ -55,13 +53,11 @@ internal sealed class TrafficMetrics(PartitionTable partitions)
     private MetricFamily Traffic(string name, string unit, string help, TrafficKind kind, bool isOfNode = false) =>
         Counter($"kafka.server.BrokerTopicMetrics.{name}", unit, help, sink =>
         {
-            Sums now = sums.For(sink);
-            sink.Add(now.Node[(int)kind]);
+            (IReadOnlyList<(string, long[])> topics, long[] node) = sums.For(sink);
+            sink.Add(node[(int)kind]);
             if (isOfNode)
                 return;
-            foreach ((string topic, long[] counts) in now.Topics)
+            foreach ((string topic, long[] counts) in topics)
                 sink.Add(counts[(int)kind], "topic", topic);
         });
-
-    private sealed record Sums(IReadOnlyList<(string Topic, long[] Counts)> Topics, long[] Node);
 }

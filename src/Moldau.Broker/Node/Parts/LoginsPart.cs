@@ -76,9 +76,6 @@ internal sealed class LoginsPart(NodeContext node, ControllerPart? controller) :
         response.PrincipalName = isForOther ? context.Request.OwnerPrincipalName! : context.Access.Principal.Name;
         (response.IssueTimestampMs, response.ExpiryTimestampMs, response.MaxTimestampMs) = (-1, -1, -1);
         if (context.Version >= 3)
-            (response.TokenRequesterPrincipalType, response.TokenRequesterPrincipalName) = (
-                context.Access.Principal.Type,
-                context.Access.Principal.Name
-            );
+            (response.TokenRequesterPrincipalType, response.TokenRequesterPrincipalName) = context.Access.Principal;
     }
 }

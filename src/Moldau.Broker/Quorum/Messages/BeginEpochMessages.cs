@@ -63,15 +63,10 @@ internal static class BeginEpochMessages
         };
         response.Topics = [new() { TopicName = RaftNode.Partition.Topic, Partitions = [partition] }];
         if (version >= 1 && MetadataPartition.LeaderEndpoint(begin, listener) is { } leader)
-            response.NodeEndpoints =
-            [
-                new()
-                {
-                    NodeId = begin.LeaderId,
-                    Host = leader.Host,
-                    Port = (ushort)leader.Port,
-                },
-            ];
+        {
+            BeginQuorumEpochResponse.NodeEndpoint node = response.NodeEndpoints.Add();
+            (node.NodeId, node.Host, node.Port) = (begin.LeaderId, leader.Host, (ushort)leader.Port);
+        }
     }
 
     /// <summary>Returns the content of a response; null if the whole request has failed.</summary>

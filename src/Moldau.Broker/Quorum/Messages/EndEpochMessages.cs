@@ -67,15 +67,10 @@ internal static class EndEpochMessages
         };
         response.Topics = [new() { TopicName = RaftNode.Partition.Topic, Partitions = [partition] }];
         if (version >= 1 && MetadataPartition.LeaderEndpoint(end, listener) is { } leader)
-            response.NodeEndpoints =
-            [
-                new()
-                {
-                    NodeId = end.LeaderId,
-                    Host = leader.Host,
-                    Port = (ushort)leader.Port,
-                },
-            ];
+        {
+            EndQuorumEpochResponse.NodeEndpoint node = response.NodeEndpoints.Add();
+            (node.NodeId, node.Host, node.Port) = (end.LeaderId, leader.Host, (ushort)leader.Port);
+        }
     }
 
     /// <summary>Returns the content of a response; null if the whole request has failed.</summary>

@@ -57,15 +57,10 @@ internal static class FetchSnapshotMessages
         (partition.CurrentLeader.LeaderId, partition.CurrentLeader.LeaderEpoch) = (fetched.LeaderId, fetched.Epoch);
         response.Topics = [new() { Name = RaftNode.Partition.Topic, Partitions = [partition] }];
         if (version >= 1 && MetadataPartition.LeaderEndpoint(fetched, listener) is { } leader)
-            response.NodeEndpoints =
-            [
-                new()
-                {
-                    NodeId = fetched.LeaderId,
-                    Host = leader.Host,
-                    Port = (ushort)leader.Port,
-                },
-            ];
+        {
+            FetchSnapshotResponse.NodeEndpoint node = response.NodeEndpoints.Add();
+            (node.NodeId, node.Host, node.Port) = (fetched.LeaderId, leader.Host, (ushort)leader.Port);
+        }
     }
 
     /// <summary>Returns the content of a response; null if the whole request has failed.</summary>

@@ -58,15 +58,10 @@ internal static class VoteMessages
         };
         response.Topics = [new() { TopicName = RaftNode.Partition.Topic, Partitions = [partition] }];
         if (version >= 1 && MetadataPartition.LeaderEndpoint(vote, listener) is { } leader)
-            response.NodeEndpoints =
-            [
-                new()
-                {
-                    NodeId = vote.LeaderId,
-                    Host = leader.Host,
-                    Port = (ushort)leader.Port,
-                },
-            ];
+        {
+            VoteResponse.NodeEndpoint node = response.NodeEndpoints.Add();
+            (node.NodeId, node.Host, node.Port) = (vote.LeaderId, leader.Host, (ushort)leader.Port);
+        }
     }
 
     /// <summary>Returns the content of a response; null if the whole request has failed.</summary>

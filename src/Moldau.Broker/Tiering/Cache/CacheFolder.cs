@@ -10,28 +10,15 @@ namespace Moldau.Broker.Tiering.Cache;
 /// Creates and deletes the files of the cache. They are never flushed, since no later run reads them. Methods that block are called
 /// within <see cref="RunAsync"/>. Thread-safe.
 /// </summary>
-internal sealed class CacheFolder
+internal sealed class CacheFolder(ColdReadOptions options, IFileSystem files, IScheduler scheduler, ILogger logger)
 {
     // Apache Kafka has the same folder. At its start it deletes files that end in .tmp, and fails on every other name that is not its own.
     private const string Suffix = ".cold.tmp";
 
-    private readonly ColdReadOptions options;
-    private readonly IFileSystem files;
-    private readonly IScheduler scheduler;
-    private readonly ILogger logger;
     private readonly ConcurrentQueue<BlockFile> discarded = new();
-    private readonly WarningLimiter warnings;
-    private readonly string run;
+    private readonly WarningLimiter warnings = new(scheduler.Time, TimeSpan.FromMinutes(1));
+    private readonly string run = NewRun(scheduler);
     private long created;
-
-    public CacheFolder(ColdReadOptions options, IFileSystem files, IScheduler scheduler, ILogger logger)
-    {
-        (this.options, this.files, this.scheduler, this.logger) = (options, files, scheduler, logger);
-        warnings = new WarningLimiter(scheduler.Time, TimeSpan.FromMinutes(1));
-        Span<byte> random = stackalloc byte[6];
-        scheduler.FillRandom(random);
-        run = Convert.ToHexStringLower(random);
-    }
 
     /// <summary>Gets the path of the folder for new files.</summary>
     public string Path => options.OtherFolder() ?? options.Folder;
@@ -106,6 +93,13 @@ internal sealed class CacheFolder
     {
         if (warnings.ShouldLog(out int times))
             logger.ColdCacheFailed(Path, failure.Message, times);
+    }
+
+    private static string NewRun(IScheduler scheduler)
+    {
+        Span<byte> random = stackalloc byte[6];
+        scheduler.FillRandom(random);
+        return Convert.ToHexStringLower(random);
     }
 
     private string NextPathIn(string folder) => System.IO.Path.Combine(folder, $"{run}-{Interlocked.Increment(ref created)}{Suffix}");

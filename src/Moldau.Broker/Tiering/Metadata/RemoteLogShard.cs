@@ -11,9 +11,10 @@ namespace Moldau.Broker.Tiering.Metadata;
 
 /// <summary>
 /// Represents what this node has read of one partition of <c>__remote_log_metadata</c>. Only committed records are fetched, so answers of
-/// several requests and leaders may arrive in any order: each record is replayed once. Thread-safe.
+/// several requests and leaders may arrive in any order: each record is replayed once. No lock is held during calls to the
+/// owner. Thread-safe.
 /// </summary>
-internal sealed class RemoteLogShard(int number, IRemoteLogShardOwner owner, IScheduler scheduler, ILogger logger)
+internal sealed class RemoteLogShard(int number, RemoteLogShardTable owner, IScheduler scheduler, ILogger logger)
 {
     private const string OwnThreads = "remote log metadata";
 
@@ -207,16 +208,3 @@ internal sealed class RemoteLogShard(int number, IRemoteLogShardOwner owner, ISc
 
 /// <summary>Represents the leader of a partition of <c>__remote_log_metadata</c> in one epoch.</summary>
 internal sealed record ShardLeader(RemoteLogLeader Broker, int Epoch);
-
-/// <summary>Receives what happens to a <see cref="RemoteLogShard"/>. No lock is held during the calls.</summary>
-internal interface IRemoteLogShardOwner
-{
-    /// <summary>Handles a shard that has been read to its end for the first time.</summary>
-    void Loaded(RemoteLogShard shard);
-
-    /// <summary>Handles changes of the logs of a loaded shard.</summary>
-    void Changed(IReadOnlyList<RemotePartition> partitions);
-
-    /// <summary>Replaces a shard that has read records which its leader does not have, as after an unclean election.</summary>
-    void Diverged(RemoteLogShard shard, long offset);
-}

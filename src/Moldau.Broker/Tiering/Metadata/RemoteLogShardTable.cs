@@ -18,7 +18,7 @@ internal sealed class RemoteLogShardTable(
     Action<RemotePartition> changed,
     IScheduler scheduler,
     ILogger logger
-) : IRemoteLogShardOwner
+)
 {
     private readonly Lock gate = new();
     private readonly Dictionary<RemotePartition, int> followed = [];
@@ -100,7 +100,8 @@ internal sealed class RemoteLogShardTable(
             await each;
     }
 
-    void IRemoteLogShardOwner.Loaded(RemoteLogShard shard)
+    /// <summary>Handles a shard that has been read to its end for the first time.</summary>
+    public void Loaded(RemoteLogShard shard)
     {
         RemotePartition[] known;
         lock (gate)
@@ -113,7 +114,8 @@ internal sealed class RemoteLogShardTable(
             changed(partition);
     }
 
-    void IRemoteLogShardOwner.Changed(IReadOnlyList<RemotePartition> partitions)
+    /// <summary>Handles changes of the logs of a loaded shard.</summary>
+    public void Changed(IReadOnlyList<RemotePartition> partitions)
     {
         RemotePartition[] known;
         lock (gate)
@@ -122,7 +124,8 @@ internal sealed class RemoteLogShardTable(
             changed(partition);
     }
 
-    void IRemoteLogShardOwner.Diverged(RemoteLogShard shard, long offset)
+    /// <summary>Replaces a shard that has read records which its leader does not have, as after an unclean election.</summary>
+    public void Diverged(RemoteLogShard shard, long offset)
     {
         lock (gate)
         {

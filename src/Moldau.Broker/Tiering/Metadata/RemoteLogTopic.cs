@@ -18,10 +18,12 @@ namespace Moldau.Broker.Tiering.Metadata;
 /// client of the topic's leaders, itself included. The topic is created when the first partition is followed. Thread-safe.
 /// </summary>
 /// <remarks>
+/// The node reads a partition of the topic while it follows a partition whose records go there, or leads it; it then knows the segments of
+/// all partitions whose records go there.
 /// A write is repeated until it is acknowledged, so a record may be there twice, and its second copy may follow later records of the
 /// segment. The states of a segment only advance, so that readers, Kafka's too, ignore that copy.
 /// </remarks>
-internal sealed class RemoteLogTopic : BackgroundLoop, IRemoteLogMetadata, IMetadataObserver, IAsyncDisposable
+internal sealed class RemoteLogTopic : BackgroundLoop, IMetadataObserver, IAsyncDisposable
 {
     private readonly RemoteLogTopicOptions options;
     private readonly Func<Task> create;
@@ -52,6 +54,10 @@ internal sealed class RemoteLogTopic : BackgroundLoop, IRemoteLogMetadata, IMeta
         shards = new RemoteLogShardTable(nodeId, connect, retries, partition => Changed?.Invoke(partition), scheduler, logger);
     }
 
+    /// <summary>
+    /// Occurs when <see cref="Find"/> has a new result for a followed partition, also the first one, unless it had that when the partition
+    /// was followed. Handlers run on the scheduler, perhaps at the same time; they must neither block nor throw.
+    /// </summary>
     public event Action<RemotePartition>? Changed;
 
     /// <summary>Gets how the topic is created.</summary>
@@ -69,6 +75,7 @@ internal sealed class RemoteLogTopic : BackgroundLoop, IRemoteLogMetadata, IMeta
             ],
         };
 
+    /// <summary>Keeps the metadata of a partition up to date until the result is disposed.</summary>
     public IDisposable Follow(RemotePartition partition)
     {
         shards.Count(partition, 1);
@@ -76,12 +83,23 @@ internal sealed class RemoteLogTopic : BackgroundLoop, IRemoteLogMetadata, IMeta
         return new Following(shards, partition);
     }
 
+    /// <summary>Returns the segments of a partition as they are known now; null until its metadata has been read to the end once.</summary>
     public RemoteLog? Find(RemotePartition partition) => shards.ShardOf(partition)?.Find(partition);
 
+    /// <summary>Returns the segments of a followed partition, with every change that was committed before the call.</summary>
+    /// <exception cref="TierException">The topic could not be read in time.</exception>
     public Task<RemoteLog> ReadLatestAsync(RemotePartition partition, CancellationToken cancellation) =>
         RunAsync(partition, "read", static shard => shard.CatchUpAsync(), cancellation);
 
-    // Kafka's records have no field for the leader epoch.
+    /// <summary>
+    /// Records the state of a segment: the whole segment for <see cref="RemoteSegmentState.CopyStarted"/>, otherwise the change. Returns
+    /// when the record is committed and <see cref="Find"/> has seen it, which ignores a change that the segment's state no longer allows.
+    /// </summary>
+    /// <param name="segment">The segment in its new state, of a followed or led partition.</param>
+    /// <param name="leaderEpoch">The epoch in which this node leads the segment's partition, or the last one known.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <exception cref="TierException">The record may or may not have been written.</exception>
+    /// <remarks>Kafka's records have no field for the leader epoch.</remarks>
     public Task WriteAsync(RemoteSegment segment, int leaderEpoch, CancellationToken cancellation)
     {
         using var builder = new RecordBatchBuilder(new RecordBatchOptions());
@@ -100,6 +118,9 @@ internal sealed class RemoteLogTopic : BackgroundLoop, IRemoteLogMetadata, IMeta
         }
     }
 
+    /// <summary>
+    /// Returns the partitions that have segments, and whose metadata is in a partition of the topic that this node leads.
+    /// </summary>
     public IReadOnlyList<RemotePartition> Led() =>
         [
             .. shards

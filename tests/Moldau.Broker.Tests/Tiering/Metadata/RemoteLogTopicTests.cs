@@ -1,6 +1,7 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Tests.Node;
 using Moldau.Broker.Tiering;
+using Moldau.Broker.Tiering.Metadata;
 using Moldau.Client;
 using Moldau.Metadata;
 using Moldau.Metadata.Image;
@@ -253,12 +254,12 @@ public sealed class RemoteLogTopicTests
     private static int? Finished(ClusterWorld cluster, int node) =>
         cluster.Node(node).Context.RemoteMetadata!.Find(Events)?.Segments.Count(static segment => segment.State == CopyFinished);
 
-    private static Task OnAsync(NodeWorld world, Func<IRemoteLogMetadata, Task> work) => OnAsync(world.Machine, world.Node, work);
+    private static Task OnAsync(NodeWorld world, Func<RemoteLogTopic, Task> work) => OnAsync(world.Machine, world.Node, work);
 
-    private static Task OnAsync(ClusterWorld cluster, int node, Func<IRemoteLogMetadata, Task> work) =>
+    private static Task OnAsync(ClusterWorld cluster, int node, Func<RemoteLogTopic, Task> work) =>
         OnAsync(cluster.Machines[node - 1], cluster.Node(node), work);
 
-    private static Task OnAsync(SimulatedHost machine, BrokerNode node, Func<IRemoteLogMetadata, Task> work) =>
+    private static Task OnAsync(SimulatedHost machine, BrokerNode node, Func<RemoteLogTopic, Task> work) =>
         machine.Process!.Scheduler.Start("test", () => work(node.Context.RemoteMetadata!));
 
     private static async Task WriteAsync(NodeWorld world, params RemoteSegment[] segments)

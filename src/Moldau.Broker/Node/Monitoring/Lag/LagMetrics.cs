@@ -1,4 +1,3 @@
-using System.Globalization;
 using Moldau.Broker.Metrics;
 using static Moldau.Broker.Metrics.MetricFamily;
 
@@ -82,11 +81,7 @@ internal sealed class LagMetrics(GroupLagCalculator lags)
         );
 
     private static LabelSet LabelsOf(GroupLag group, PartitionLag lag) =>
-        new(
-            new MetricLabel("group", group.Group),
-            new MetricLabel("topic", lag.Partition.Topic),
-            new MetricLabel("partition", lag.Partition.Partition.ToString(CultureInfo.InvariantCulture))
-        );
+        new([new MetricLabel("group", group.Group), .. MetricLabel.Of(lag.Partition)]);
 
     private MetricFamily OfPartition(string name, string unit, string help, Func<PartitionLag, double?> value) =>
         Gauge(Prefix + name, unit, help, sink =>
