@@ -194,7 +194,8 @@ internal sealed class BrokerLifecycle(
 
         ended.Cancel();
         throw new NodeStartException(
-            $"broker {node.Options.NodeId} could not register with the controller within {timeoutMs} ms (initial.broker.registration.timeout.ms): {lastError ?? QuorumRefusal?.Invoke() ?? "it did not answer"}"
+            $"broker {node.Options.NodeId} could not register with the controller within {timeoutMs} ms "
+                + $"(initial.broker.registration.timeout.ms): {lastError ?? QuorumRefusal?.Invoke() ?? "it did not answer"}"
         );
     }
 

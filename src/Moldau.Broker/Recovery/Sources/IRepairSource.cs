@@ -66,7 +66,7 @@ internal interface IRepairSource
     Task<RepairRead> ReadAsync(HostedPartition partition, long offset, int maxBytes, CancellationToken cancellation);
 
     /// <summary>
-    /// Returns how a caller reads who replaces a compacted log from its start, if this copy may not be mixed with it; otherwise null.
+    /// Returns the read that replaces a compacted log from its start, if this copy may not be mixed with that log; otherwise null.
     /// </summary>
     RangeRead? WholeOf(HostedPartition partition) => null;
 }
