@@ -2,6 +2,8 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;
 using Moldau.Storage.Segments;
 
@@ -31,30 +33,23 @@ public sealed class TwoFaultsTests
         Assert.Equal([(3, 4), (4, 8)], DamageOf(store));
     }
 
-    [Fact]
-    public async Task A_raised_base_offset_is_no_gap_at_any_start_if_the_next_segment_is_lost_with_the_manifest()
+    /// <summary>The next segment is lost with the manifest, so that nothing bounds the last batch, whose offset 3 has become 5.</summary>
+    [Theory]
+    [InlineData("nothing", null)]
+    [InlineData("a later end", 3L)]
+    [InlineData("the damage", 3L)]
+    public async Task A_raised_base_offset_of_the_last_batch_is_no_gap_if_more_is_known(string known, long? damagedFrom)
     {
         await WriteAsync();
-        await (await TestStore.Open(disk, "/data")).Close(clean: false);
-        Flip(0, 3, BaseOffset, bit: 2);
-        Flip(0, 3, BaseOffset, bit: 1);
-        foreach (
-            string path in disk
-                .Damage.ListFiles()
-                .Where(static path =>
-                    path.Contains("manifest", StringComparison.Ordinal) || path.Contains("00004.", StringComparison.Ordinal)
-                )
-                .ToList()
-        )
-            disk.Damage.Lose(path);
+        byte[] bytes = disk.Damage.Read(PathOf(0));
+        bytes[(3 * BatchBytes) + BaseOffset] = 5;
+        var bounds = new SegmentBounds(0, long.MaxValue, bytes.Length) { IsCompacted = false };
+        if (known == "a later end")
+            bounds = bounds with { GapsEnd = 8, IsGapsEndExact = true };
+        else if (known == "the damage")
+            bounds = bounds with { Damaged = [new KnownDamage(3, 8, HasBytes: true)] };
 
-        foreach (bool isClean in (bool[])[false, true, false])
-        {
-            TestStore store = await TestStore.Open(disk, "/data");
-            store["t", 0].Inspect(Offset.Zero);
-            Assert.Equal(3, DamageOf(store)[0].Item1);
-            await store.Close(isClean);
-        }
+        Assert.Equal(damagedFrom, SegmentValidator.FindDamage(new MemoryFile(bytes), bounds)?.From);
     }
 
     [Fact]
