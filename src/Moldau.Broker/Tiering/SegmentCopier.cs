@@ -18,13 +18,13 @@ internal sealed class SegmentCopier(TieredPartition partition)
     private const long PauseAfterRefusalMs = 10 * 60 * 1000;
 
     private readonly TierServices services = partition.Services;
+
+    // The copies that were begun, until the metadata says what became of them.
+    private readonly Dictionary<Uuid, RemoteSegment> unsettled = [];
     private (long From, LeaderEpoch Epoch, long UntilMs, TierException Cause)? refused;
 
     // A failed upload is repeated under its id, so that a store that is down for days leaves one unfinished segment, and not thousands.
     private (RemoteSegment Segment, LeaderEpoch Epoch)? failed;
-
-    // The last copy that was begun, until the metadata says what became of it.
-    private RemoteSegment? unsettled;
 
     // What the batches of a segment have shown, after its indexes had said less.
     private (long BaseOffset, SegmentSummary Summary)? corrected;
@@ -54,24 +54,24 @@ internal sealed class SegmentCopier(TieredPartition partition)
     }
 
     /// <summary>
-    /// Deletes the objects of this replica's last copy if another leader has given it up: they may have been written after that one's
+    /// Deletes the objects of this replica's copies that another leader has given up: they may have been written after that one's
     /// deletion, and no metadata lists them. Also for a replica that no longer leads.
     /// </summary>
     /// <exception cref="TierException">The store has failed.</exception>
     public async Task SettleAsync(CancellationToken cancellation)
     {
-        if (unsettled is not { } segment || services.Metadata.Find(partition.Name) is not { } remote)
+        if (unsettled.Count == 0 || services.Metadata.Find(partition.Name) is not { } remote)
             return;
-        RemoteSegmentState? state = remote.Find(segment.Id)?.State;
-        if (state == RemoteSegmentState.CopyStarted)
-            return;
-        if (state != RemoteSegmentState.CopyFinished)
+        foreach (Uuid id in unsettled.Keys.Where(id => remote.Find(id)?.State != RemoteSegmentState.CopyStarted).ToArray())
         {
-            await services.Claim.EnsureAsync(cancellation);
-            await services.DiscardAsync(segment, cancellation);
-        }
+            if (remote.Find(id)?.State != RemoteSegmentState.CopyFinished)
+            {
+                await services.Claim.EnsureAsync(cancellation);
+                await services.DiscardAsync(unsettled[id], cancellation);
+            }
 
-        unsettled = null;
+            unsettled.Remove(id);
+        }
     }
 
     // Only records below the last stable offset are copied: no election and no transaction changes what they mean.
@@ -151,7 +151,7 @@ internal sealed class SegmentCopier(TieredPartition partition)
         {
             // The failed attempt could not discard its parts in a store that was down, and the next one would not replace them.
             await services.Objects.AbortUploadAsync(earlier, cancellation);
-            return unsettled = earlier;
+            return unsettled[earlier.Id] = earlier;
         }
 
         SegmentSummary summary = corrected is var (offset, found) && offset == closed.Extent.BaseOffset ? found : closed.Stated;
@@ -174,7 +174,7 @@ internal sealed class SegmentCopier(TieredPartition partition)
         };
         failed = (segment, epoch);
         await services.RecordAsync(segment, RemoteSegmentState.CopyStarted, epoch, cancellation);
-        return unsettled = segment;
+        return unsettled[segment.Id] = segment;
     }
 
     private async Task FinishAsync(RemoteSegment segment, LeaderEpoch epoch, CancellationToken cancellation)
