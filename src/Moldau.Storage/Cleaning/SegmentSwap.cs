@@ -75,8 +75,10 @@ internal sealed class SegmentSwap(LogState log, LogSegment[] old, LogSegment[] c
         LogSegment[] segments = log.Segments;
         int at = Array.IndexOf(segments, old[0]);
         bool there = at >= 0 && at + old.Length < segments.Length && segments.AsSpan(at, old.Length).SequenceEqual(old);
-        if (log.Closed || !there || log.Truncations != truncations)
-            throw new CleaningAbandonedException(log.Partition);
+        // The node is stopping if an append has been left half done.
+        lock (log.Gate)
+            if (log.Closed || !there || log.Truncations != truncations || !log.IsConsistent)
+                throw new CleaningAbandonedException(log.Partition);
         // Recovery starts after the cleaned segments: it would take the gaps between them for lost records.
         Invariant.That(log.Recovery.ConfirmedPoint >= segments[at + old.Length].BaseOffset);
         return at;

@@ -31,6 +31,11 @@ public sealed class MemoryTests
     public void A_failed_flush_loses_nothing_although_memory_runs_out_for_its_marker() =>
         Assert.NotEqual(0, MemoryScenarios.Play(1360912).Failed);
 
+    [Theory]
+    [InlineData(1538983)] // A leader began a copy to tiered storage, and forgot to delete one that another leader had given up.
+    [InlineData(1539429)] // The cleaner replaced segments while the node stopped after an interrupted append.
+    public void A_seed_that_has_found_a_fault_passes(ulong seed) => Assert.NotEqual(0, MemoryScenarios.Play(seed).Failed);
+
     [Fact]
     [Trait("category", "full")]
     public void A_node_that_goes_on_after_an_interrupted_append_is_found()
