@@ -247,6 +247,19 @@ internal sealed partial class OperatedCluster
         await AddVoterAsync(id);
     }
 
+    /// <summary>Makes a running controller a voter again, if the quorum lists it with the directory of another disk.</summary>
+    public async Task RejoinAsync(int id)
+    {
+        Uuid directory = this[id].Running!.Part<StoragePart>().Identity.MetadataDirectoryId;
+        if (
+            !IsDynamic
+            || (await QuorumAsync()).Voters.FirstOrDefault(voter => voter.Id == id && voter.DirectoryId != directory) is not { } lost
+        )
+            return;
+        await RepeatAsync(() => Client.Admin.Quorum.RemoveVoterAsync(id, lost.DirectoryId));
+        await AddVoterAsync(id);
+    }
+
     /// <summary>Makes a running controller a voter of a dynamic quorum.</summary>
     public async Task AddVoterAsync(int id)
     {

@@ -80,6 +80,9 @@ internal sealed class RewindScenario
                 rounds.Add($"{what.Split(':')[0]} on {cluster.Ids.Length}: {outcome}");
                 if (!goesOn)
                     return;
+                // The first day's id is that of a new disk once the voter was replaced. The next round could cost the quorum its majority.
+                if (what == Format)
+                    await cluster.RejoinAsync(victim);
                 await business.ContinueAsync();
             }
             catch (BrokenPromiseException broken)

@@ -43,6 +43,7 @@ public sealed class RewindTests
     [InlineData(1020524)] // A leader's folder was from before a trim to the start of a segment, and the deleted records were back.
     [InlineData(1030056)] // All nodes were snapshots, and a follower without a later round of its own became the leader.
     [InlineData(1040432)] // All nodes were snapshots, and one without a later round of its own saved its older settings before the others looked.
+    [InlineData(1544812)] // The operator left a new disk an observer, so that the loss of the next voter stopped the quorum.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => Assert.NotEmpty(RewindScenario.Play(seed, Lie.None).Rounds);
 
     [Fact]
