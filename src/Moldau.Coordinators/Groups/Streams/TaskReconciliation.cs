@@ -10,6 +10,8 @@ namespace Moldau.Coordinators.Groups.Streams;
 /// </remarks>
 internal static class TaskReconciliation
 {
+    private static readonly TaskRole[] Roles = Enum.GetValues<TaskRole>();
+
     /// <summary>Returns the next tasks of a member, or the same ones if it cannot proceed.</summary>
     /// <param name="group">The group.</param>
     /// <param name="member">The member.</param>
@@ -17,7 +19,7 @@ internal static class TaskReconciliation
     public static TaskHoldings Next(StreamsGroup group, StreamsMember member, IReadOnlySet<TaskInRole>? owned)
     {
         TaskHoldings current = member.Tasks;
-        bool isRevoking = current.Progress == TaskProgress.UnrevokedTasks && StillOwns(current.Revoking.Keys, owned);
+        bool isRevoking = current.Progress == TaskProgress.UnrevokedTasks && StillOwns(current.Revoking.Keys, current.Assigned, owned);
         return isRevoking || current.IsReconciledTo(group.AssignmentEpoch) ? current : Advance(group, member, owned);
     }
 
@@ -36,7 +38,7 @@ internal static class TaskReconciliation
 
         Dictionary<TaskInRole, int> revoking = current.Assigned.Where(pair => !assigned.ContainsKey(pair.Key)).ToDictionary();
         ChangeRoles(current, assigned, missing, revoking);
-        if (StillOwns(revoking.Keys, owned))
+        if (StillOwns(revoking.Keys, assigned, owned))
         {
             return new TaskHoldings
             {
@@ -107,6 +109,13 @@ internal static class TaskReconciliation
     }
 
     /// <summary>Returns whether the member may still run one of the tasks. If it does not say what it has, that is assumed.</summary>
-    private static bool StillOwns(IEnumerable<TaskInRole> tasks, IReadOnlySet<TaskInRole>? owned) =>
-        tasks.Any(task => owned?.Contains(task) ?? true);
+    private static bool StillOwns(
+        IEnumerable<TaskInRole> tasks,
+        IReadOnlyDictionary<TaskInRole, int> kept,
+        IReadOnlySet<TaskInRole>? owned
+    ) =>
+        // A member that has missed a response reports a task in its former role.
+        tasks.Any(task =>
+            owned is null || Roles.Any(role => task with { Role = role } is var held && owned.Contains(held) && !kept.ContainsKey(held))
+        );
 }

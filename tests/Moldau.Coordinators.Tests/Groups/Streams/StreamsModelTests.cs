@@ -33,11 +33,13 @@ public sealed class StreamsModelTests
         Crash,
     }
 
-    [Fact]
-    public void Random_members_never_share_a_task() =>
+    [Theory]
+    [InlineData(null)]
+    [InlineData("a0JpIFRvGle1")] // A standby became active with a response that was lost, and was then taken for released.
+    public void Random_members_never_share_a_task(string? seed) =>
         Gen.Select(Moves, Gen.Int[0, Members - 1], Gen.Int[0, 10_000])
             .Array[20, 150]
-            .Sample(moves => new Model(Paces.Draw(moves[0].Item3)).Play(moves), iter: 200, threads: 1);
+            .Sample(moves => new Model(Paces.Draw(moves[0].Item3)).Play(moves), seed: seed, iter: seed is null ? 200 : 1, threads: 1);
 
     private static Gen<Move> Moves =>
         Gen.Frequency((30, Gen.Const(Move.BeatAll)), (30, Gen.Const(Move.Beat)), (20, Gen.Const(Move.Wait)), (40, Gen.Enum<Move>()));
