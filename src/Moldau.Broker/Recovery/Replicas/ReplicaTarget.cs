@@ -60,12 +60,8 @@ internal sealed class ReplicaTarget(
             : CopyStanding.InSync;
         if (read.Outcome == RepairOutcome.Read && !await OnDiskAsync(() => repair.Add(read.Batches, read.CommittedEnd, standing)))
             read = Refuse(offset, read);
-        if (read.IsUnproven && FirstBatchOf(read) is { IsEmpty: false } bytes && new RecordBatchHeader(bytes.Span) is var first)
-        {
-            long next = Math.Max(offset + 1, first.BaseOffset > offset ? first.BaseOffset : first.LastOffset + 1);
-            offered = (offset, offered.From == offset ? Math.Min(offered.To, next) : next);
-        }
-
+        if (read.IsUnproven && FirstBatchOf(read) is { IsEmpty: false } bytes)
+            NoteOffer(offset, new RecordBatchHeader(bytes.Span));
         answered(offset, read);
         return read.IsUnproven ? read with { Reason = $"{read.Reason}; 'moldau topic accept-gap --force' ends the wait" } : read;
     }
@@ -129,6 +125,12 @@ internal sealed class ReplicaTarget(
     }
 
     // Without the epoch, a replica that does not lead has to wait until a leader has committed the batch.
+    private void NoteOffer(long offset, in RecordBatchHeader first)
+    {
+        long next = Math.Max(offset + 1, first.BaseOffset > offset ? first.BaseOffset : first.LastOffset + 1);
+        offered = (offset, offered.From == offset ? Math.Min(offered.To, next) : next);
+    }
+
     private RepairRead Refuse(long offset, in RepairRead read) =>
         offset >= read.CommittedEnd && !IsLeader && Log.MayLackEpochAt(offset)
             ? RepairRead.Unreachable($"its batch at offset {offset} is not known to be committed")
