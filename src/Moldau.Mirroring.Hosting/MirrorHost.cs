@@ -23,6 +23,8 @@ internal sealed record MirrorTopic(TopicImage Image, MirrorSource Source, WriteM
     public string Name => Image.Name;
 
     public Uuid Id => Image.Id;
+
+    public IEnumerable<TopicPartition> Partitions => Image.Partitions.Keys.Select(number => new TopicPartition(Name, number));
 }
 
 /// <summary>Gives the mirror service what it needs of its broker. Thread-safe.</summary>
@@ -85,6 +87,10 @@ internal sealed class MirrorHost(BrokerNode node, ClientOptions asNode, MemorySh
         Purgatory purgatory = node.Context.Purgatory;
         return partition.WaitForCommitAsync(offset, epoch, purgatory, purgatory.DeadlineAfter(Limits.RequestTime), cancellation);
     }
+
+    /// <summary>Changes the configs of a topic in this cluster.</summary>
+    public Task AlterTopicAsync(string topic, IReadOnlyCollection<Client.Admin.ConfigChange> changes, CancellationToken cancellation) =>
+        Here.Admin.Configs.AlterAsync(new(Client.Admin.ConfigResourceType.Topic, topic), changes, cancellation: cancellation);
 
     /// <summary>Returns a client of a source, which the caller disposes.</summary>
     /// <exception cref="MirrorException">The properties are invalid, or refer to what this node does not allow or have.</exception>

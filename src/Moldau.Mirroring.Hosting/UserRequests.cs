@@ -55,11 +55,9 @@ internal sealed class UserRequests(MirrorHost host, Func<Steward?> current, Acce
 
     private static void CheckReleases(ClusterImage cluster)
     {
-        IEnumerable<(int Id, IReadOnlyDictionary<string, LevelRange> Features)> nodes = cluster
-            .Brokers.Values.Select(static each => (each.Id, (IReadOnlyDictionary<string, LevelRange>)each.SupportedFeatures))
-            .Concat(
-                cluster.Controllers.Values.Select(static each => (each.Id, (IReadOnlyDictionary<string, LevelRange>)each.SupportedFeatures))
-            );
+        var nodes = cluster
+            .Brokers.Values.Select(static each => (each.Id, each.SupportedFeatures))
+            .Concat(cluster.Controllers.Values.Select(static each => (each.Id, each.SupportedFeatures)));
         foreach ((int id, IReadOnlyDictionary<string, LevelRange> features) in nodes)
         {
             if (!features.TryGetValue(FeatureCatalog.MoldauVersion, out LevelRange levels) || levels.Max < FeatureCatalog.MoldauWithMirrors)

@@ -134,17 +134,14 @@ internal sealed class BackupReader(IObjectStore store)
         (await ReadCatalogWithBaseAsync(log, cancellation)).Segments;
 
     /// <summary>Returns the segments in the catalog of a log, and the key of the whole catalog that it continues, if any.</summary>
-    public async Task<(ImmutableArray<SavedSegment> Segments, string? BaseKey)> ReadCatalogWithBaseAsync(
-        SavedLog log,
-        CancellationToken cancellation
-    )
+    public async Task<CatalogWithBase> ReadCatalogWithBaseAsync(SavedLog log, CancellationToken cancellation)
     {
         async Task<CatalogChange> ReadAsync(string key) =>
             BackupCodec.DecodeCatalog(key, await GetAsync(key, cancellation) ?? throw Missing(key), log.Partition);
         if (log.Catalog is null)
-            return ([], null);
+            return new([], null);
         CatalogChange change = await ReadAsync(log.Catalog);
-        return (change.BaseKey is null ? change.Added : change.ApplyTo(await ReadAsync(change.BaseKey)), change.BaseKey);
+        return new(change.BaseKey is null ? change.Added : change.ApplyTo(await ReadAsync(change.BaseKey)), change.BaseKey);
     }
 
     /// <summary>Returns the segments of a partition whose manifests can be read, whether a catalog names them or not.</summary>
@@ -306,3 +303,6 @@ internal sealed class BackupReader(IObjectStore store)
 
     private BackupException Missing(string key) => new($"the object {key} of the backup is missing in {store.Address}");
 }
+
+/// <summary>Represents the segments in a catalog, and the key of the whole catalog that it continues, if any.</summary>
+internal sealed record CatalogWithBase(ImmutableArray<SavedSegment> Segments, string? BaseKey);

@@ -147,12 +147,11 @@ internal sealed class KeptObjects(BackupServices services, BackupState state, Da
     private bool IsWhole(SavedLog log) =>
         log.Tail.All(inventory.Has) && (log.Catalog is not { } key || catalogs[key]?.FirstMissing >= log.EndOffset);
 
-    private async Task<Listed?> TryReadCatalogAsync(SavedLog log, CancellationToken cancellation)
+    private async Task<CatalogWithBase?> TryReadCatalogAsync(SavedLog log, CancellationToken cancellation)
     {
         try
         {
-            (ImmutableArray<SavedSegment> segments, string? baseKey) = await services.Reader.ReadCatalogWithBaseAsync(log, cancellation);
-            return new Listed(segments, baseKey);
+            return await services.Reader.ReadCatalogWithBaseAsync(log, cancellation);
         }
         catch (BackupException failure)
         {
@@ -160,8 +159,6 @@ internal sealed class KeptObjects(BackupServices services, BackupState state, Da
             return null;
         }
     }
-
-    private sealed record Listed(ImmutableArray<SavedSegment> Segments, string? BaseKey);
 
     private sealed record CatalogFacts(long TierEnd, long FirstMissing);
 }

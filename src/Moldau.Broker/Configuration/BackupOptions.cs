@@ -38,17 +38,11 @@ internal sealed record BackupOptions(int AgeMs, int SegmentBytes, long DeleteDel
         if (!values.Get(BackupConfigKeys.Enable))
             return null;
         if (!values.Get(RemoteStorageKeys.RemoteLogStorageSystemEnable) || StoreOptions.IsReadOnly(values))
-            throw new ConfigException(
-                BackupConfigKeys.Enable.Name,
-                "true",
-                $"it needs an object store: set {MoldauKeys.Store.Name}, or --store"
-            );
+            throw Refusal($"it needs an object store: set {MoldauKeys.Store.Name}, or --store");
         // Below a shorter prefix, the sweeps of another cluster would take these segments for their own.
         if (StoreOptions.Find(values)?.Prefix is [.., not '/'] prefix)
         {
-            throw new ConfigException(
-                BackupConfigKeys.Enable.Name,
-                "true",
+            throw Refusal(
                 $"'moldau restore' cannot name the key.prefix '{prefix}' of the object store. A backup needs one that ends with '/'"
             );
         }
@@ -89,4 +83,6 @@ internal sealed record BackupOptions(int AgeMs, int SegmentBytes, long DeleteDel
 
     /// <summary>Returns the name of the type: the secret must not reach a log.</summary>
     public override string ToString() => nameof(BackupOptions);
+
+    private static ConfigException Refusal(string reason) => new(BackupConfigKeys.Enable.Name, "true", reason);
 }

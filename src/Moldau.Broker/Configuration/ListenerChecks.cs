@@ -17,7 +17,7 @@ internal static class ListenerChecks
     {
         ImmutableArray<ListenerOptions> all = ListenerOptions.From(values);
         if (all.IsEmpty)
-            throw new ConfigException(Listeners, values.Text(ListenerKeys.Listeners), "at least one listener is required");
+            throw values.Invalid(ListenerKeys.Listeners, "at least one listener is required");
         complaints.Check(() => CheckPorts(all));
         complaints.Check(() => CheckControllers(values, roles, all, warnings));
         complaints.Check(() => CheckAdvertised(values));
@@ -122,18 +122,10 @@ internal static class ListenerChecks
     {
         ImmutableArray<ListenerOptions> serving = [.. all.Where(listener => listener.ServesBroker)];
         if (serving.IsEmpty)
-            throw new ConfigException(
-                Listeners,
-                values.Text(ListenerKeys.Listeners),
-                $"a broker needs a listener for clients, but all listeners are in {Controllers}"
-            );
+            throw values.Invalid(ListenerKeys.Listeners, $"a broker needs a listener for clients, but all listeners are in {Controllers}");
         serving = [.. serving.Where(listener => listener.IsAdvertised)];
         if (serving.IsEmpty)
-            throw new ConfigException(
-                Advertised,
-                values.Text(ListenerKeys.AdvertisedListeners),
-                "a broker needs an advertised listener for clients"
-            );
+            throw values.Invalid(ListenerKeys.AdvertisedListeners, "a broker needs an advertised listener for clients");
         string? interBroker = values.Get(ListenerKeys.InterBrokerListenerName);
         if (interBroker is not null && values.Has(ListenerKeys.SecurityInterBrokerProtocol))
         {

@@ -70,21 +70,13 @@ internal static class StartChecks
             throw ConfigException.Missing(NodeKeys.NodeId.Name, "every node of a cluster needs a unique id");
         int nodeId = values.Get(NodeKeys.NodeId);
         if (values.Has(NodeKeys.BrokerId) && values.Get(NodeKeys.BrokerId) != nodeId)
-        {
-            throw new ConfigException(
-                NodeKeys.BrokerId.Name,
-                values.Text(NodeKeys.BrokerId),
-                $"it must be the same as node.id, which is {nodeId}"
-            );
-        }
+            throw values.Invalid(NodeKeys.BrokerId, $"it must be the same as node.id, which is {nodeId}");
     }
 
     private static void CheckDirectories(ConfigValues values)
     {
         if ((values.Get(LogKeys.LogDirs) ?? values.Get(LogKeys.LogDir)) is not { Count: > 0 })
-        {
-            throw new ConfigException(LogKeys.LogDirs.Name, values.Text(LogKeys.LogDirs), "at least one directory is required");
-        }
+            throw values.Invalid(LogKeys.LogDirs, "at least one directory is required");
     }
 
     private static void CheckTieredStorage(ConfigValues values)
@@ -97,12 +89,6 @@ internal static class StartChecks
     private static void CheckOffsetsCodec(ConfigValues values)
     {
         if (values.Get(OffsetKeys.OffsetsTopicCompressionCodec) is < 0 or > 4)
-        {
-            throw new ConfigException(
-                OffsetKeys.OffsetsTopicCompressionCodec.Name,
-                values.Text(OffsetKeys.OffsetsTopicCompressionCodec),
-                "it must be 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)"
-            );
-        }
+            throw values.Invalid(OffsetKeys.OffsetsTopicCompressionCodec, "it must be 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)");
     }
 }

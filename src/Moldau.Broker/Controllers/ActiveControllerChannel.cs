@@ -164,14 +164,10 @@ internal sealed class ActiveControllerChannel(
             if (!await EndsUnderAsync(quorum, connecting, isOwn, hasCallerLeft))
                 return GiveUp<TResponse>(connection, connecting);
             KafkaConnection open = await connecting;
-            Task<TResponse?> exchange = isOwn ? SendOwnAsync(open, request) : ForwardAsync(open, request, version, access);
+            Task<ControllerAnswer<TResponse>> exchange = isOwn ? SendOwnAsync(open, request) : ForwardAsync(open, request, version, access);
             if (!await EndsUnderAsync(quorum, exchange, isOwn, hasCallerLeft))
                 return GiveUp<TResponse>(connection, connecting);
-            return await exchange is { } response ? new ControllerAnswer<TResponse>(ErrorCode.None, response) : NoController<TResponse>();
-        }
-        catch (EnvelopeRefusedException refused)
-        {
-            return new ControllerAnswer<TResponse>(refused.Error, null);
+            return await exchange;
         }
         catch (Exception lost) when (lost is KafkaException or OperationCanceledException)
         {
@@ -204,14 +200,15 @@ internal sealed class ActiveControllerChannel(
         return NoController<TResponse>();
     }
 
-    private static async Task<TResponse?> SendOwnAsync<TResponse>(KafkaConnection connection, IRequest<TResponse> request)
+    private static async Task<ControllerAnswer<TResponse>> SendOwnAsync<TResponse>(KafkaConnection connection, IRequest<TResponse> request)
         where TResponse : class, IResponse, new()
     {
         TResponse response = await connection.SendAsync(request);
-        return response.ErrorCode == (short)ErrorCode.NotController ? null : response;
+        return response.ErrorCode == (short)ErrorCode.NotController ? NoController<TResponse>() : new(ErrorCode.None, response);
     }
 
-    private static async Task<TResponse?> ForwardAsync<TResponse>(
+    // The controller refuses an envelope if its version is too old for the request, or this node has no permission to forward.
+    private static async Task<ControllerAnswer<TResponse>> ForwardAsync<TResponse>(
         KafkaConnection connection,
         IRequest<TResponse> request,
         short version,
@@ -220,21 +217,10 @@ internal sealed class ActiveControllerChannel(
         where TResponse : class, IResponse, new()
     {
         EnvelopeResponse envelope = await connection.SendAsync(EnvelopeCodec.Pack(request, version, access));
-        return (ErrorCode)envelope.ErrorCode switch
-        {
-            ErrorCode.None => EnvelopeCodec.Unpack(envelope, request, version),
-            ErrorCode.NotController => null,
-            var error => throw new EnvelopeRefusedException(error),
-        };
+        var error = (ErrorCode)envelope.ErrorCode;
+        return new ControllerAnswer<TResponse>(error, error == ErrorCode.None ? EnvelopeCodec.Unpack(envelope, request, version) : null);
     }
 
     private static ControllerAnswer<TResponse> NoController<TResponse>()
         where TResponse : class, IResponse, new() => new(ErrorCode.NotController, null);
-
-    // The controller does not accept the envelope: its version is too old for the request, or this node has no permission to forward.
-    private sealed class EnvelopeRefusedException(ErrorCode error)
-        : Exception($"the controller refused a forwarded request: {error.KafkaName()}")
-    {
-        public ErrorCode Error => error;
-    }
 }

@@ -49,24 +49,14 @@ internal sealed class CreationFailures(TimeProvider time, ILogger logger)
     }
 
     private static string Remedy(string topic, ErrorCode error) =>
-        (topic, error) switch
+        topic switch
         {
-            (TopicNames.ConsumerOffsets, ErrorCode.InvalidReplicationFactor) => Wait("Consumer groups", "offsets.topic.replication.factor"),
-            (TopicNames.TransactionState, ErrorCode.InvalidReplicationFactor) => Wait(
-                "Transactions",
-                "transaction.state.log.replication.factor"
-            ),
-            (TopicNames.ShareGroupState, ErrorCode.InvalidReplicationFactor) => Wait(
-                "Share groups",
-                "share.coordinator.state.topic.replication.factor"
-            ),
-            (TopicNames.RemoteLogMetadata, ErrorCode.InvalidReplicationFactor) => Wait(
-                "Tiered topics",
-                "rlmm.config.remote.log.metadata.topic.replication.factor"
-            ),
-            (_, ErrorCode.InvalidReplicationFactor) =>
-                "Set default.replication.factor to at most the number of brokers and restart, or create the topic yourself",
-            _ => "Create the topic yourself, or turn auto.create.topics.enable off",
+            _ when error != ErrorCode.InvalidReplicationFactor => "Create the topic yourself, or turn auto.create.topics.enable off",
+            TopicNames.ConsumerOffsets => Wait("Consumer groups", "offsets.topic.replication.factor"),
+            TopicNames.TransactionState => Wait("Transactions", "transaction.state.log.replication.factor"),
+            TopicNames.ShareGroupState => Wait("Share groups", "share.coordinator.state.topic.replication.factor"),
+            TopicNames.RemoteLogMetadata => Wait("Tiered topics", "rlmm.config.remote.log.metadata.topic.replication.factor"),
+            _ => "Set default.replication.factor to at most the number of brokers and restart, or create the topic yourself",
         };
 
     private static string Wait(string who, string key) =>

@@ -148,11 +148,10 @@ internal sealed record NodeIdentity(string ClusterId, Uuid MetadataDirectoryId)
         foreach (string directory in directories.Formatted.Keys)
         {
             string folder = Path.Join(directory, RaftNode.Partition.ToString());
-            if (directory == options.MetadataLogDir || !files.DirectoryExists(folder))
-                continue;
-            throw new NodeStartException(
-                $"{folder} is a metadata log outside of the metadata log directory {options.MetadataLogDir}; set metadata.log.dir to the directory that contains the metadata log of this node"
-            );
+            if (directory != options.MetadataLogDir && files.DirectoryExists(folder))
+                throw new NodeStartException(
+                    $"{folder} is a metadata log outside of the metadata log directory {options.MetadataLogDir}; set metadata.log.dir to the directory that contains the metadata log of this node"
+                );
         }
     }
 
@@ -172,11 +171,10 @@ internal sealed record NodeIdentity(string ClusterId, Uuid MetadataDirectoryId)
         bool isAlone =
             options.Values.Get(QuorumKeys.ControllerQuorumBootstrapServers) is not { Count: > 1 }
             && NodeRoles.OrBoth(options.Values).IsController;
-        if (isAlone)
-            return;
-        throw new NodeStartException(
-            "this node joins a cluster whose id it cannot know: format it first with 'moldau storage format --cluster-id ID', or set controller.quorum.voters"
-        );
+        if (!isAlone)
+            throw new NodeStartException(
+                "this node joins a cluster whose id it cannot know: format it first with 'moldau storage format --cluster-id ID', or set controller.quorum.voters"
+            );
     }
 
     /// <summary>Returns how a node formats its directories, without a cluster id. A controller without voters is the only one.</summary>

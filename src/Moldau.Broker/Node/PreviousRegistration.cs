@@ -1,5 +1,6 @@
 using Moldau.Broker.Quorum;
 using Moldau.Metadata.Image;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
 
@@ -34,9 +35,8 @@ internal sealed class PreviousRegistration(NodeContext node, LogStore store, Fun
         int self = node.Options.NodeId;
         MetadataImage image = node.Metadata.Image;
         // Apache Kafka and earlier releases use the directory and leave the mark.
-        bool hasLogs = false;
-        await node.Scheduler.RunBlockingOn(directory.Path, () =>
-            hasLogs = directory.ListLogs().Any(static log => log.Partition != RaftNode.Partition)
+        bool hasLogs = await node.Scheduler.ComputeOn(directory.Path, () =>
+            directory.ListLogs().Any(static log => log.Partition != RaftNode.Partition)
         );
         if (
             !hasLogs

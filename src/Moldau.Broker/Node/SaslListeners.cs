@@ -13,7 +13,6 @@ internal sealed class SaslListeners
 {
     private readonly NodeContext node;
     private readonly ScramAccountFinder accounts;
-    private readonly List<SaslAuthenticator> authenticators = [];
     private readonly Dictionary<SaslAuthenticator, KeyWatch> watches = [];
 
     public SaslListeners(NodeContext node, RaftNode raft)
@@ -28,7 +27,7 @@ internal sealed class SaslListeners
         );
         node.DynamicConfig.WhenChanged(next => Apply(next.Values));
         node.DynamicConfig.CheckChanges(next =>
-            Task.FromResult(authenticators.Select(one => ObjectionOf(one.Options, next)).FirstOrDefault(static found => found is not null))
+            Task.FromResult(watches.Keys.Select(one => ObjectionOf(one.Options, next)).FirstOrDefault(static found => found is not null))
         );
     }
 
@@ -43,7 +42,6 @@ internal sealed class SaslListeners
         Keytab.Use(created.Options);
         watches[created] = new KeyWatch(created);
         ReportTokens(null, created);
-        authenticators.Add(created);
         return created;
     }
 
@@ -85,7 +83,7 @@ internal sealed class SaslListeners
 
     private void Apply(ConfigValues values)
     {
-        foreach (SaslAuthenticator authenticator in authenticators)
+        foreach (SaslAuthenticator authenticator in watches.Keys)
         {
             try
             {

@@ -105,19 +105,16 @@ internal sealed class TlsListeners
         {
             ConfigValues values = node.DynamicConfig.Current.Values;
             foreach ((ListenerTls tls, string protocol) in listeners)
-                Renew(tls, protocol, values);
-        }
-    }
-
-    private void Renew(ListenerTls tls, string protocol, ConfigValues values)
-    {
-        try
-        {
-            tls.Renew(TlsListenerOptions.From(values, tls.Options.Listener, protocol));
-        }
-        catch (Exception e) when (e is TlsStoreException or ConfigException)
-        {
-            node.Logger.CertificatesRefused(tls.Options.Listener, e.Message);
+            {
+                try
+                {
+                    tls.Renew(TlsListenerOptions.From(values, tls.Options.Listener, protocol));
+                }
+                catch (Exception e) when (e is TlsStoreException or ConfigException)
+                {
+                    node.Logger.CertificatesRefused(tls.Options.Listener, e.Message);
+                }
+            }
         }
     }
 }

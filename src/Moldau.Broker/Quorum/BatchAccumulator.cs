@@ -133,8 +133,6 @@ internal sealed class BatchAccumulator(Func<long> nowMs, Action appended)
     {
         lock (gate)
         {
-            if (pending.Count == 0)
-                return [];
             List<EncodedBatch> batches = pending;
             (pending, pendingBytes) = ([], 0);
             return batches;

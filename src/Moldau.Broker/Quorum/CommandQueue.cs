@@ -13,14 +13,22 @@ internal sealed class CommandQueue(Signal posted)
     /// <exception cref="QuorumBusyException">The queue is full.</exception>
     public void Post(Action command)
     {
+        if (!TryPost(command))
+            throw new QuorumBusyException();
+    }
+
+    /// <summary>Adds a command. Returns false if the queue is full.</summary>
+    public bool TryPost(Action command)
+    {
         lock (gate)
         {
             if (commands.Count >= Raft.Limits.PendingCommands)
-                throw new QuorumBusyException();
+                return false;
             commands.Enqueue(command);
         }
 
         posted.Set();
+        return true;
     }
 
     /// <summary>Adds a command even if the queue is full, for a caller that has one at a time.</summary>

@@ -23,10 +23,8 @@ internal static class ControlRecordCodec
     }
 
     public static RecordBatchOptions Options(long baseOffset, int epoch) =>
-        new()
+        MetadataBatches.Options(baseOffset, epoch) with
         {
-            BaseOffset = (Offset)baseOffset,
-            LeaderEpoch = (LeaderEpoch)epoch,
             IsControl = true,
         };
 

@@ -62,7 +62,10 @@ internal sealed class ListenerFeed(
 
     protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
-        (long committed, OffsetAndEpoch snapshot) = Observe();
+        long committed;
+        OffsetAndEpoch snapshot;
+        lock (gate)
+            (committed, snapshot) = (highWatermark, latestSnapshot);
         bool needsSnapshot = nextOffset < committed && NeedsSnapshot(snapshot);
         try
         {
@@ -147,12 +150,6 @@ internal sealed class ListenerFeed(
         }
 
         return NextTurn.Now;
-    }
-
-    private (long HighWatermark, OffsetAndEpoch Snapshot) Observe()
-    {
-        lock (gate)
-            return (highWatermark, latestSnapshot);
     }
 
     // Leadership is gained only after the listener has seen everything before it. Its loss also comes before a snapshot that covers its

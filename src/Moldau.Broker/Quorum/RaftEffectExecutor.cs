@@ -98,9 +98,7 @@ internal sealed class RaftEffectExecutor(
                 await disk.RunAsync(() => transfer.Append(piece));
                 return true;
             case AnswerFetchSnapshot answer:
-                RaftFetchSnapshotResponse response = answer.Response;
-                await disk.RunAsync(() => response = transfer.Read(response, answer.MaxBytes));
-                messenger.Respond(answer.Token, response);
+                messenger.Respond(answer.Token, await disk.ComputeAsync(() => transfer.Read(answer.Response, answer.MaxBytes)));
                 return true;
             default:
                 return false;
@@ -192,9 +190,7 @@ internal sealed class RaftEffectExecutor(
     private async Task InstallAsync(OffsetAndEpoch id)
     {
         (VoterSet? voters, short kraftVersion) = (null, 0);
-        Flaw? flaw = null;
-        await disk.RunAsync(() => flaw = transfer.Verify());
-        if (flaw is not null)
+        if (await disk.ComputeAsync(transfer.Verify) is { } flaw)
         {
             logger.FetchedSnapshotDamaged(id.Offset, core.LeaderId, flaw.Description);
             core.SnapshotRefused(clock.NowMs);

@@ -228,17 +228,8 @@ public sealed class RaftNode
     }
 
     /// <inheritdoc cref="RaftCore.Introduced"/>
-    internal void Introduced(int voterId, bool isKnown)
-    {
-        try
-        {
-            commands.Post(() => core.Introduced(voterId, isKnown));
-        }
-        catch (QuorumBusyException)
-        {
-            // The caller asks the voter again.
-        }
-    }
+    /// <remarks>Does nothing if the queue is full: the caller asks the voter again.</remarks>
+    internal void Introduced(int voterId, bool isKnown) => commands.TryPost(() => core.Introduced(voterId, isKnown));
 
     /// <inheritdoc cref="RaftMessenger.ReceiveAsync"/>
     /// <remarks>A leader answers the fetches of a <see cref="LogHealing"/> like all others.</remarks>

@@ -196,11 +196,7 @@ internal sealed class HostedSharePartition(
     }
 
     /// <summary>Frees the records that a member has locked.</summary>
-    public void Release(string member)
-    {
-        Change(() => partition?.Release(member, Limits));
-        Changed();
-    }
+    public void Release(string member) => ChangeAndSave(() => partition?.Release(member, Limits));
 
     /// <summary>Begins to write what has changed, if anything has.</summary>
     public void Save()
@@ -238,18 +234,10 @@ internal sealed class HostedSharePartition(
     }
 
     /// <summary>Called when records have been copied to the dead letter queue.</summary>
-    public void DeadLettersCopied(DeliveryBatch batch)
-    {
-        Change(() => partition!.DeadLettersCopied(batch));
-        Changed();
-    }
+    public void DeadLettersCopied(DeliveryBatch batch) => ChangeAndSave(() => partition!.DeadLettersCopied(batch));
 
     /// <summary>Gives up the records that wait for the dead letter queue.</summary>
-    public void DropDeadLetters()
-    {
-        Change(() => partition!.DropDeadLetters());
-        Changed();
-    }
+    public void DropDeadLetters() => ChangeAndSave(() => partition!.DropDeadLetters());
 
     /// <summary>Tries at once to copy dead letters whose last write has failed.</summary>
     public void RetryDeadLetters()
@@ -342,6 +330,12 @@ internal sealed class HostedSharePartition(
         foreach (ShareLoss loss in partition.TakeLosses())
             losses.Add(key.GroupId, log.Name, loss, Limits);
         return partition.TakeWrite();
+    }
+
+    private void ChangeAndSave(Action change)
+    {
+        Change(change);
+        Changed();
     }
 
     private void Changed()

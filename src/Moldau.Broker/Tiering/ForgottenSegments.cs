@@ -24,7 +24,7 @@ internal sealed class ForgottenSegments(TieredPartition partition)
 
     /// <summary>Looks for them if they may exist. Used by the turns of the partition.</summary>
     /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
-    public async Task RecordAsync(LeaderEpoch epoch, CancellationToken cancellation)
+    public async Task RecordAsync(CancellationToken cancellation)
     {
         // The metadata may lose them again during a search, so only one that changes nothing is the last.
         while (partition.View is { } known && MayExist(known))
@@ -34,7 +34,7 @@ internal sealed class ForgottenSegments(TieredPartition partition)
                 return;
             RemoteSegment[] forgotten = await FindAsync(before, cancellation);
             foreach (RemoteSegment[] some in forgotten.Chunk(WritesAtOnce))
-                await Task.WhenAll(some.Select(each => RecordAsync(each, epoch, cancellation)));
+                await Task.WhenAll(some.Select(each => RecordAsync(each, cancellation)));
             RemoteLog after = (await partition.ReadLatestAsync(cancellation)).Remote;
             if (forgotten.Count(each => after.Find(each.Id)?.State == RemoteSegmentState.CopyFinished) is > 0 and var count)
                 services.Logger.ForgottenSegmentsRecorded(partition.Name, count);
@@ -94,10 +94,10 @@ internal sealed class ForgottenSegments(TieredPartition partition)
     }
 
     // The first record has no effect if the metadata have it.
-    private async Task RecordAsync(RemoteSegment segment, LeaderEpoch epoch, CancellationToken cancellation)
+    private async Task RecordAsync(RemoteSegment segment, CancellationToken cancellation)
     {
-        await services.RecordAsync(segment with { CustomMetadata = null }, RemoteSegmentState.CopyStarted, epoch, cancellation);
-        await services.RecordAsync(segment, RemoteSegmentState.CopyFinished, epoch, cancellation);
+        await services.RecordAsync(segment with { CustomMetadata = null }, RemoteSegmentState.CopyStarted, cancellation);
+        await services.RecordAsync(segment, RemoteSegmentState.CopyFinished, cancellation);
     }
 
     private sealed record Gap(LeaderEpoch Epoch, long Offset);

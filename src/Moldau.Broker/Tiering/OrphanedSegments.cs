@@ -88,7 +88,7 @@ internal sealed class OrphanedSegments(TierServices services, MetadataCache meta
     }
 
     private Task DeleteAsync(RemoteSegment segment, CancellationToken cancellation) =>
-        services.Deletions.RunAsync(() => services.DeleteAsync(segment, segment.Epochs.LastOrDefault().Epoch, cancellation), cancellation);
+        services.Deletions.RunAsync(() => services.DeleteAsync(segment, cancellation), cancellation);
 
     // Returns null if the topic may need the segments, now or after its return.
     private long? OrphanedAtMs(Uuid topicId, RemoteLog remote)

@@ -35,7 +35,7 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
         {
             RemoteChain chain = await ChainAsync(cancellation);
             if (offset < chain.FirstAvailable(partition.Log.LogStartOffset, partition.Log.LocalStartOffset))
-                return new RemoteRead(ErrorCode.OffsetOutOfRange, RecordBytes.Empty, []);
+                return Refused(ErrorCode.OffsetOutOfRange);
             batches = await ReadAsync(chain, offset, endOffset, maxBytes, atLeastOneBatch, cancellation);
             IReadOnlyList<AbortedTransaction> aborted =
                 withAborted && batches.Records.Length > 0 ? await AbortedAsync(offset, batches.NextOffset, cancellation) : [];
@@ -46,11 +46,7 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
         catch (TierException failure)
         {
             // Retention may have deleted the segment meanwhile.
-            return new RemoteRead(
-                offset < partition.Log.LogStartOffset ? ErrorCode.OffsetOutOfRange : Failed(failure),
-                RecordBytes.Empty,
-                []
-            );
+            return Refused(offset < partition.Log.LogStartOffset ? ErrorCode.OffsetOutOfRange : Failed(failure));
         }
         finally
         {
@@ -67,7 +63,7 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
                 {
                     TimestampedOffset? found = await WatchAsync(
                         span.Segment,
-                        reads.FindByTimeAsync(span.Segment, timestampMs, Math.Max(start, span.From), cancellation)
+                        reads.Search.ByTimeAsync(span.Segment, timestampMs, Math.Max(start, span.From), cancellation)
                     );
                     if (found?.Offset < span.To)
                         return found;
@@ -86,16 +82,13 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
                 // The largest timestamp of a segment may belong to a record outside of its span, so that the next one has to be asked too.
                 foreach (RemoteSpan span in spans.OrderByDescending(static span => span.Segment.MaxTimestampMs))
                 {
-                    if (
-                        largest is { } best
-                        && (best.TimestampMs, -best.Offset.Value).CompareTo((span.Segment.MaxTimestampMs, -span.From)) >= 0
-                    )
+                    if (!Outranks(span.Segment.MaxTimestampMs, span.From, largest))
                         break;
                     TimestampedOffset? found = await WatchAsync(
                         span.Segment,
-                        reads.FindLargestTimestampAsync(span.Segment, Math.Max(start, span.From), cancellation)
+                        reads.Search.LargestAsync(span.Segment, Math.Max(start, span.From), cancellation)
                     );
-                    if (found is { } record && record.Offset < span.To && (largest is not { } known || IsBefore(known, record)))
+                    if (found is { } record && record.Offset < span.To && Outranks(record.TimestampMs, record.Offset.Value, largest))
                         largest = record;
                 }
 
@@ -104,8 +97,10 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
             cancellation
         );
 
-    private static bool IsBefore(in TimestampedOffset known, in TimestampedOffset next) =>
-        next.TimestampMs > known.TimestampMs || (next.TimestampMs == known.TimestampMs && next.Offset < known.Offset);
+    private static bool Outranks(long timestampMs, long offset, TimestampedOffset? largest) =>
+        largest is not { } known || timestampMs > known.TimestampMs || (timestampMs == known.TimestampMs && offset < known.Offset.Value);
+
+    private static RemoteRead Refused(ErrorCode error) => new(error, RecordBytes.Empty, []);
 
     private async ValueTask<RemoteChain> ChainAsync(CancellationToken cancellation)
     {

@@ -107,9 +107,9 @@ internal sealed class SegmentCopier(TieredPartition partition)
         // From here on the copy may count, and its objects must not be written again.
         failed = null;
         if (closed.IsIntact && IsDescribed(segment, closed))
-            await FinishAsync(segment with { CustomMetadata = custom }, epoch, cancellation);
+            await FinishAsync(segment with { CustomMetadata = custom }, cancellation);
         else
-            await services.DeleteAsync(segment, epoch, cancellation);
+            await services.DeleteAsync(segment, cancellation);
         partition.Wake();
     }
 
@@ -164,26 +164,24 @@ internal sealed class SegmentCopier(TieredPartition partition)
             MaxTimestampMs = summary.MaxTimestampMs,
             SizeBytes = closed.Extent.SizeBytes,
             // Records of the old formats have no epoch, and Kafka's metadata needs one.
-            Epochs =
-                closed.Epochs.Count == 0
-                    ? [new SegmentEpoch(0, closed.Extent.BaseOffset)]
-                    : [.. closed.Epochs.Select(static each => new SegmentEpoch(each.Epoch.Value, each.StartOffset))],
+            Epochs = closed.Epochs.Count == 0 ? [new SegmentEpoch(0, closed.Extent.BaseOffset)] : TierView.EpochsOf(closed.Epochs),
             IsTransactionIndexEmpty = !summary.HasAborts,
             BrokerId = services.NodeId,
             EventTimeMs = services.NowMs,
         };
         failed = (segment, epoch);
-        await services.RecordAsync(segment, RemoteSegmentState.CopyStarted, epoch, cancellation);
+        await services.RecordAsync(segment, RemoteSegmentState.CopyStarted, cancellation);
         return unsettled[segment.Id] = segment;
     }
 
-    private async Task FinishAsync(RemoteSegment segment, LeaderEpoch epoch, CancellationToken cancellation)
+    private async Task FinishAsync(RemoteSegment segment, CancellationToken cancellation)
     {
-        await services.RecordAsync(segment, RemoteSegmentState.CopyFinished, epoch, cancellation);
+        await services.RecordAsync(segment, RemoteSegmentState.CopyFinished, cancellation);
         // Metadata that is being read again says nothing about the copy, on which replicas may rely already.
         RemoteLog remote = services.Metadata.Find(partition.Name) ?? (await partition.ReadLatestAsync(cancellation)).Remote;
         if (remote.Find(segment.Id)?.State == RemoteSegmentState.CopyFinished)
         {
+            unsettled.Remove(segment.Id);
             partition.Counts.Copies.Succeeded(segment.SizeBytes);
             services.Logger.SegmentCopied(partition.Name, segment.StartOffset, segment.EndOffset, segment.SizeBytes);
             return;

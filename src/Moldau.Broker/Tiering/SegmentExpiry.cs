@@ -52,11 +52,11 @@ internal sealed class SegmentExpiry(TieredPartition partition)
 
     /// <summary>Deletes, on a follower, the damaged copies whose records are all in other ones. Its leader does not know of the damage.</summary>
     /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
-    public async Task DeleteReplacedAsync(LeaderEpoch epoch, CancellationToken cancellation)
+    public async Task DeleteReplacedAsync(CancellationToken cancellation)
     {
         foreach (RemoteSegment segment in partition.View?.Replaced(partition.Log) ?? [])
         {
-            await services.Deletions.RunAsync(() => services.DeleteAsync(segment, epoch, cancellation), cancellation);
+            await services.Deletions.RunAsync(() => services.DeleteAsync(segment, cancellation), cancellation);
             partition.Counts.Deletions.Succeeded(segment.SizeBytes);
         }
     }
@@ -130,7 +130,7 @@ internal sealed class SegmentExpiry(TieredPartition partition)
             // Again for each segment: the wait for a slot and the store can take any time.
             if (!await LeadsAsync(epoch, cancellation))
                 return;
-            await services.DeleteAsync(segment, epoch, cancellation);
+            await services.DeleteAsync(segment, cancellation);
             partition.Counts.Deletions.Succeeded(segment.SizeBytes);
         }
     }

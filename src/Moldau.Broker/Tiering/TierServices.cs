@@ -89,13 +89,13 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
 
     /// <summary>Deletes a segment: first for readers, then its objects, then its metadata. Can be repeated after a failure.</summary>
     /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
-    public async Task DeleteAsync(RemoteSegment segment, int leaderEpoch, CancellationToken cancellation)
+    public async Task DeleteAsync(RemoteSegment segment, CancellationToken cancellation)
     {
         await Claim.EnsureAsync(cancellation);
         if (segment.State != RemoteSegmentState.DeleteStarted)
-            await RecordAsync(segment, RemoteSegmentState.DeleteStarted, leaderEpoch, cancellation);
+            await RecordAsync(segment, RemoteSegmentState.DeleteStarted, cancellation);
         await DiscardAsync(segment, cancellation);
-        await RecordAsync(segment, RemoteSegmentState.DeleteFinished, leaderEpoch, cancellation);
+        await RecordAsync(segment, RemoteSegmentState.DeleteFinished, cancellation);
         Reads.Forget(segment);
     }
 
@@ -108,8 +108,8 @@ internal sealed class TierServices(DynamicConfig config, IScheduler scheduler, I
 
     /// <summary>Records the new state of a segment.</summary>
     /// <exception cref="TierException">The record may or may not have been written.</exception>
-    public Task RecordAsync(RemoteSegment segment, RemoteSegmentState state, int leaderEpoch, CancellationToken cancellation) =>
-        Metadata.WriteAsync(segment with { State = state, BrokerId = NodeId, EventTimeMs = NowMs }, leaderEpoch, cancellation);
+    public Task RecordAsync(RemoteSegment segment, RemoteSegmentState state, CancellationToken cancellation) =>
+        Metadata.WriteAsync(segment with { State = state, BrokerId = NodeId, EventTimeMs = NowMs }, cancellation);
 
     private static Slots SlotsOf(DynamicConfig config, ConfigKey<int> key) => new(() => config.Current.Values.Get(key));
 }

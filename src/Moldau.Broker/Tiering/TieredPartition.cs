@@ -149,7 +149,7 @@ internal sealed class TieredPartition : BackgroundLoop
             && !await TryAsync("Reading the remote log metadata", null, () => CatchUpAsync(epoch, cancellation))
         )
             return false;
-        if (!await TryAsync("Looking for segments in the object store", null, () => forgotten.RecordAsync(epoch, cancellation)))
+        if (!await TryAsync("Looking for segments in the object store", null, () => forgotten.RecordAsync(cancellation)))
             return false;
         bool isConfirmed = await TryAsync("Releasing copied segments", null, () => ConfirmAsync(cancellation));
         isConfirmed &= await TryAsync("Deleting a copy that was given up", null, () => copier.SettleAsync(cancellation));
@@ -193,7 +193,7 @@ internal sealed class TieredPartition : BackgroundLoop
             return;
         if (View?.EndsAtDamage(Log) == true)
             await copier.RunAsync(epoch, leads: false, cancellation);
-        await expiry.DeleteReplacedAsync(epoch, cancellation);
+        await expiry.DeleteReplacedAsync(cancellation);
     }
 
     private async Task ConfirmAsync(CancellationToken cancellation)

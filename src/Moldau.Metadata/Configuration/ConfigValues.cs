@@ -86,4 +86,7 @@ public sealed class ConfigValues
 
     /// <summary>Returns the value of a key in text form, or its default; null if it has neither.</summary>
     public string? Text(ConfigKey key) => Given.TryGetValue(key.Name, out string? text) ? text : key.DefaultText;
+
+    /// <summary>Returns the exception for an invalid value of a key.</summary>
+    public ConfigException Invalid(ConfigKey key, string reason) => new(key.Name, Text(key), reason);
 }

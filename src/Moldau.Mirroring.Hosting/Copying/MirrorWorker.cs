@@ -195,11 +195,8 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
             ];
             foreach (((PartitionCopy copy, long? start), ErrorCode raised) in disk.Zip(errors))
             {
-                if (
-                    (start is null || raised != ErrorCode.None ? raised : copy.Partition.PersistLogStart())
-                    is not ErrorCode.None
-                        and var error
-                )
+                ErrorCode error = start is null || raised != ErrorCode.None ? raised : copy.Partition.PersistLogStart();
+                if (error != ErrorCode.None)
                     copy.Failed($"the log here cannot be trimmed: {error.KafkaName()}");
                 if (copy.Partition.Config.WriteMode == WriteMode.Sealed && !copy.Seal())
                     isSealing = true;

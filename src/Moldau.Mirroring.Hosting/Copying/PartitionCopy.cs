@@ -410,17 +410,14 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         }
 
         foreach (LostRange gap in next.Gaps.Skip(last.Gaps.Length))
-            host.Report(Describe(EventCatalog.MirrorLoss, $"the offsets {gap.From} to {gap.To - 1} are left out"));
+            ReportLoss($"the offsets {gap.From} to {gap.To - 1} are left out");
         foreach (OpenTransaction each in next.Aborts.Skip(last.Aborts.Length))
-            host.Report(
-                Describe(
-                    EventCatalog.MirrorLoss,
-                    $"the transaction of producer {each.ProducerId} from offset {each.FirstOffset} is aborted"
-                )
-            );
+            ReportLoss($"the transaction of producer {each.ProducerId} from offset {each.FirstOffset} is aborted");
         changed();
         return true;
     }
+
+    private void ReportLoss(string reason) => host.Report(Describe(EventCatalog.MirrorLoss, reason));
 
     private void Advance(long sourceEnd, long sentMs)
     {

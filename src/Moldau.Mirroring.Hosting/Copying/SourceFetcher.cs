@@ -90,7 +90,7 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
                 await questions.LocateAsync(locating, link.Mirror.Definition.Since);
             if (fetching.Count == 0)
                 return NextTurn.Within(isAnyHeld ? Limits.FetchPace : Limits.FetchWait);
-            long bytes = await FetchAsync(connection, questions, fetching, isAnyHeld ? Limits.FetchPace : Limits.FetchWait, stopped);
+            long bytes = await FetchAsync(connection, questions, isAnyHeld ? Limits.FetchPace : Limits.FetchWait, stopped);
             TimeSpan least = Limits.FetchPace * Math.Max(1, (double)all.Count / Limits.PartitionsPerPace);
             TimeSpan pace = bytes < Limits.FetchBytesMin / 2 ? least - host.Time.GetElapsedTime(began) : TimeSpan.Zero;
             return NextTurn.After(TimeSpan.FromTicks(Math.Max(pace.Ticks, link.Throttle(bytes).Ticks)));
@@ -119,16 +119,10 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
     }
 
     // Returns the bytes of the records.
-    private async Task<long> FetchAsync(
-        KafkaConnection connection,
-        SourceQuestions questions,
-        Dictionary<TopicPartition, (Route Route, long Offset)> asked,
-        TimeSpan wait,
-        CancellationToken stopped
-    )
+    private async Task<long> FetchAsync(KafkaConnection connection, SourceQuestions questions, TimeSpan wait, CancellationToken stopped)
     {
         using MemoryLease lease = host.Memory.TakeBetween(Limits.FetchBytesMin, window);
-        bool hasIds = asked.Values.All(static each => each.Route.Copy.Source.TopicId != Uuid.Zero);
+        bool hasIds = fetching.Values.All(static each => each.Route.Copy.Source.TopicId != Uuid.Zero);
         short version = connection.VersionOf(ApiKey.Fetch, hasIds ? short.MaxValue : (short)(FirstVersionByTopicId - 1));
         var request = new FetchRequest
         {
@@ -138,7 +132,7 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         };
         (wanted, wantedBefore) = (wantedBefore, wanted);
         wanted.Clear();
-        foreach ((TopicPartition name, ((PartitionCopy copy, int epoch), long offset)) in asked)
+        foreach ((TopicPartition name, ((PartitionCopy copy, int epoch), long offset)) in fetching)
         {
             wanted[name] = new FetchPosition(copy.Source.TopicId, offset, LastEpoch: -1, epoch, Limits.PartitionFetchBytes);
             if (!copy.IsInformed)
@@ -159,7 +153,7 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
                 : throw new MirrorException((ErrorCode)response.ErrorCode, Describe((ErrorCode)response.ErrorCode));
         }
 
-        List<(PartitionCopy Copy, FetchedPartition Fetched)> answers = Take(response, asked, version >= FirstVersionByTopicId, sentMs);
+        List<(PartitionCopy Copy, FetchedPartition Fetched)> answers = Take(response, version >= FirstVersionByTopicId, sentMs);
         if (version < FirstVersionByTopicId && answers.Count > 0)
         {
             HashSet<string> same = await questions.SameTopicsAsync(answers.Select(static each => each.Copy));
@@ -167,7 +161,7 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         }
 
         // A session leaves out the partitions that have not changed, and a throttled response leaves out all.
-        foreach ((Route route, _) in response.ThrottleTimeMs == 0 ? asked.Values : Enumerable.Empty<(Route, long)>())
+        foreach ((Route route, _) in response.ThrottleTimeMs == 0 ? fetching.Values : Enumerable.Empty<(Route, long)>())
             route.Copy.Unchanged(sentMs);
         long bytes = answers.Sum(static each => (long)each.Fetched.Records.Length);
         if (isQuick && bytes >= window / 2)
@@ -201,15 +195,10 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
     }
 
     // Removes the partitions that the response has from those that were asked for, and returns those without an error.
-    private List<(PartitionCopy, FetchedPartition)> Take(
-        FetchResponse response,
-        Dictionary<TopicPartition, (Route Route, long Offset)> asked,
-        bool isById,
-        long sentMs
-    )
+    private List<(PartitionCopy, FetchedPartition)> Take(FetchResponse response, bool isById, long sentMs)
     {
         Dictionary<Uuid, string> names = [];
-        foreach ((Route route, _) in isById ? asked.Values : Enumerable.Empty<(Route, long)>())
+        foreach ((Route route, _) in isById ? fetching.Values : Enumerable.Empty<(Route, long)>())
             names[route.Copy.Source.TopicId] = route.Copy.Name.Topic;
         List<(PartitionCopy, FetchedPartition)> answers = [];
         foreach (FetchResponse.FetchableTopicResponse topic in response.Responses)
@@ -217,7 +206,7 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
             string name = isById ? names.GetValueOrDefault(topic.TopicId, "") : topic.Topic;
             foreach (FetchResponse.PartitionData data in topic.Partitions)
             {
-                if (!asked.Remove(new TopicPartition(name, data.PartitionIndex), out (Route Route, long Offset) question))
+                if (!fetching.Remove(new TopicPartition(name, data.PartitionIndex), out (Route Route, long Offset) question))
                     continue;
                 Memory<byte> records = MemoryMarshal.AsMemory(data.Records.Memory);
                 if (data.ErrorCode != 0)

@@ -4,8 +4,6 @@ using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using ConfigChange = Moldau.Client.Admin.ConfigChange;
-using ConfigResource = Moldau.Client.Admin.ConfigResource;
-using ConfigResourceType = Moldau.Client.Admin.ConfigResourceType;
 
 namespace Moldau.Mirroring.Hosting.Following;
 
@@ -74,11 +72,7 @@ internal static class TopicFollower
         try
         {
             if (changes.Count > 0)
-                await host.Here.Admin.Configs.AlterAsync(
-                    new ConfigResource(ConfigResourceType.Topic, name),
-                    changes,
-                    cancellation: cancellation
-                );
+                await host.AlterTopicAsync(name, changes, cancellation);
         }
         catch (KafkaException refusal) when (!refusal.IsRetriable)
         {

@@ -101,6 +101,8 @@ internal sealed class TopicSurvey
     /// <summary>Adds a topic that needs attention.</summary>
     public void Refuse(string topic, string reason) => NotCopied.Add(new NotCopied(CopiedKind.Topic, topic, reason) { IsProblem = true });
 
+    private void Skip(CopiedKind kind, string topic, string reason) => NotCopied.Add(new NotCopied(kind, topic, reason));
+
     private List<(TopicMetadata, MirrorTopic?)> Compare(MirrorHost host, Mirror mirror, LedgerState state, Predicate<string> selects)
     {
         MetadataImage image = host.Image;
@@ -123,12 +125,10 @@ internal sealed class TopicSurvey
             if (state.Endings.GetValueOrDefault(topic) is { } ending && ending.Mirror == name)
             {
                 if (!mirror.IsEnded && image.Topics.Find(topic) is null)
-                    NotCopied.Add(
-                        new NotCopied(
-                            CopiedKind.Topic,
-                            topic,
-                            $"it has ended and was deleted here; 'moldau mirror continue {name} --topics {topic}' copies it again"
-                        )
+                    Skip(
+                        CopiedKind.Topic,
+                        topic,
+                        $"it has ended and was deleted here; 'moldau mirror continue {name} --topics {topic}' copies it again"
                     );
                 else if (
                     here is null
@@ -140,9 +140,7 @@ internal sealed class TopicSurvey
             }
 
             if (ServiceTopics.Contains(topic, host.Node.Options.Values.Get(MoldauKeys.AuditTopic)))
-                NotCopied.Add(
-                    new NotCopied(CopiedKind.Topic, topic, "it belongs to a built-in service; schemas are copied with --schemas")
-                );
+                Skip(CopiedKind.Topic, topic, "it belongs to a built-in service; schemas are copied with --schemas");
             else if (Conflict(mirror, topic, here, image) is { } conflict)
                 conflicts[topic] = conflict;
             else if (objectionTo(topic) is { } objection)
@@ -199,12 +197,6 @@ internal sealed class TopicSurvey
         else
             Copied.Add(surveyed);
         if (topic.Id == Uuid.Zero)
-            NotCopied.Add(
-                new NotCopied(
-                    CopiedKind.Config,
-                    topic.Name,
-                    "the source has no topic id, so a topic that is created again may go unnoticed"
-                )
-            );
+            Skip(CopiedKind.Config, topic.Name, "the source has no topic id, so a topic that is created again may go unnoticed");
     }
 }

@@ -220,14 +220,9 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
         LedgerState state = ledger.State;
         List<(string Key, Occurrence Event)> problems = [];
         if (seen.Problem is { } problem && !Current.IsEnded)
-            problems.Add(("source", EventCatalog.MirrorFailing.Of(name).With(EventField.Reason, problem)));
+            problems.Add(("source", Failing(problem)));
         foreach ((FollowerStatus status, _) in seen.Followers.Where(static each => each.Status.Problem is not null))
-            problems.Add(
-                (
-                    PluralOf(status.Kind),
-                    EventCatalog.MirrorFailing.Of(name).With(EventField.Reason, $"{PluralOf(status.Kind)}: {status.Problem}")
-                )
-            );
+            problems.Add((PluralOf(status.Kind), Failing($"{PluralOf(status.Kind)}: {status.Problem}")));
         foreach (NotCopied topic in seen.NotCopied.Where(static each => each.IsProblem))
             problems.Add(($"topic {topic.Name}", Of(EventCatalog.MirrorWaiting, topic.Name).With(EventField.Reason, topic.Reason)));
         foreach (MirrorTopic topic in host.TopicsOf(name).Where(each => seen.Recreated.ContainsKey(each.Id)))
@@ -248,6 +243,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
         reported.Clear();
         reported.UnionWith(problems.Select(static each => each.Key));
 
+        Occurrence Failing(string reason) => EventCatalog.MirrorFailing.Of(name).With(EventField.Reason, reason);
         Occurrence Of(EventKind kind, string topic) => kind.Of(topic).With(EventField.Mirror, name);
     }
 

@@ -52,10 +52,7 @@ internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror,
         List<string> waits = [.. WaitsOf(topics, survey, changed)];
         if (waits.Count > 0)
             return waits;
-        TopicPartition[] partitions =
-        [
-            .. topics.SelectMany(static topic => topic.Image.Partitions.Keys.Select(number => new TopicPartition(topic.Name, number))),
-        ];
+        TopicPartition[] partitions = [.. topics.SelectMany(static topic => topic.Partitions)];
         Dictionary<TopicPartition, ListedOffset> before = await EndsAsync(IsolationLevel.ReadUncommitted);
         await host.Scheduler.Delay(Limits.Stillness, cancellation);
         List<string> ofFollowers = await upkeep.FollowAsync(
@@ -82,11 +79,7 @@ internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror,
         (survey, changed) = await upkeep.FollowTopicsAsync(source, cancellation);
         waits.AddRange([.. WaitsOf(topics, survey, changed), .. ofFollowers]);
         if (waits.Count == 0 && decide is not null)
-            await decide([
-                .. topics.Select(topic =>
-                    (topic, topic.Image.Partitions.Keys.Select(number => after[new(topic.Name, number)].Offset).ToArray())
-                ),
-            ]);
+            await decide([.. topics.Select(topic => (topic, topic.Partitions.Select(each => after[each].Offset).ToArray()))]);
         return waits;
 
         async Task<Dictionary<TopicPartition, ListedOffset>> EndsAsync(IsolationLevel isolation) =>

@@ -11,8 +11,6 @@ using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using ConfigChange = Moldau.Client.Admin.ConfigChange;
 using ConfigOperation = Moldau.Client.Admin.ConfigOperation;
-using ConfigResource = Moldau.Client.Admin.ConfigResource;
-using ConfigResourceType = Moldau.Client.Admin.ConfigResourceType;
 
 namespace Moldau.Mirroring.Hosting.Stewarding;
 
@@ -180,9 +178,9 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
             foreach (MirrorTopic topic in chunk)
             {
                 if (topic.Mode == WriteMode.Mirror)
-                    changes.Add(AlterAsync(topic, [new(TopicKeys.WriteMode.Name, ConfigOperation.Set, "sealed")], stopped));
+                    changes.Add(host.AlterTopicAsync(topic.Name, [new(TopicKeys.WriteMode.Name, ConfigOperation.Set, "sealed")], stopped));
                 else if (topic.Image.Partitions.All(each => IsSealed(state, topic, each.Key, each.Value)))
-                    changes.Add(AlterAsync(topic, [Without(TopicKeys.WriteMode), Without(TopicKeys.MirrorSource)], stopped));
+                    changes.Add(host.AlterTopicAsync(topic.Name, [Without(TopicKeys.WriteMode), Without(TopicKeys.MirrorSource)], stopped));
             }
 
             foreach (Task change in changes)
@@ -198,7 +196,4 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
     private static bool IsSealed(LedgerState state, MirrorTopic topic, int number, PartitionRegistration partition) =>
         state.Positions.GetValueOrDefault(new PartitionKey(topic.Id.ToString(), number)) is { IsSealed: true } position
         && position.LeaderEpoch == partition.LeaderEpoch;
-
-    private Task AlterAsync(MirrorTopic topic, ConfigChange[] changes, CancellationToken stopped) =>
-        host.Here.Admin.Configs.AlterAsync(new ConfigResource(ConfigResourceType.Topic, topic.Name), changes, cancellation: stopped);
 }

@@ -50,14 +50,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
                 DeleteRetentionMs = log.Config.DeleteRetentionMs,
             };
             using BatchFilter filter = filtered = new BatchFilter(rules);
-            foreach (
-                LogSegment[] group in SegmentGroups.Of(
-                    covered,
-                    log.Config.SegmentBytes,
-                    log.Config.SegmentIndexBytes,
-                    section.FirstUncleanable
-                )
-            )
+            foreach (LogSegment[] group in SegmentGroups.Of(covered, log.Config, section.FirstUncleanable))
                 await CleanGroupAsync(group, rules, filter);
             return end;
         }

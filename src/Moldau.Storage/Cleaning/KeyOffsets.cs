@@ -125,11 +125,10 @@ internal sealed class KeyOffsets
 
     private static int LargestPrime(int atMost)
     {
-        for (int candidate = atMost; ; candidate--)
-        {
-            if (IsPrime(candidate))
-                return candidate;
-        }
+        int candidate = atMost;
+        while (!IsPrime(candidate))
+            candidate--;
+        return candidate;
     }
 
     private static bool IsPrime(int number)

@@ -74,17 +74,7 @@ internal sealed class LogCleaner(LogStore store)
             return false;
         (PartitionLog Log, LogState State, DirtySection Section)? found = null;
         await worker.RunBlocking(() => found = dirty.Take(store.NowMs));
-        if (found is not { } work)
-            return false;
-        try
-        {
-            return await CleanAsync(work.Log, work.State, work.Section, worker);
-        }
-        finally
-        {
-            dirty.Return(work.Log);
-            worker.Keys.Clear();
-        }
+        return found is { } work && await CleanAsync(work.Log, work.State, work.Section, worker);
     }
 
     /// <summary>Returns whether a failure concerns only the files of one log.</summary>
@@ -152,6 +142,11 @@ internal sealed class LogCleaner(LogStore store)
         catch (IOException broken)
         {
             state.Directory.Fail(broken);
+        }
+        finally
+        {
+            dirty.Return(log);
+            worker.Keys.Clear();
         }
 
         return true;

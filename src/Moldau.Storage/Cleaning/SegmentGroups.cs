@@ -10,10 +10,9 @@ internal static class SegmentGroups
 {
     /// <summary>Groups segments in offset order.</summary>
     /// <param name="segments">The segments to clean.</param>
-    /// <param name="bytesMax">The maximum log bytes of a group.</param>
-    /// <param name="indexBytesMax">The maximum bytes of each index of a group.</param>
+    /// <param name="config">The configuration with the maximum bytes of a group's log and of each index.</param>
     /// <param name="end">The offset after the last segment.</param>
-    public static List<LogSegment[]> Of(ReadOnlySpan<LogSegment> segments, long bytesMax, long indexBytesMax, long end)
+    public static List<LogSegment[]> Of(ReadOnlySpan<LogSegment> segments, LogConfig config, long end)
     {
         var groups = new List<LogSegment[]>();
         int first = 0;
@@ -24,7 +23,7 @@ internal static class SegmentGroups
             while (next < segments.Length)
             {
                 sum = Add(sum, segments[next]);
-                if (sum.Log > bytesMax || sum.Offsets > indexBytesMax || sum.Times > indexBytesMax)
+                if (sum.Log > config.SegmentBytes || sum.Offsets > config.SegmentIndexBytes || sum.Times > config.SegmentIndexBytes)
                     break;
                 // The exact last offset would need a read. An empty segment may follow at any distance, or a log would keep an empty
                 // segment every 2^31 offsets.

@@ -93,23 +93,19 @@ internal sealed class EarlyFlushes(LogStore store, LogDirectory directory) : Bac
     }
 
     // The only place that handles a failure. Without space or descriptors, the other logs are left to their appends.
-    private async Task<bool> TryPrepareAsync(LogState log)
-    {
-        bool goesOn = true;
-        await directory.Scheduler.RunBlockingOn(threads, () =>
+    private Task<bool> TryPrepareAsync(LogState log) => directory.Scheduler.ComputeOn(threads, () =>
         {
             try
             {
                 FirstAppend.PrepareEarly(log);
+                return true;
             }
             catch (IOException failure)
             {
                 // On this thread, because an append may be waiting to repeat the flush, which would succeed.
-                if (!log.Closed && !directory.StaysOnlineAfter(failure))
-                    directory.Fail(failure);
-                goesOn = log.Closed;
+                if (!log.Closed)
+                    directory.FailUnlessShortage(failure);
+                return log.Closed;
             }
         });
-        return goesOn;
-    }
 }

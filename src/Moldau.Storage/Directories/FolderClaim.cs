@@ -25,10 +25,8 @@ internal static class FolderClaim
         if (!files.DirectoryExists(folder))
             return true;
         return files.ListDirectories(directory.Path).Contains(name)
-            && BelongsTo(files, folder, topicId)
+            && (PartitionMetadataFile.Read(files, folder, out CheckpointException? damage) ?? topicId) == topicId
+            && damage is null
             && !DataFileNames.HasRecords(files, folder);
     }
-
-    private static bool BelongsTo(IFileSystem files, string folder, Uuid topicId) =>
-        (PartitionMetadataFile.Read(files, folder, out CheckpointException? damage) ?? topicId) == topicId && damage is null;
 }

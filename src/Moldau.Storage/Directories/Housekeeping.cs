@@ -64,8 +64,9 @@ internal sealed class Housekeeping : BackgroundLoop
         long now = directory.UptimeMs;
         foreach (Job job in jobs)
         {
+            // As in Kafka, a job without an interval runs once.
             if (job.DueMs <= now)
-                job.DueMs = Next(now, job.IntervalMs);
+                job.DueMs = job.IntervalMs <= 0 ? long.MaxValue : AddDelay(now, job.IntervalMs);
         }
 
         return NextTurn.WithinMs(SleepMs(now));
@@ -241,9 +242,6 @@ internal sealed class Housekeeping : BackgroundLoop
     private IEnumerable<PartitionLog> LogsHere() => store.Logs.Where(log => log.Directory == directory);
 
     private static long AddDelay(long now, long delayMs) => delayMs > long.MaxValue - now ? long.MaxValue : now + delayMs;
-
-    // As in Kafka, a job without an interval runs once.
-    private static long Next(long now, long intervalMs) => intervalMs <= 0 ? long.MaxValue : AddDelay(now, intervalMs);
 
     /// <summary>Represents periodic work. It also runs early when <see cref="AlsoWhen"/> holds.</summary>
     private sealed record Job(long IntervalMs, Action Work, Func<bool>? AlsoWhen = null)

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -476,18 +477,8 @@ public sealed class LogDirectory
     /// <exception cref="DiskException">Descriptors or memory are missing, and the names are not durable yet.</exception>
     internal void FlushNamesOrFail()
     {
-        if (IsOffline)
-            return;
-        try
-        {
-            FlushNames();
-        }
-        catch (IOException broken)
-        {
-            if (StaysOnlineAfter(broken))
-                throw;
-            Fail(broken);
-        }
+        if (!IsOffline && Attempt(FlushNames) is { } shortage)
+            ExceptionDispatchInfo.Throw(shortage);
     }
 
     /// <summary>

@@ -2,15 +2,11 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Moldau.Storage.Files;
 
-/// <summary>Represents the lock on a log directory, held until disposed. The lock file stays, as in Kafka.</summary>
-internal sealed class DirectoryLock : IDisposable
+/// <summary>Locks log directories. The lock file stays, as in Kafka.</summary>
+internal static class DirectoryLock
 {
-    private readonly SafeFileHandle handle;
-
-    private DirectoryLock(SafeFileHandle handle) => this.handle = handle;
-
-    /// <summary>Locks a directory by its lock file.</summary>
-    public static DirectoryLock Take(string path)
+    /// <summary>Locks a directory by its lock file, until the result is disposed.</summary>
+    public static IDisposable Take(string path)
     {
         SafeFileHandle handle;
         try
@@ -29,10 +25,8 @@ internal sealed class DirectoryLock : IDisposable
             throw Taken(path, null);
         }
 
-        return new DirectoryLock(handle);
+        return handle;
     }
-
-    public void Dispose() => handle.Dispose();
 
     private static DiskException Taken(string path, Exception? inner) =>
         new(

@@ -97,17 +97,11 @@ internal static class DiskErrors
     }
 
     /// <summary>Runs a file system call and translates its exceptions.</summary>
-    public static void Translate(string path, Action call)
-    {
-        try
+    public static void Translate(string path, Action call) => Translate(path, () =>
         {
             call();
-        }
-        catch (Exception failure) when (IsUntranslated(failure))
-        {
-            throw From(failure, path);
-        }
-    }
+            return true;
+        });
 
     // Most messages of .NET contain the path already. Callers continue the sentence.
     private static string Describe(Exception exception, string path) =>

@@ -48,22 +48,19 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : IFile
     {
         // One at a time. Linux marks pages clean when writing them fails, so a second flush would succeed without having written anything.
         lock (flushGate)
-            FlushOnce();
-    }
-
-    private void FlushOnce()
-    {
-        if (flushFailed)
-            throw new DiskException(DiskFailure.Flush, path, $"{path}: an earlier flush failed, and what it covered may be lost");
-        flushFailed = true;
-        try
         {
-            DiskFlush.File(handle, path);
-            flushFailed = false;
-        }
-        catch (IOException failure)
-        {
-            throw new DiskException(DiskFailure.Flush, path, failure.Message, failure);
+            if (flushFailed)
+                throw new DiskException(DiskFailure.Flush, path, $"{path}: an earlier flush failed, and what it covered may be lost");
+            flushFailed = true;
+            try
+            {
+                DiskFlush.File(handle, path);
+                flushFailed = false;
+            }
+            catch (IOException failure)
+            {
+                throw new DiskException(DiskFailure.Flush, path, failure.Message, failure);
+            }
         }
     }
 

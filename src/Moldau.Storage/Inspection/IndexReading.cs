@@ -33,7 +33,7 @@ public static class IndexReading
                 BinaryPrimitives.ReadInt32BigEndian(entry),
                 BinaryPrimitives.ReadInt32BigEndian(entry[4..])
             ),
-            static (in OffsetIndexEntry entry, in OffsetIndexEntry before) =>
+            static (entry, before) =>
                 entry.RelativeOffset >= 0
                 && entry.Position >= 0
                 && entry.RelativeOffset > before.RelativeOffset
@@ -47,26 +47,18 @@ public static class IndexReading
             path,
             TimeIndex.EntryBytes,
             static entry => new TimeIndexEntry(BinaryPrimitives.ReadInt64BigEndian(entry), BinaryPrimitives.ReadInt32BigEndian(entry[8..])),
-            static (in TimeIndexEntry entry, in TimeIndexEntry before) =>
-                entry.TimestampMs > before.TimestampMs && entry.RelativeOffset >= before.RelativeOffset
+            static (entry, before) => entry.TimestampMs > before.TimestampMs && entry.RelativeOffset >= before.RelativeOffset
         );
 
     /// <summary>Reads a <c>.txnindex</c>.</summary>
     public static IndexContent<AbortedTransaction> Transactions(IFileSystem files, string path) =>
-        Read(
-            files,
-            path,
-            TransactionIndex.EntryBytes,
-            AbortedTransaction.Read,
-            static (in AbortedTransaction entry, in AbortedTransaction before) =>
-                entry.LastOffset > before.LastOffset && entry.FirstOffset < entry.LastOffset
+        Read(files, path, TransactionIndex.EntryBytes, AbortedTransaction.Read, static (entry, before) =>
+            entry.LastOffset > before.LastOffset && entry.FirstOffset < entry.LastOffset
         );
 
     private delegate T Decode<T>(ReadOnlySpan<byte> entry);
 
-    private delegate bool Follows<T>(in T entry, in T before);
-
-    private static IndexContent<T> Read<T>(IFileSystem files, string path, int entryBytes, Decode<T> decode, Follows<T> follows)
+    private static IndexContent<T> Read<T>(IFileSystem files, string path, int entryBytes, Decode<T> decode, Func<T, T, bool> follows)
         where T : struct
     {
         byte[] bytes;

@@ -20,10 +20,7 @@ public static class StoredMetadata
                     return false;
             }
 
-            string[] segments =
-            [
-                .. names.Where(static name => name.EndsWith(".log", StringComparison.Ordinal)).Order(StringComparer.Ordinal),
-            ];
+            string[] segments = [.. names.Where(static name => name.EndsWith(".log", StringComparison.Ordinal))];
             // An incomplete batch at the end was not committed.
             return Array.TrueForAll(segments, name =>
                 TryRead(files, Path.Join(folder, name), from, apply, mayBeTorn: name == segments[^1])

@@ -46,29 +46,22 @@ internal static class TieredTopics
 
     private static bool IsMentioned(IFileSystem files, string folder)
     {
-        byte[] key = Encoding.UTF8.GetBytes(Key),
-            window = ArrayPool<byte>.Shared.Rent(Limits.ScanWindowBytes);
-        try
-        {
-            return files
-                .ListFiles(folder)
-                .Where(static name => DataFileNames.KindOf(name) is DataFileKind.MetadataSnapshot or DataFileKind.Segment)
-                .Any(name => Contains(files, Path.Join(folder, name), key, window));
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(window);
-        }
+        byte[] key = Encoding.UTF8.GetBytes(Key);
+        using IMemoryOwner<byte> window = MemoryPool<byte>.Shared.Rent(Limits.ScanWindowBytes);
+        return files
+            .ListFiles(folder)
+            .Where(static name => DataFileNames.KindOf(name) is DataFileKind.MetadataSnapshot or DataFileKind.Segment)
+            .Any(name => Contains(files, Path.Join(folder, name), key, window.Memory.Span));
     }
 
-    private static bool Contains(IFileSystem files, string path, byte[] text, byte[] window)
+    private static bool Contains(IFileSystem files, string path, byte[] text, Span<byte> window)
     {
         using IFile file = files.Open(path, FileOpen.Read);
         long length = file.Length;
         // The windows overlap, so that the text is found across their border.
         for (long position = 0; position < length; position += window.Length - text.Length)
         {
-            Span<byte> part = window.AsSpan(0, (int)Math.Min(window.Length, length - position));
+            Span<byte> part = window[..(int)Math.Min(window.Length, length - position)];
             file.Read(position, part);
             if (part.IndexOf(text) >= 0)
                 return true;

@@ -28,12 +28,10 @@ internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
         get
         {
             lock (gate)
-                return (pending is null ? progress : Next(progress)) is var now && directory.IsOffline
-                    ? now with
-                    {
-                        IsRunning = false,
-                    }
-                    : now;
+            {
+                ScrubProgress now = pending is null ? progress : Next(progress);
+                return directory.IsOffline ? now with { IsRunning = false } : now;
+            }
         }
     }
 

@@ -49,17 +49,13 @@ internal sealed class PointAttempt(BackupServices services, PointMember local, B
     /// <summary>Waits for the rounds, for at most an interval.</summary>
     public async Task CollectAsync(CancellationToken cancellation)
     {
-        long untilMs = services.Scheduler.Time.MonotonicMs + services.Options.IntervalMs;
+        long untilMs = services.MonotonicMs + services.Options.IntervalMs;
         int[] saving = Array.FindAll(brokers, broker => released[broker].Outcome == PointOutcome.Done);
         Dictionary<int, PointAnswer> answers = await AskAllAsync(saving, async broker =>
         {
             PointAnswer answer;
             do answer = await AskAsync(broker, PointStep.Collect);
-            while (
-                answer.Outcome == PointOutcome.Pending
-                && services.Scheduler.Time.MonotonicMs < untilMs
-                && !cancellation.IsCancellationRequested
-            );
+            while (answer.Outcome == PointOutcome.Pending && services.MonotonicMs < untilMs && !cancellation.IsCancellationRequested);
             return answer;
         });
         IsSavedHere = answers.GetValueOrDefault(services.NodeId)?.Outcome == PointOutcome.Done;

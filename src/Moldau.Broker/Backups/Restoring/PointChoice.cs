@@ -85,6 +85,8 @@ internal sealed class PointChoice(
 
     private static string Time(long ms) => PointName.Format(ms);
 
+    private static Shortfall NoPoint(string topic, string text) => new(ShortfallKind.NoPoint, topic, text);
+
     private static async Task<RestorePoint?> TryReadAsync(Task<RestorePoint?> reading)
     {
         try
@@ -228,22 +230,14 @@ internal sealed class PointChoice(
                 : known.Partitions != topic.Partitions || !known.Configs.SequenceEqual(topic.Configs) ? "change"
                 : null;
             if (change is not null)
-                yield return new(
-                    ShortfallKind.NoPoint,
-                    topic.Name,
-                    $"A later {change} of '{topic.Name}' may be from before that time: {cause}."
-                );
+                yield return NoPoint(topic.Name, $"A later {change} of '{topic.Name}' may be from before that time: {cause}.");
         }
 
         if (
             Topic is null
             && !(SettingsOf(after).SequenceEqual(SettingsOf(point.Metadata)) && after.Secrets.SequenceEqual(point.Metadata.Secrets))
         )
-            yield return new(
-                ShortfallKind.NoPoint,
-                "",
-                $"Later changes of ACLs, users, quotas or configs may be from before that time: {cause}."
-            );
+            yield return NoPoint("", $"Later changes of ACLs, users, quotas or configs may be from before that time: {cause}.");
     }
 
     // The last state of a replaced cluster says nothing about the one that has run since, and the logs of the two cannot be compared.
@@ -254,8 +248,7 @@ internal sealed class PointChoice(
             && timeMs - name.TakenOverMs > newest.TargetAgeMs
             && newest.LastRounds.Values.Any(round => round.NodeId != RoundHeader.NoNode && round.TimeMs > name.TakenOverMs)
         )
-            yield return new(
-                ShortfallKind.NoPoint,
+            yield return NoPoint(
                 "",
                 $"The restore point lacks whatever the cluster that got the object store at {Time(name.TakenOverMs)} had accepted by "
                     + "that time: the backup has no suitable point of that cluster until then."

@@ -33,29 +33,19 @@ internal static partial class ConfigProviders
     private static string Resolve(string name, Match match, Dictionary<string, Provider?> providers, Complaints complaints)
     {
         string provider = match.Groups["provider"].Value;
-        string reason;
-        if (!providers.TryGetValue(provider, out Provider? found))
+        try
         {
-            reason = $"{NodeKeys.ConfigProviders.Name} has no provider '{provider}'";
+            if (!providers.TryGetValue(provider, out Provider? found))
+                throw new UnresolvedException($"{NodeKeys.ConfigProviders.Name} has no provider '{provider}'");
+            if (found is null)
+                throw new UnresolvedException($"provider '{provider}' cannot be used");
+            return found(match.Groups["path"].Value, match.Groups["key"].Value);
         }
-        else if (found is null)
+        catch (UnresolvedException e)
         {
-            reason = $"provider '{provider}' cannot be used";
+            complaints.AddUnreadable(ConfigException.Unresolved(name, match.Value, e.Message));
+            return match.Value;
         }
-        else
-        {
-            try
-            {
-                return found(match.Groups["path"].Value, match.Groups["key"].Value);
-            }
-            catch (UnresolvedException e)
-            {
-                reason = e.Message;
-            }
-        }
-
-        complaints.AddUnreadable(ConfigException.Unresolved(name, match.Value, reason));
-        return match.Value;
     }
 
     private static Dictionary<string, Provider?> Create(Dictionary<string, string> given, IConfigSources sources, Complaints complaints)

@@ -31,16 +31,7 @@ public sealed class StorageFormatter(IFileSystem files, IScheduler scheduler)
         if (options.ScramCredentials.Count > 0 && !levels.MetadataVersion.SupportsScram)
             throw new FormatRefusedException("SCRAM is only supported in metadata.version 3.5-IV2 or later.");
         FormatResult? result = null;
-        await scheduler.RunBlocking(() =>
-            result = Format(
-                options,
-                [
-                    .. BootstrapMetadata.Records(levels.MetadataVersion, levels.Given),
-                    .. ScramArguments.Parse(options.ScramCredentials, scheduler),
-                ],
-                levels
-            )
-        );
+        await scheduler.RunBlocking(() => result = Format(options, levels));
         return result!;
     }
 
@@ -80,8 +71,13 @@ public sealed class StorageFormatter(IFileSystem files, IScheduler scheduler)
 
     private LogDirectorySet Load(FormatOptions options) => LogDirectorySet.Load(files, FormatRules.AllDirectories(options));
 
-    private FormatResult Format(FormatOptions options, IReadOnlyList<MetadataRecord> records, BootstrapLevels levels)
+    private FormatResult Format(FormatOptions options, BootstrapLevels levels)
     {
+        MetadataRecord[] records =
+        [
+            .. BootstrapMetadata.Records(levels.MetadataVersion, levels.Given),
+            .. ScramArguments.Parse(options.ScramCredentials, scheduler),
+        ];
         LogDirectorySet set = Load(options);
         set.Verify(options.NodeId, options.ClusterId);
         if (!options.IgnoreFormatted && set.Formatted.Count > 0)
@@ -116,12 +112,7 @@ public sealed class StorageFormatter(IFileSystem files, IScheduler scheduler)
         }
     }
 
-    private FormattedDirectory FormatDirectory(
-        string directory,
-        FormatOptions options,
-        IReadOnlyList<MetadataRecord> records,
-        short kraftVersion
-    )
+    private FormattedDirectory FormatDirectory(string directory, FormatOptions options, MetadataRecord[] records, short kraftVersion)
     {
         files.CreateDirectory(directory);
         // What an earlier node has left behind does not bind the new one.
@@ -140,13 +131,7 @@ public sealed class StorageFormatter(IFileSystem files, IScheduler scheduler)
         return new FormattedDirectory(directory, kind, properties);
     }
 
-    private void WriteCheckpoint(
-        string directory,
-        FormatOptions options,
-        IReadOnlyList<MetadataRecord> records,
-        short kraftVersion,
-        Uuid directoryId
-    )
+    private void WriteCheckpoint(string directory, FormatOptions options, MetadataRecord[] records, short kraftVersion, Uuid directoryId)
     {
         string folder = Path.Join(directory, RaftNode.Partition.ToString());
         files.CreateDirectory(folder);

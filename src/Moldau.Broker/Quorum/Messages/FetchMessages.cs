@@ -113,6 +113,7 @@ internal static class FetchMessages
                 : new OffsetAndEpoch(partition.DivergingEpoch.EndOffset, partition.DivergingEpoch.Epoch);
         OffsetAndEpoch? snapshot =
             partition.SnapshotId.EndOffset < 0 ? null : new OffsetAndEpoch(partition.SnapshotId.EndOffset, partition.SnapshotId.Epoch);
+        var nodes = response.NodeEndpoints.Select(static node => (node.NodeId, node.Host, node.Port));
         return new RaftFetchResponse(
             (ErrorCode)partition.ErrorCode,
             partition.CurrentLeader.LeaderId,
@@ -123,12 +124,7 @@ internal static class FetchMessages
             ControlRecordCodec.OutlineAll(partition.Records.Memory)
         )
         {
-            LeaderEndpoints =
-            [
-                .. response
-                    .NodeEndpoints.Where(node => node.NodeId == partition.CurrentLeader.LeaderId)
-                    .Select(node => new VoterEndpoint(listener, node.Host, node.Port)),
-            ],
+            LeaderEndpoints = MetadataPartition.EndpointsOf(partition.CurrentLeader.LeaderId, nodes, listener),
         };
     }
 }

@@ -45,15 +45,8 @@ internal sealed class RaftMessenger(RaftCore core, VoterConnections voters, Comm
     {
         if (responses.Add() is not { } pending)
             return Task.FromResult<RaftResponse?>(null);
-        try
-        {
-            commands.Post(() => receive(pending.Token));
-        }
-        catch (QuorumBusyException)
-        {
+        if (!commands.TryPost(() => receive(pending.Token)))
             responses.Complete(pending.Token, null);
-        }
-
         return pending.Response;
     }
 
@@ -61,21 +54,15 @@ internal sealed class RaftMessenger(RaftCore core, VoterConnections voters, Comm
     {
         bool isRefused = false;
         RaftResponse? response = await voters.SendAsync(sent.To, sent.Request, () => isRefused = ReportsRefusalsOf(sent.To.Id));
-        try
+        // A full queue counts as a lost response: the core repeats the request after its timeout.
+        commands.TryPost(() =>
         {
-            commands.Post(() =>
-            {
-                if (isRefused)
-                    core.Refused(clock.NowMs, sent.To.Id, sent.CorrelationId);
-                else if (response is null)
-                    core.Unanswered(clock.NowMs, sent.To.Id, sent.CorrelationId);
-                else
-                    core.Answered(clock.NowMs, sent.To.Id, sent.CorrelationId, response);
-            });
-        }
-        catch (QuorumBusyException)
-        {
-            // Counts as a lost response: the core repeats the request after its timeout.
-        }
+            if (isRefused)
+                core.Refused(clock.NowMs, sent.To.Id, sent.CorrelationId);
+            else if (response is null)
+                core.Unanswered(clock.NowMs, sent.To.Id, sent.CorrelationId);
+            else
+                core.Answered(clock.NowMs, sent.To.Id, sent.CorrelationId, response);
+        });
     }
 }

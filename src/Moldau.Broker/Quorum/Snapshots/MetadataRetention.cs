@@ -14,9 +14,7 @@ public readonly record struct MetadataRetention(long MaxBytes, long MaxAgeMs)
     /// <param name="nowMs">The current time.</param>
     public SnapshotInfo? KeepFrom(IReadOnlyList<SnapshotInfo> snapshots, long logBytes, long nowMs)
     {
-        long bytes = logBytes;
-        foreach (SnapshotInfo snapshot in snapshots)
-            bytes += snapshot.SizeInBytes;
+        long bytes = logBytes + snapshots.Sum(static snapshot => snapshot.SizeInBytes);
         SnapshotInfo? keep = null;
         for (int i = 0; i + 1 < snapshots.Count; i++)
         {

@@ -32,8 +32,7 @@ internal sealed class SnapshotCreation(
     public async Task RunAsync(OffsetAndEpoch id, long lastContainedLogTimestampMs, IEnumerable<MetadataRecord> records)
     {
         (VoterSet? voters, short kraftVersion) = await commands.RunAsync(() => Check(id));
-        long bytes = 0;
-        await disk.RunAsync(() => bytes = Write());
+        long bytes = await disk.ComputeAsync(Write);
         await commands.RunAsync(() => Add(new SnapshotInfo(id, bytes, lastContainedLogTimestampMs)));
         logger.SnapshotWritten(id.Offset, id.Epoch, bytes);
 

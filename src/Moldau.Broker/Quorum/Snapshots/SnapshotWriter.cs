@@ -45,9 +45,7 @@ internal sealed class SnapshotWriter : IDisposable
         (this.files, this.folder, this.id, this.nowMs) = (files, folder, id, nowMs);
         file = files.Open(Path.Join(folder, SnapshotNames.PartOf(id)), FileOpen.CreateEmpty);
         builder = new RecordBatchBuilder(ControlRecordCodec.Options(0, id.Epoch));
-        ControlRecordCodec.Append(
-            builder,
-            nowMs,
+        AppendControl(
             ControlRecordType.SnapshotHeader,
             new SnapshotHeaderRecord
             {
@@ -56,14 +54,9 @@ internal sealed class SnapshotWriter : IDisposable
             }
         );
         if (kraftVersion > 0)
-            ControlRecordCodec.Append(
-                builder,
-                nowMs,
-                ControlRecordType.KRaftVersion,
-                new KRaftVersionRecord { KRaftVersion = kraftVersion }
-            );
+            AppendControl(ControlRecordType.KRaftVersion, new KRaftVersionRecord { KRaftVersion = kraftVersion });
         if (voters is not null)
-            ControlRecordCodec.Append(builder, nowMs, ControlRecordType.KRaftVoters, VoterSetCodec.ToRecord(voters));
+            AppendControl(ControlRecordType.KRaftVoters, VoterSetCodec.ToRecord(voters));
         try
         {
             WriteBatch();
@@ -99,7 +92,7 @@ internal sealed class SnapshotWriter : IDisposable
         if (builder.Count > 0)
             WriteBatch();
         builder.Reset(ControlRecordCodec.Options(offset, id.Epoch));
-        ControlRecordCodec.Append(builder, nowMs, ControlRecordType.SnapshotFooter, new SnapshotFooterRecord());
+        AppendControl(ControlRecordType.SnapshotFooter, new SnapshotFooterRecord());
         WriteBatch();
         file.Flush();
         file.Dispose();
@@ -127,6 +120,8 @@ internal sealed class SnapshotWriter : IDisposable
         }
         catch (IOException) { }
     }
+
+    private void AppendControl(ControlRecordType type, IMessage message) => ControlRecordCodec.Append(builder, nowMs, type, message);
 
     private void WriteBatch()
     {

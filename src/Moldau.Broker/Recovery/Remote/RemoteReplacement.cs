@@ -18,7 +18,6 @@ internal static class RemoteReplacement
     public static async Task RunAsync(TieredPartition partition, StagedSegment staged, BatchRun log, CancellationToken cancellation)
     {
         (TierServices services, RemoteSegment damaged) = (partition.Services, staged.Segment);
-        LeaderEpoch epoch = partition.Hosted.Leadership.Epoch;
         SegmentContent content = ContentOf(partition, staged, log);
         TierView view = await partition.ReadLatestAsync(cancellation);
         RemoteSegment copy = damaged with
@@ -32,10 +31,10 @@ internal static class RemoteReplacement
             BrokerId = services.NodeId,
             EventTimeMs = SegmentExpiry.TimeOfReplacement(view, damaged, services.NowMs),
         };
-        await services.Metadata.WriteAsync(copy, epoch, cancellation);
+        await services.Metadata.WriteAsync(copy, cancellation);
         copy = copy with { CustomMetadata = await services.Objects.UploadAsync(copy, content, services.CopyQuota.TakeAsync, cancellation) };
         await new SegmentDownload(copy, services.Objects, services.Scheduler).VerifyAsync(cancellation);
-        await services.RecordAsync(copy, RemoteSegmentState.CopyFinished, epoch, cancellation);
+        await services.RecordAsync(copy, RemoteSegmentState.CopyFinished, cancellation);
         if ((await partition.ReadLatestAsync(cancellation)).Remote.Find(copy.Id)?.State != RemoteSegmentState.CopyFinished)
         {
             await services.DiscardAsync(copy, cancellation);
@@ -44,7 +43,7 @@ internal static class RemoteReplacement
 
         Invariant.That(copy.StartOffset <= damaged.StartOffset && copy.EndOffset == damaged.EndOffset && copy.Id != damaged.Id);
         partition.Counts.Copies.Succeeded(copy.SizeBytes);
-        await services.RecordAsync(damaged, RemoteSegmentState.DeleteStarted, epoch, cancellation);
+        await services.RecordAsync(damaged, RemoteSegmentState.DeleteStarted, cancellation);
     }
 
     private static SegmentContent ContentOf(TieredPartition partition, StagedSegment staged, BatchRun log) =>

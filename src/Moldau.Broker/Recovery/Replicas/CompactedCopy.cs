@@ -38,12 +38,12 @@ internal sealed class CompactedCopy(
     {
         long[] others = [.. Log.SegmentsBelow(end).Where(each => each != damaged)];
         var order = new Order(damaged, source with { ReadAsync = source.ReadWholeAsync ?? source.ReadAsync }, gap, cancellation);
-        if (source.ReadWholeAsync is not null && await TryAllAsync([.. others, damaged], order) is { } refusal)
+        if (!source.MayBeMixed && await TryAllAsync([.. others, damaged], order) is { } refusal)
             return refusal;
         foreach (long segment in others)
         {
             RepairRead copy = await CopyAsync(segment, order);
-            if (copy.Outcome == RepairOutcome.Unreachable || (copy.Outcome == RepairOutcome.Absent && source.ReadWholeAsync is not null))
+            if (copy.Outcome == RepairOutcome.Unreachable || (copy.Outcome == RepairOutcome.Absent && !source.MayBeMixed))
                 return copy;
         }
 

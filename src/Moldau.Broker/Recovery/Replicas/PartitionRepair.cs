@@ -110,7 +110,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             wholeEnd = mayMix || !mayCommit ? -1 : repair.WholeSegmentsEnd ?? -1;
             // Where the cleaner has been, a source that may not be mixed has given only what fills the damaged bytes.
             if (wholeEnd >= 0)
-                origin = fetch.Used.Find(each => each.ReadWholeAsync is null || wholeEnd > new LocalPart(Log).CleanedTo);
+                origin = fetch.Used.Find(each => each.MayBeMixed || wholeEnd > new LocalPart(Log).CleanedTo);
             Invariant.That(accepted is not null || !target.HasGivenUp);
             // There may be more than one repair takes, and another source may have what follows.
             if (mayCommit && origin is null && await CommitAsync(repair, target.HasGivenUp ? null : fetch.Origin))
@@ -126,9 +126,8 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         else if (await Compacted.RunAsync(segment, wholeEnd, origin, accepted, cancellation) is { Outcome: RepairOutcome.Absent } lack)
         {
             RepairRead refusal = RepairRead.Absent($"it is compacted further, and cannot replace the earlier records too: {lack.Reason}");
-            mayMix = origin.ReadWholeAsync is null;
-            RangeSource rest = mayMix ? origin : new(origin.Name, (_, _, _) => Task.FromResult(refusal));
-            await RepairAsync(segment, [.. sources.Select(each => each == origin ? rest : each)], mayMix, cancellation);
+            RangeSource rest = origin.MayBeMixed ? origin : new(origin.Name, (_, _, _) => Task.FromResult(refusal));
+            await RepairAsync(segment, [.. sources.Select(each => each == origin ? rest : each)], origin.MayBeMixed, cancellation);
         }
     }
 

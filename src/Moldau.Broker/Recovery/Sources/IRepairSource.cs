@@ -84,4 +84,7 @@ internal sealed record RangeSource(string Name, RangeRead ReadAsync, RangeRead? 
     public RangeSource(IRepairSource source, HostedPartition partition)
         : this(source.Name, (offset, maxBytes, token) => source.ReadAsync(partition, offset, maxBytes, token), source.WholeOf(partition))
     { }
+
+    /// <summary>Gets whether its segments may stand beside those of a log that was compacted differently.</summary>
+    public bool MayBeMixed => ReadWholeAsync is null;
 }

@@ -20,9 +20,7 @@ internal sealed class BlockLoader(SegmentObjects objects, Downloader downloader,
                 BlockLayout layout = await DownloadAsync(map, block.Start, size, buffer, stopping);
                 map.Positions.Learn(layout.NextOffset, block.Start + layout.Length);
                 file = block.IsScanned ? scans.TryKeep(layout, buffer) : null;
-                if (file is null)
-                    await folder.RunAsync(() => file = folder.Write(layout, buffer.Span));
-                return file!;
+                return file ?? await folder.ComputeAsync(() => folder.Write(layout, buffer.Span));
             }
             finally
             {
@@ -47,8 +45,7 @@ internal sealed class BlockLoader(SegmentObjects objects, Downloader downloader,
 
     private async Task<BlockLayout> ValidateAsync(SegmentMap map, int start, PooledBuffer buffer, int blockBytes)
     {
-        BlockLayout layout = null!;
-        await folder.RunAsync(() => layout = new BlockLayout(map, start, buffer.Memory, blockBytes));
+        BlockLayout layout = await folder.ComputeAsync(() => new BlockLayout(map, start, buffer.Memory, blockBytes));
         return layout.Length > 0 ? layout
             : layout.ContradictsIndex ? throw objects.Contradicted(map.Segment, start)
             : throw objects.Damaged(map.Segment, start, layout.Damage!);

@@ -26,6 +26,9 @@ internal sealed class CacheFolder(ColdReadOptions options, IFileSystem files, IS
     /// <summary>Runs work on the threads of this folder, so that it delays no log directory.</summary>
     public Task RunAsync(Action work) => scheduler.RunBlockingOn(Path, work);
 
+    /// <summary>Runs work on the threads of this folder, and returns its result.</summary>
+    public Task<T> ComputeAsync<T>(Func<T> work) => scheduler.ComputeOn(Path, work);
+
     /// <summary>Deletes the files of earlier runs. Blocking.</summary>
     public void DeleteLeftovers() =>
         Try(() =>
@@ -65,11 +68,10 @@ internal sealed class CacheFolder(ColdReadOptions options, IFileSystem files, IS
     {
         string folder = Path,
             path = NextPathIn(folder);
-        IFile file = null!;
-        await RunAsync(() =>
+        IFile file = await ComputeAsync(() =>
         {
             files.CreateDirectory(folder);
-            file = files.Open(path, FileOpen.CreateEmpty);
+            return files.Open(path, FileOpen.CreateEmpty);
         });
         return new ScratchFile(file, folder, options.HasSpace, () => Delete(path), scheduler);
     }

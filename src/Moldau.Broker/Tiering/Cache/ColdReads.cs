@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
-using Moldau.Storage;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
@@ -29,7 +28,6 @@ internal sealed class ColdReads : IAsyncDisposable
     private readonly IndexCache indexes;
     private readonly BlockCache blocks;
     private readonly SequentialReaders readers;
-    private readonly ColdSearch search;
     private readonly ConcurrentDictionary<Uuid, DamagedRange[]> damaged = new();
     private long hits;
     private long misses;
@@ -47,11 +45,13 @@ internal sealed class ColdReads : IAsyncDisposable
         indexes = new IndexCache(objects, downloader, options, scheduler.Time);
         blocks = new BlockCache(new BlockLoader(objects, downloader, folder, options), downloader, folder, options, scheduler.Time, logger);
         readers = new SequentialReaders(options, scheduler.Time);
-        search = new ColdSearch(indexes, blocks, downloader, options);
-        downloader.Start(() => SweepAsync(scheduler), static _ => { });
+        Search = new ColdSearch(indexes, blocks, downloader, options);
+        downloader.Start(() => SweepAsync(scheduler));
     }
 
     public CacheFolder Folder => blocks.Folder;
+
+    public ColdSearch Search { get; }
 
     /// <summary>Gets how often a read has found its block in the cache.</summary>
     public long Hits => Interlocked.Read(ref hits);
@@ -133,20 +133,8 @@ internal sealed class ColdReads : IAsyncDisposable
         segment.IsTransactionIndexEmpty ? new(Array.Empty<AbortedTransaction>()) : indexes.AbortedAsync(segment, cancellation);
 
     /// <summary>Returns the offset below which all transactions have ended by the end of a segment; -1 if that is not known.</summary>
-    public async ValueTask<long> StableEndAsync(RemoteSegment segment, CancellationToken cancellation) =>
-        (await indexes.StableEndAsync(segment, cancellation)).Value;
-
-    /// <summary>Returns the first record at or after both a timestamp and an offset; null if there is none.</summary>
-    public Task<TimestampedOffset?> FindByTimeAsync(
-        RemoteSegment segment,
-        long timestampMs,
-        long fromOffset,
-        CancellationToken cancellation
-    ) => search.ByTimeAsync(segment, timestampMs, fromOffset, cancellation);
-
-    /// <summary>Returns the first record with the largest timestamp at or after an offset; null if none has a timestamp.</summary>
-    public Task<TimestampedOffset?> FindLargestTimestampAsync(RemoteSegment segment, long fromOffset, CancellationToken cancellation) =>
-        search.LargestAsync(segment, fromOffset, cancellation);
+    public ValueTask<long> StableEndAsync(RemoteSegment segment, CancellationToken cancellation) =>
+        indexes.StableEndAsync(segment, cancellation);
 
     /// <summary>Records the damaged ranges of a segment until <see cref="Forget"/>, so that reads of the batches next to them succeed.</summary>
     public void Avoid(RemoteSegment segment, DamagedRange[] ranges) => damaged[segment.Id] = ranges;
@@ -204,12 +192,8 @@ internal sealed class ColdReads : IAsyncDisposable
         }
     }
 
-    private static async Task<BatchRange> SelectFromDiskAsync(CachedBlock block, WantedBatches wanted)
-    {
-        BatchRange range = default;
-        await block.RunRead(() => range = block.File!.Layout.Select(block.File, wanted, mayWait: true));
-        return range;
-    }
+    private Task<BatchRange> SelectFromDiskAsync(CachedBlock block, WantedBatches wanted) =>
+        Folder.ComputeAsync(() => block.File!.Layout.Select(block.File, wanted, mayWait: true));
 
     private void ReadAhead(TrackedReader reader, SegmentMap map, int position, ReadPlan plan, RemoteSegment? next)
     {
@@ -227,14 +211,11 @@ internal sealed class ColdReads : IAsyncDisposable
 
     // A failure has been logged, and the reader meets it again when it arrives there.
     private void Prepare(RemoteSegment next, long offset, ReadPlan plan) =>
-        downloader.Start(
-            async () =>
-            {
-                SegmentMap map = await indexes.MapAsync(next, CancellationToken.None);
-                blocks.ReadAhead(map, map.Positions.Find(offset), plan);
-            },
-            static _ => { }
-        );
+        downloader.Start(async () =>
+        {
+            SegmentMap map = await indexes.MapAsync(next, CancellationToken.None);
+            blocks.ReadAhead(map, map.Positions.Find(offset), plan);
+        });
 
     private async Task SweepAsync(IScheduler scheduler)
     {

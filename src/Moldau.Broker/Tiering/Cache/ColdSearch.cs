@@ -18,14 +18,11 @@ internal sealed class ColdSearch(IndexCache indexes, BlockCache blocks, Download
             return null;
         SegmentTimes times = await indexes.TimesAsync(segment, cancellation);
         TimestampedOffset? found = null;
-        await ScanAsync(
-            segment,
-            Math.Max(from, times.Find(timestampMs)),
-            (IRegionFile block, in BatchWalker batch) =>
-                batch.Header.MaxTimestamp >= timestampMs && (found = BatchSearch.AtOrAfter(block, batch, timestampMs, from)) is not null,
-            cancellation
-        );
+        await ScanAsync(segment, Math.Max(from, times.Find(timestampMs)), TryFind, cancellation);
         return found;
+
+        bool TryFind(IRegionFile block, in BatchWalker batch) =>
+            batch.Header.MaxTimestamp >= timestampMs && (found = BatchSearch.AtOrAfter(block, batch, timestampMs, from)) is not null;
     }
 
     /// <summary>Returns the first record with the largest timestamp at or after an offset; null if none has a timestamp.</summary>
@@ -38,23 +35,16 @@ internal sealed class ColdSearch(IndexCache indexes, BlockCache blocks, Download
         if (times.LastOffset >= Math.Max(from, 0) && await ByTimeAsync(segment, segment.MaxTimestampMs, from, cancellation) is { } indexed)
             return indexed;
         TimestampedOffset? best = null;
-        await ScanAsync(
-            segment,
-            from,
-            (IRegionFile block, in BatchWalker batch) =>
-            {
-                long bestMs = best?.TimestampMs ?? -1;
-                if (
-                    batch.Header.MaxTimestamp > bestMs
-                    && BatchSearch.Largest(block, batch, from) is { } found
-                    && found.TimestampMs > bestMs
-                )
-                    best = found;
-                return false;
-            },
-            cancellation
-        );
+        await ScanAsync(segment, from, KeepLargest, cancellation);
         return best;
+
+        bool KeepLargest(IRegionFile block, in BatchWalker batch)
+        {
+            long bestMs = best?.TimestampMs ?? -1;
+            if (batch.Header.MaxTimestamp > bestMs && BatchSearch.Largest(block, batch, from) is { } found && found.TimestampMs > bestMs)
+                best = found;
+            return false;
+        }
     }
 
     private static bool Scan(CachedBlock block, long offset, Visit visit)

@@ -42,14 +42,15 @@ internal sealed class Downloader(ColdReadOptions options, IScheduler scheduler, 
             );
 
     /// <summary>Starts work on the scheduler, and passes its failure, or null, to <paramref name="ended"/>.</summary>
-    public void Start(Func<Task> work, Action<TierException?> ended)
+    public void Start(Func<Task> work, Action<TierException?>? ended = null)
     {
         Interlocked.Increment(ref tasks);
         _ = scheduler.Start("cold read", async () =>
         {
             try
             {
-                ended(await TryAsync(work));
+                TierException? failure = await TryAsync(work);
+                ended?.Invoke(failure);
             }
             finally
             {

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Indexes;
@@ -47,8 +46,8 @@ internal sealed class IndexCache(SegmentObjects objects, Downloader downloader, 
             ? new(aborted)
             : GetAsync<IReadOnlyList<AbortedTransaction>>(segment, Aborted, LoadAbortedAsync, cancellation);
 
-    public ValueTask<StrongBox<long>> StableEndAsync(RemoteSegment segment, CancellationToken cancellation) =>
-        GetAsync<StrongBox<long>>(segment, Producers, LoadStableEndAsync, cancellation);
+    public ValueTask<long> StableEndAsync(RemoteSegment segment, CancellationToken cancellation) =>
+        GetAsync<long>(segment, Producers, LoadStableEndAsync, cancellation);
 
     public void Forget(RemoteSegment segment)
     {
@@ -210,7 +209,7 @@ internal sealed class IndexCache(SegmentObjects objects, Downloader downloader, 
         long? end = await ReadAsync(segment, manifest, Producers, SegmentIndexKind.ProducerSnapshot, snapshot =>
             BoundarySnapshots.StableEnd(snapshot, segment.EndOffset + 1)
         );
-        return (new StrongBox<long>(end ?? -1), sizeof(long));
+        return (end ?? -1, sizeof(long));
     }
 
     private Task<T> ReadAsync<T>(RemoteSegment segment, SegmentManifest manifest, int part, SegmentIndexKind kind, Func<byte[], T> parse) =>

@@ -28,17 +28,12 @@ internal sealed class RemoteLogRetries(TimeSpan firstPause, IScheduler scheduler
             catch (TierException e)
             {
                 failed?.Invoke(e);
-                if (!cancellation.IsCancellationRequested && scheduler.Time.GetElapsedTime(start) >= TransientTime)
-                    Warn(e.Message);
+                bool isLasting = !cancellation.IsCancellationRequested && scheduler.Time.GetElapsedTime(start) >= TransientTime;
+                if (isLasting && warnings.ShouldLog(out int times))
+                    logger.RemoteMetadataWaits(e.Message, times);
             }
 
             await scheduler.PauseAsync(backoff.After(failures), cancellation);
         }
-    }
-
-    private void Warn(string reason)
-    {
-        if (warnings.ShouldLog(out int times))
-            logger.RemoteMetadataWaits(reason, times);
     }
 }

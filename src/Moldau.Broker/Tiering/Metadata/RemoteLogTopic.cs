@@ -96,11 +96,10 @@ internal sealed class RemoteLogTopic : BackgroundLoop, IMetadataObserver, IAsync
     /// when the record is committed and <see cref="Find"/> has seen it, which ignores a change that the segment's state no longer allows.
     /// </summary>
     /// <param name="segment">The segment in its new state, of a followed or led partition.</param>
-    /// <param name="leaderEpoch">The epoch in which this node leads the segment's partition, or the last one known.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="TierException">The record may or may not have been written.</exception>
     /// <remarks>Kafka's records have no field for the leader epoch.</remarks>
-    public Task WriteAsync(RemoteSegment segment, int leaderEpoch, CancellationToken cancellation)
+    public Task WriteAsync(RemoteSegment segment, CancellationToken cancellation)
     {
         using var builder = new RecordBatchBuilder(new RecordBatchOptions());
         builder.Append(Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(), NullableBytes.Null, SegmentRecords.Encode(segment));

@@ -82,13 +82,7 @@ internal sealed class WatchedLog(TieredPartition partition)
     {
         PartitionLog log = partition.Log;
         (long start, LeaderEpoch epoch, LogConfig config) = (log.LogStartOffset, partition.Hosted.Leadership.Epoch, log.Config);
-        if (
-            summed is { } known
-            && known.View == view
-            && known.Start == start
-            && known.Epoch == epoch
-            && ReferenceEquals(known.Config, config)
-        )
+        if (summed is { } known && (known.View, known.Start, known.Epoch) == (view, start, epoch) && ReferenceEquals(known.Config, config))
             return known.Sums;
         RemoteSegment[] garbage = [.. SegmentExpiry.Garbage(view, log, epoch)];
         var sums = new RemoteSums(

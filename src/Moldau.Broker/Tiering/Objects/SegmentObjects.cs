@@ -88,20 +88,16 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
         });
 
     /// <summary>Deletes the manifest, then the other objects and unfinished uploads. Missing objects are no failure.</summary>
-    public Task DeleteAsync(RemoteSegment segment, CancellationToken cancellation) => GuardAsync("delete", segment, async path =>
-        {
-            string[] keys = SegmentKey.KeysOf(path);
-            await store.DeleteAsync(keys[..1], cancellation);
-            await store.DeleteAsync(keys[1..], cancellation);
-            return await AbortUploadsAsync(path, cancellation);
-        });
+    public Task DeleteAsync(RemoteSegment segment, CancellationToken cancellation) => ReleaseAsync(segment, DeleteKeysAsync, cancellation);
 
     /// <summary>Removes unfinished uploads, and leaves the deletion of the objects to a function, which gets their path.</summary>
     public Task ReleaseAsync(RemoteSegment segment, Func<string, CancellationToken, Task> release, CancellationToken cancellation) =>
         GuardAsync("delete", segment, async path =>
         {
             await release(path, cancellation);
-            return await AbortUploadsAsync(path, cancellation);
+            foreach (string key in SegmentKey.KeysOf(path))
+                await store.AbortUploadsAsync(key, cancellation);
+            return true;
         });
 
     /// <summary>Removes the parts that failed uploads of the log have left.</summary>
@@ -199,11 +195,11 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
         }
     }
 
-    private async Task<bool> AbortUploadsAsync(string path, CancellationToken cancellation)
+    private async Task DeleteKeysAsync(string path, CancellationToken cancellation)
     {
-        foreach (string key in SegmentKey.KeysOf(path))
-            await store.AbortUploadsAsync(key, cancellation);
-        return true;
+        string[] keys = SegmentKey.KeysOf(path);
+        await store.DeleteAsync(keys[..1], cancellation);
+        await store.DeleteAsync(keys[1..], cancellation);
     }
 
     private async Task ReadCompressedAsync(string key, ChunkIndex chunks, int position, Memory<byte> target, CancellationToken cancellation)

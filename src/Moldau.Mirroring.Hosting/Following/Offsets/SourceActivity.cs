@@ -59,10 +59,7 @@ internal sealed class SourceActivity(OffsetRound round, Findings findings)
             .ToDictionary(static each => each.Id, static each => each.Source!, StringComparer.Ordinal);
         TopicPartition[] partitions =
         [
-            .. from topic in round.Pass.Topics
-            where Final.Contains(topic.Name)
-            from number in topic.Image.Partitions.Keys
-            select new TopicPartition(topic.Name, number),
+            .. round.Pass.Topics.Where(topic => Final.Contains(topic.Name)).SelectMany(static topic => topic.Partitions),
         ];
         return CheckAsync([.. read.Keys], async group =>
             FirstWait(read[group], earlier.GetValueOrDefault(group) ?? [])

@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Protocol.Transport;
 using Moldau.Registry;
 using Moldau.Registry.Hosting;
 using Moldau.Security;
@@ -97,12 +98,8 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
             await topic.WriteAsync(now => (now == here ? step : SchemaImport.Plan(there, now, scope)).Records, cancellation);
         }
 
-        async Task<ImportStep> PlanAsync(SchemaRegistry here)
-        {
-            ImportStep? step = null;
-            await host.Scheduler.RunBlockingOn("schema registry", () => step = SchemaImport.Plan(there, here, scope));
-            return step!;
-        }
+        Task<ImportStep> PlanAsync(SchemaRegistry here) =>
+            host.Scheduler.ComputeOn("schema registry", () => SchemaImport.Plan(there, here, scope));
     }
 
     // Subjects have the permissions of their topics (docs/adr/0015).

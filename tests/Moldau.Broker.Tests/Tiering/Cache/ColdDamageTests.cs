@@ -92,8 +92,8 @@ public sealed class ColdDamageTests
             await cold.ConsumeAsync([sample]);
 
             Damage();
-            await Assert.ThrowsAsync<TierException>(() => cold.Reads.FindByTimeAsync(sample.Segment, 0, 0, default));
-            Assert.Equal(1000, (await cold.Reads.FindByTimeAsync(sample.Segment, 0, 0, default))?.Offset.Value);
+            await Assert.ThrowsAsync<TierException>(() => cold.Reads.Search.ByTimeAsync(sample.Segment, 0, 0, default));
+            Assert.Equal(1000, (await cold.Reads.Search.ByTimeAsync(sample.Segment, 0, 0, default))?.Offset.Value);
             Assert.NotEmpty(cold.Lines.Of(4521));
 
             void Damage()

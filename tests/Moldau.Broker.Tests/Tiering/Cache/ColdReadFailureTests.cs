@@ -143,7 +143,7 @@ public sealed class ColdReadFailureTests
             cold.Store.Latency = TimeSpan.FromSeconds(10);
             Task[] searches =
             [
-                .. Enumerable.Range(0, 100).Select(i => cold.Reads.FindByTimeAsync(slow.Segment, 10_000 + (i * 20), 0, default)),
+                .. Enumerable.Range(0, 100).Select(i => cold.Reads.Search.ByTimeAsync(slow.Segment, 10_000 + (i * 20), 0, default)),
             ];
             Assert.Equal(100, cold.Reads.PendingReads);
             Assert.Contains("100 cold reads wait", await FailureAsync(cold, slow, 1000));

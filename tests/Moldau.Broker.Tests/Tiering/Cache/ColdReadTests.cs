@@ -66,7 +66,7 @@ public sealed class ColdReadTests
             // What was read ahead before the reader counted as a scan.
             Assert.InRange(written, 1, 8 * Block);
             Assert.InRange(cold.Options.Memory.ColdReads.Used, Block, 16 * Block);
-            Assert.NotNull(await cold.Reads.FindByTimeAsync(second.Segment, 0, second.Segment.EndOffset, default));
+            Assert.NotNull(await cold.Reads.Search.ByTimeAsync(second.Segment, 0, second.Segment.EndOffset, default));
             await cold.PassAsync(SequentialReaders.IdleMs + 2000);
             Assert.Equal(0, cold.Options.Memory.ColdReads.Used);
         });
@@ -114,7 +114,7 @@ public sealed class ColdReadTests
             ValueTask<ColdBatches> again = cold.ReadAsync(sample, 2001);
             Assert.True(again.IsCompletedSuccessfully);
             ColdWorld.Take(await again);
-            Assert.Equal(2500, (await cold.Reads.FindByTimeAsync(sample.Segment, 25_000, 0, default))?.Offset.Value);
+            Assert.Equal(2500, (await cold.Reads.Search.ByTimeAsync(sample.Segment, 25_000, 0, default))?.Offset.Value);
             Assert.InRange(cold.BytesRead - sample.OffsetIndex.Length - sample.TimeIndex.Length, 1, Block / 4);
         });
 

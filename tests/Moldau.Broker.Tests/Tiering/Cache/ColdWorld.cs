@@ -128,10 +128,10 @@ internal sealed class ColdWorld
             timeMs = Random.Pick(records).TimestampMs + Random.Between(-1, 1);
         await CompareReadAsync(sample, offset, end, Random.Below(Random.Pick([100, 5000, 100_000])), Random.Chance(500));
         (long TimestampMs, long Offset)[] rest = [.. records.Where(record => record.Offset >= offset)];
-        Storage.TimestampedOffset? found = await Reads.FindByTimeAsync(segment, timeMs, offset, default);
+        Storage.TimestampedOffset? found = await Reads.Search.ByTimeAsync(segment, timeMs, offset, default);
         Assert.Equal(rest.FirstOrDefault(record => record.TimestampMs >= timeMs), (found?.TimestampMs ?? 0, found?.Offset.Value ?? 0));
         Assert.True(found is null || segment.Epochs.Any(epoch => epoch.Epoch == found.Value.LeaderEpoch));
-        found = await Reads.FindLargestTimestampAsync(segment, offset, default);
+        found = await Reads.Search.LargestAsync(segment, offset, default);
         Assert.Equal(
             rest.OrderByDescending(static record => record.TimestampMs).FirstOrDefault(),
             (found?.TimestampMs ?? 0, found?.Offset.Value ?? 0)

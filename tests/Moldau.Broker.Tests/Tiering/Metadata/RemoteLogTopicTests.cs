@@ -34,9 +34,7 @@ public sealed class RemoteLogTopicTests
             long start = world.Now();
             await OnAsync(world, async topic =>
             {
-                TierException failure = await Assert.ThrowsAsync<TierException>(() =>
-                    topic.WriteAsync(Segment(0, CopyStarted), 0, default)
-                );
+                TierException failure = await Assert.ThrowsAsync<TierException>(() => topic.WriteAsync(Segment(0, CopyStarted), default));
                 Assert.Contains("has not been created", failure.Message, StringComparison.Ordinal);
                 using var cancellation = new CancellationTokenSource();
                 Task read = topic.ReadLatestAsync(Events, cancellation.Token);
@@ -124,9 +122,9 @@ public sealed class RemoteLogTopicTests
                     topic.Changed += partition => seen.Add(topic.Find(partition)!.Segments.Count);
                     using IDisposable following = topic.Follow(Events);
                     Assert.Null(topic.Find(Events));
-                    await topic.WriteAsync(Segment(0, CopyStarted), 0, default);
-                    await topic.WriteAsync(Segment(0, CopyFinished), 0, default);
-                    await topic.WriteAsync(Segment(0, CopyStarted), 0, default);
+                    await topic.WriteAsync(Segment(0, CopyStarted), default);
+                    await topic.WriteAsync(Segment(0, CopyFinished), default);
+                    await topic.WriteAsync(Segment(0, CopyStarted), default);
                     Assert.Equal(CopyFinished, topic.Find(Events)!.Segments.Single().State);
                     Assert.Equal([0, 1, 1], seen);
                 });
@@ -187,7 +185,7 @@ public sealed class RemoteLogTopicTests
                 {
                     for (int i = 0; i < 20; i++)
                     {
-                        await topic.WriteAsync(Segment(i / 2, (RemoteSegmentState)(i % 2)), 0, default);
+                        await topic.WriteAsync(Segment(i / 2, (RemoteSegmentState)(i % 2)), default);
                         Assert.Equal((RemoteSegmentState)(i % 2), topic.Find(Events)!.Segments[^1].State);
                     }
                 });
@@ -220,15 +218,15 @@ public sealed class RemoteLogTopicTests
                 );
                 Assert.Null(cluster.Node(3).Context.RemoteMetadata!.Find(Events));
                 await OnAsync(cluster, 3, static topic => Task.FromResult(topic.Follow(Events)));
-                await OnAsync(cluster, 3, static topic => topic.WriteAsync(Segment(0, CopyStarted), 0, default));
+                await OnAsync(cluster, 3, static topic => topic.WriteAsync(Segment(0, CopyStarted), default));
                 await cluster.StopAsync(2);
-                await OnAsync(cluster, 3, static topic => topic.WriteAsync(Segment(1, CopyStarted), 0, default));
+                await OnAsync(cluster, 3, static topic => topic.WriteAsync(Segment(1, CopyStarted), default));
                 await cluster.StopAsync(1);
                 await cluster.StartAsync(2);
                 await cluster.UntilAsync(() => LeaderOf(cluster, 3) == 2);
                 await OnAsync(cluster, 3, static async topic =>
                 {
-                    await topic.WriteAsync(Segment(2, CopyStarted), 0, default);
+                    await topic.WriteAsync(Segment(2, CopyStarted), default);
                     Assert.Equal([0L, 20L], topic.Find(Events)!.Segments.Select(static segment => segment.StartOffset));
                 });
             },
@@ -265,7 +263,7 @@ public sealed class RemoteLogTopicTests
     private static async Task WriteAsync(NodeWorld world, params RemoteSegment[] segments)
     {
         foreach (RemoteSegment segment in segments)
-            await OnAsync(world, topic => topic.WriteAsync(segment, 0, default));
+            await OnAsync(world, topic => topic.WriteAsync(segment, default));
     }
 
     private static async Task ProduceAsync(NodeWorld world, byte[] value)
