@@ -43,6 +43,12 @@ public sealed class PartitionState
     /// </summary>
     public LeaderEpoch LeadingSince { get; private set; } = LeaderEpoch.None;
 
+    /// <summary>
+    /// Gets the leader epoch from which on this replica has been in the ISR without a restart, so that it has every record that was committed in
+    /// these epochs; the maximum if it is not in the ISR.
+    /// </summary>
+    public int InSyncSince { get; private set; } = int.MaxValue;
+
     /// <summary>Gets the partition epoch, which increases with every change that the controller makes to the partition.</summary>
     public int PartitionEpoch { get; private set; } = -1;
 
@@ -127,6 +133,11 @@ public sealed class PartitionState
             isNewer = partitionEpoch != PartitionEpoch;
         if (!IsLeader)
             LeadingSince = leaderEpoch;
+        // A follower that starts in the ISR may have lost the end of the current epoch while it was down.
+        if (!isr.Contains(self))
+            InSyncSince = int.MaxValue;
+        else if (InSyncSince == int.MaxValue)
+            InSyncSince = leaderEpoch.Value + (PartitionEpoch < 0 && leader != self ? 1 : 0);
         (Leader, LeaderEpoch, PartitionEpoch, Replicas) = (leader, leaderEpoch, partitionEpoch, replicas);
         FindKafkaReplicas();
         if (isNewEpoch)
@@ -307,6 +318,8 @@ public sealed class PartitionState
     public bool LeaderHighWatermark(Offset offset)
     {
         Invariant.That(!IsLeader);
+        if (offset <= LogEnd && InSyncSince == LeaderEpoch.Value + 1)
+            InSyncSince = LeaderEpoch.Value;
         Offset seen = offset < LogEnd ? offset : LogEnd;
         if (seen <= HighWatermark)
             return false;

@@ -290,6 +290,21 @@ internal static partial class LogMessages
     public static partial void LogVanished(ILogger logger, TopicPartition partition);
 
     [LoggerMessage(
+        809,
+        LogLevel.Warning,
+        "{Partition}: the offsets {From} to {To} followed a hole, and are not in the log. They are kept in {Folder}, which 'moldau log dump --records' prints. "
+            + "They may have been acknowledged, if the hole is damage"
+    )]
+    public static partial void BehindHoleKept(ILogger logger, TopicPartition partition, long from, long to, string folder);
+
+    [LoggerMessage(
+        810,
+        LogLevel.Warning,
+        "{Partition}: the offsets {From} to {To} follow a hole and cannot be kept, so the node registers as one that may have lost records: {Reason}"
+    )]
+    public static partial void BehindHoleDropped(ILogger logger, TopicPartition partition, long from, long to, string reason);
+
+    [LoggerMessage(
         9110,
         LogLevel.Error,
         "{Partition}: the compaction has run out of memory {Times} times, and is postponed until the next pass of the scrubber "

@@ -17,6 +17,35 @@ public sealed class PartitionStateTests
     }
 
     [Fact]
+    public void A_follower_that_starts_in_the_isr_answers_for_its_epoch_once_it_has_caught_up()
+    {
+        var state = new PartitionState(Me, countsFlushedOnly: true, new Brokers(), lagMs: 1000);
+        state.Apply(Two, new LeaderEpoch(4), 1, [Me, Two], [Me, Two], 0);
+        state.LeaderHighWatermark(new Offset(9));
+        Assert.Equal(5, state.InSyncSince);
+
+        state.Appended(new Offset(9), 0);
+        state.LeaderHighWatermark(new Offset(9));
+        state.Apply(Me, new LeaderEpoch(5), 2, [Me, Two], [Me], 0);
+
+        Assert.Equal(4, state.InSyncSince);
+    }
+
+    [Fact]
+    public void A_replica_that_has_left_the_isr_answers_for_no_epoch_before_its_return()
+    {
+        PartitionState state = Leader(fsync: true);
+        Assert.Equal(0, state.InSyncSince);
+        state.Apply(Two, new LeaderEpoch(1), 2, [Me, Two], [Two], 0);
+        state.LeaderHighWatermark(Offset.Zero);
+        Assert.Equal(int.MaxValue, state.InSyncSince);
+
+        state.Apply(Me, new LeaderEpoch(2), 3, [Me, Two], [Me], 0);
+
+        Assert.Equal(2, state.InSyncSince);
+    }
+
+    [Fact]
     public void A_decreasing_leader_epoch_breaks_an_invariant()
     {
         PartitionState state = Leader(fsync: false);

@@ -111,6 +111,13 @@ internal static partial class ReplicationLogMessages
     public static partial void OtherHistoryKept(this ILogger logger, string partition, long from, long to, string folder);
 
     [LoggerMessage(
+        808,
+        LogLevel.Warning,
+        "Follower of {Partition}: the leader lacks the offsets {From} to {To}. They are kept in {Folder}, which 'moldau log dump --records' prints. They may have been acknowledged, if the leader has lost the end of its log or was not in sync"
+    )]
+    public static partial void CutRecordsKept(this ILogger logger, string partition, long from, long to, string folder);
+
+    [LoggerMessage(
         806,
         LogLevel.Warning,
         "Metadata was lost, and the log of {Partition} on {Replica} cannot be compared with that of broker {Other}, as after damage, or on Apache Kafka or Moldau up to 61ca94c8. If restored nodes have accepted records, the two may differ: when all replicas are in sync, stop the former and move the partition's folder away, so that it is copied again"

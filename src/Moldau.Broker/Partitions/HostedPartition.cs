@@ -93,8 +93,10 @@ internal sealed class HostedPartition : IPartition
     /// <summary>Gets whether the log may be of another history than the other replicas.</summary>
     public bool IsHistoryUnknown => Uncompared?.Find(TopicId, Name.Partition) is not null;
 
-    /// <summary>Gets or sets the offset from which this run knows the records of a marked log to be kept elsewhere.</summary>
+    /// <summary>Gets or sets the offset from which this run knows the records to be kept elsewhere.</summary>
     public long KeptFrom { get; set; } = long.MaxValue;
+
+    public int InSyncSince => state.InSyncSince;
 
     /// <summary>Gets whether only the schema registry may produce.</summary>
     public bool IsOfRegistry { get; init; }

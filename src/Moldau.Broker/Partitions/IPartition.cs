@@ -46,6 +46,9 @@ internal interface IPartition
 
     (BrokerId Leader, LeaderEpoch Epoch) Leadership { get; }
 
+    /// <inheritdoc cref="Moldau.Replication.PartitionState.InSyncSince"/>
+    int InSyncSince { get; }
+
     /// <summary>Gets how far <see cref="Leadership"/> can be relied on. A change wakes the <see cref="Watchers"/>.</summary>
     Standing Standing { get; }
 

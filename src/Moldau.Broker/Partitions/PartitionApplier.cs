@@ -11,6 +11,7 @@ using Moldau.Replication.Opening;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
+using Moldau.Storage.Recovery;
 
 namespace Moldau.Broker.Partitions;
 
@@ -226,7 +227,12 @@ internal sealed class PartitionApplier(
         postponed.Remove((change.TopicId, change.Partition));
         // From here on the log is the history of its partition.
         if (change.After!.Leader == options.NodeId)
+        {
             hosted.ReturnMark?.Remove();
+            hosted.KeptFrom = long.MaxValue;
+            hosted.Log.ReleaseBehindHole(leaderInSyncSince: null);
+        }
+
         if (AreAllInSync(change))
             store.Uncompared.Find(change.TopicId, change.Partition)?.Remove();
         foreach (int follower in beginsToLead && hosted.IsHistoryUnknown ? change.After.Replicas.Except(change.After.Isr) : [])

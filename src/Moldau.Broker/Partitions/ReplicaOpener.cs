@@ -185,7 +185,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
             return (LocalLog.PerhapsOffline, 0);
         if (store.IsOffline(NameOf(change)) && topicsAtStart.Contains(change.TopicId))
             return (LocalLog.Offline, 0);
-        return store.Vanished.Find(NameOf(change), config, directory) switch
+        return store.Vanished.Find(NameOf(change), change.TopicId, config, directory) switch
         {
             null => (LocalLog.Missing, 0),
             (long end, IsCertain: true) => (LocalLog.Vanished, end),
@@ -235,8 +235,8 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
 
     private void ForgetVanished(PartitionChange change, LogConfig config, string remedy)
     {
-        bool isCertain = store.Vanished.Find(NameOf(change), config, Assigned(change.After!)) is (_, IsCertain: true);
-        store.Vanished.Forget(NameOf(change), isCertain ? remedy : null);
+        bool isDamage = store.Vanished.IsUnexplained(NameOf(change), config, Assigned(change.After!));
+        store.Vanished.Forget(NameOf(change), isDamage ? remedy : null);
     }
 
     // A wait is logged when it begins.

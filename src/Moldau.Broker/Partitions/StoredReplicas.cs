@@ -38,6 +38,9 @@ internal readonly record struct ReplicaRecords(ErrorCode Error, long LogStart = 
     /// <summary>Gets the epoch in which the replica leads; null if it does not lead, or is on an Apache Kafka broker.</summary>
     public LeaderEpoch? LeadsIn { get; init; }
 
+    /// <summary>Gets <see cref="IPartition.InSyncSince"/> of a replica that leads; null if its broker does not tell.</summary>
+    public int? InSyncSince { get; init; }
+
     /// <summary>Gets whether the replica is in <see cref="LogStore.Uncompared"/>; null if its broker does not tell.</summary>
     public bool? IsUncompared { get; init; }
 }
@@ -82,10 +85,12 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
         if (log.Directory.IsOffline || log.IsBlocked)
             return new ReplicaRecords(ErrorCode.KafkaStorageError);
         // The reader may lead before this log has filled its hole.
-        if (
-            range.From >= log.LogEndOffset
-            && log.FindBehindHole(range.From, (LeaderEpoch)range.LastEpoch, range.MaxBytes) is { IsEmpty: false } cut
-        )
+        ReadOnlyMemory<byte> cut = default;
+        if (range.From >= log.LogEndOffset && log.HasBehindHole())
+            await threads.RunAsync(log.Directory.Path, () =>
+                cut = log.ReadBehindHole(range.From, (LeaderEpoch)range.LastEpoch, range.MaxBytes)
+            );
+        if (!cut.IsEmpty)
             return Result(log, ErrorCode.None) with { Records = atLeastOneBatch || cut.Length <= range.MaxBytes ? cut : default };
         if (Compare(log, range) is { } different)
             return different;
@@ -134,10 +139,15 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
         return end.Epoch >= range.LastEpoch && end.StartOffset >= range.From ? null : Result(log, ErrorCode.None) with { Divergence = end };
     }
 
-    private ReplicaRecords Result(PartitionLog log, ErrorCode error) =>
-        new(error, log.LogStartOffset, log.HighWatermark)
-        {
-            LeadsIn =
-                hosted.Find(log.TopicId, log.Partition.Partition)?.Leadership is { } known && known.Leader == nodeId ? known.Epoch : null,
-        };
+    private ReplicaRecords Result(PartitionLog log, ErrorCode error)
+    {
+        var result = new ReplicaRecords(error, log.LogStartOffset, log.HighWatermark);
+        return hosted.Find(log.TopicId, log.Partition.Partition) is { Leadership: var known } partition && known.Leader == nodeId
+            ? result with
+            {
+                LeadsIn = known.Epoch,
+                InSyncSince = partition.InSyncSince,
+            }
+            : result;
+    }
 }

@@ -7,7 +7,7 @@ using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 using Moldau.Replication;
 using Moldau.Storage;
-using Moldau.Storage.Directories;
+using Moldau.Storage.Recovery;
 using Moldau.Storage.Tiers;
 
 namespace Moldau.Broker.Replication;
@@ -35,7 +35,7 @@ internal enum FetchOutcome
 }
 
 /// <summary>Applies what leaders have sent to the logs of this node. An error concerns one partition.</summary>
-internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
+internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, ILogger logger)
 {
     /// <summary>Pause before a follower tries again to save the start of a log.</summary>
     private static readonly TimeSpan LogStartRetry = TimeSpan.FromSeconds(1);
@@ -226,8 +226,16 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             SaveStart(followed);
         if (partition.ReturnMark is { } mark && partition.Log.LogEndOffset >= data.HighWatermark)
             await scheduler.RunBlockingOn(partition.Log.Directory.Path, mark.Remove);
+        if (partition.Log.HasBehindHole() && partition.Log.LogEndOffset >= data.HighWatermark)
+            await ReleaseBehindHoleAsync(followed);
         return error;
     }
+
+    // Separate method, so that an append allocates no further closure.
+    private Task ReleaseBehindHoleAsync(FollowedPartition followed) =>
+        scheduler.RunBlockingOn(followed.Partition.Log.Directory.Path, () =>
+            followed.Partition.Log.ReleaseBehindHole(followed.LeaderInSyncSince)
+        );
 
     // No election counts on the records that are dropped: a replica whose log ends below the high watermark is in neither ISR nor ELR.
     private async Task<ErrorCode> CopyAfreshAsync(FollowedPartition followed, Offset leaderStart)
@@ -293,7 +301,7 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
             logger.ReplicaCut(followed.ToString(), followed.Leader, followed.Epoch, to, end - 1);
         // The cleaner may have removed records below the cut in favour of those after it. A leader of the same history still has them.
         PartitionLog log = followed.Partition.Log;
-        bool isCleaned = IsKeptWhenCut(followed.Partition) && log.LogStartOffset < to && to < new LocalPart(log).CleanedTo;
+        bool isCleaned = CutRecords.IsMarked(followed.Partition) && log.LogStartOffset < to && to < new LocalPart(log).CleanedTo;
         Offset cut = isCleaned ? log.LogStartOffset : to;
         return ChangeAsync(followed, isUnknown ? cut : to, (_, epoch) => followed.Partition.TruncateAsFollower(cut, epoch));
     }
@@ -317,31 +325,10 @@ internal sealed class FetchedDataApplier(IScheduler scheduler, ILogger logger)
         {
             if (followed.IsRemoved)
                 return;
-            if (IsKeptWhenCut(followed.Partition) && !followed.IsAccepted)
-                KeepAside(followed.Partition, to);
+            cuts.KeepFrom(followed, to);
             error = change(to, followed.Epoch);
         });
         followed.RenewFlushRequest();
         return error;
-    }
-
-    // What such a log has beyond the leader's may have been acknowledged.
-    private static bool IsKeptWhenCut(HostedPartition partition) => partition.ReturnMark is not null || partition.IsHistoryUnknown;
-
-    // A log that begins again at an offset also drops the records before it. Retention or a trim has passed those on the leader.
-    private void KeepAside(HostedPartition partition, long offset)
-    {
-        (long from, long end) = (
-            Math.Max(offset, partition.Log.LocalStartOffset),
-            Math.Min(partition.KeptFrom, partition.Log.LogEndOffset)
-        );
-        if (from >= end)
-            return;
-        string folder = StrayTail.Keep(partition.Log, from);
-        partition.KeptFrom = from;
-        if (partition.ReturnMark is null)
-            logger.OtherHistoryKept(partition.Name.ToString(), from, end - 1, folder);
-        else
-            logger.ReturnedRecordsKept(partition.Name.ToString(), from, end - 1, folder);
     }
 }

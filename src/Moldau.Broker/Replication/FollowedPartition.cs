@@ -54,6 +54,9 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     /// <summary>Gets or sets whether the leader has yet to be asked if its log is marked as uncompared.</summary>
     public bool MustAskLeader { get; set; }
 
+    /// <summary>Gets or sets the <see cref="IPartition.InSyncSince"/> of the leader; null if it has not told.</summary>
+    public int? LeaderInSyncSince { get; set; }
+
     /// <summary>Gets or sets whether the leader has found no divergence, so that it has all records of this log.</summary>
     public bool IsAccepted { get; set; }
 

@@ -46,6 +46,7 @@ internal sealed class HistoryComparison(
         int marked = 0;
         foreach ((FollowedPartition followed, ReplicaRecords answer) in due.Zip(answers))
         {
+            followed.LeaderInSyncSince = answer.InSyncSince;
             // The leader has taken this broker for a consumer.
             if (answer is { IsUncompared: null, Error: ErrorCode.OffsetOutOfRange or ErrorCode.TopicAuthorizationFailed })
                 delay(followed, FetchOutcome.BackOff, ErrorCode.ClusterAuthorizationFailed);

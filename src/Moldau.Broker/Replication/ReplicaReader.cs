@@ -116,5 +116,6 @@ internal sealed class ReplicaReader(LeaderConnection connection)
             Divergence = partition.DivergingEpoch is { EndOffset: >= 0 } end ? new EpochStart((LeaderEpoch)end.Epoch, end.EndOffset) : null,
             LeadsIn = partition.CurrentLeader.LeaderId == Broker ? (LeaderEpoch)partition.CurrentLeader.LeaderEpoch : null,
             IsUncompared = OwnTags.Fetch.IsUncompared.Int32In(partition.UnknownTags) is { } told ? told != 0 : null,
+            InSyncSince = OwnTags.Fetch.InSyncSince.Int32In(partition.UnknownTags),
         };
 }

@@ -85,6 +85,9 @@ public static class OwnTags
 
         /// <summary>With each partition in the response to replica id -3: 1 if the log may be of another history, or 0 (int32, docs/adr/0042).</summary>
         public static readonly OwnField IsUncompared = new(0x4D50);
+
+        /// <summary>Beside it, from a leader: the leader epoch since which it has been in the ISR without a restart (int32, docs/adr/0042).</summary>
+        public static readonly OwnField InSyncSince = new(0x4D51);
     }
 
     /// <summary>The fields of ListOffsets.</summary>

@@ -11,11 +11,13 @@ namespace Moldau.Storage.Checkpoints;
 /// </summary>
 /// <remarks>
 /// The first entry is <c>moldau:crc32c:CHECKSUM 0 0</c>, over the name of the file and the other entries. No topic has such a name, so Apache
-/// Kafka and earlier versions pass over it, and drop it when they write the file. A file without it is taken as it is.
+/// Kafka and earlier versions pass over it, and drop it when they write the file. A file without it is taken as it is. In the same way,
+/// <c>moldau@ID 0 0</c> has the topic id of the entries after it.
 /// </remarks>
 internal static class OffsetCheckpointFile
 {
-    private const string ChecksumPrefix = "moldau:crc32c:";
+    private const string ChecksumPrefix = "moldau:crc32c:",
+        TopicPrefix = "moldau@";
 
     // Version, count and the prefix.
     private const int HeadBytes = 32;
@@ -38,20 +40,36 @@ internal static class OffsetCheckpointFile
         string directory,
         string name,
         IReadOnlyCollection<KeyValuePair<TopicPartition, long>> offsets
-    )
+    ) => WriteWithTopics(files, directory, name, [.. offsets.Select(static each => (each.Key, each.Value, Uuid.Zero))]);
+
+    /// <summary>Replaces the file. That of the high watermarks also gets the topic ids. Blocking: flushes.</summary>
+    public static void WriteWithTopics(IFileSystem files, string directory, string name, List<(TopicPartition, long, Uuid)> offsets)
     {
         var text = new StringBuilder(16 + offsets.Count * 32);
-        foreach ((TopicPartition partition, long offset) in offsets)
+        Uuid last = Uuid.Zero;
+        foreach ((TopicPartition partition, long offset, Uuid topicId) in offsets)
+        {
+            if (name == HighWatermark && topicId != last)
+                text.Append(CultureInfo.InvariantCulture, $"{TopicPrefix}{last = topicId} 0 0\n");
             text.Append(CultureInfo.InvariantCulture, $"{partition.Topic} {partition.Partition} {offset}\n");
+        }
+
         string entries = text.ToString();
-        string head = string.Create(CultureInfo.InvariantCulture, $"0\n{offsets.Count + 1}\n{ChecksumLine(name, entries)}\n");
+        string head = string.Create(
+            CultureInfo.InvariantCulture,
+            $"0\n{entries.AsSpan().Count('\n') + 1}\n{ChecksumLine(name, entries)}\n"
+        );
         AtomicFile.Write(files, directory, name, head + entries);
     }
 
-    /// <summary>Reads the file. Returns no offsets if it is absent or empty.</summary>
+    /// <summary>Reads the file, and adds its topic ids to a dictionary. Returns no offsets if it is absent or empty.</summary>
     /// <exception cref="CheckpointException">The file is damaged.</exception>
-    public static Dictionary<TopicPartition, long> Read(IFileSystem files, string directory, string name) =>
-        Parse(Path.Join(directory, name), AtomicFile.Read(files, directory, name, Limits.CheckpointBytesMax));
+    public static Dictionary<TopicPartition, long> Read(
+        IFileSystem files,
+        string directory,
+        string name,
+        Dictionary<TopicPartition, Uuid>? topicIds = null
+    ) => Parse(Path.Join(directory, name), AtomicFile.Read(files, directory, name, Limits.CheckpointBytesMax), topicIds);
 
     /// <summary>Returns whether the file is whole and has no checksum, as other programs write it.</summary>
     public static bool IsForeign(IFileSystem files, string directory, string name)
@@ -76,7 +94,7 @@ internal static class OffsetCheckpointFile
 
     /// <summary>Parses the content of a file.</summary>
     /// <exception cref="CheckpointException">The content is damaged.</exception>
-    public static Dictionary<TopicPartition, long> Parse(string path, string? text)
+    public static Dictionary<TopicPartition, long> Parse(string path, string? text, Dictionary<TopicPartition, Uuid>? topicIds = null)
     {
         var offsets = new Dictionary<TopicPartition, long>();
         if (string.IsNullOrEmpty(text))
@@ -84,7 +102,7 @@ internal static class OffsetCheckpointFile
         var lines = new CheckpointLines(path, text);
         int count = lines.Header();
         Span<Range> parts = stackalloc Range[4];
-        string topic = "";
+        (string topic, Uuid topicId) = ("", Uuid.Zero);
         for (int i = 0; i < count; i++)
         {
             string line = lines.Next();
@@ -105,7 +123,10 @@ internal static class OffsetCheckpointFile
             // The partitions of a topic share its name, which stays in memory.
             if (!line.AsSpan(parts[0]).SequenceEqual(topic))
                 topic = line[parts[0]];
+            if (topic.StartsWith(TopicPrefix, StringComparison.Ordinal) && Uuid.TryParse(topic[TopicPrefix.Length..], out topicId))
+                continue;
             offsets[new TopicPartition(topic, partition)] = offset;
+            topicIds?[new TopicPartition(topic, partition)] = topicId;
         }
 
         lines.End();

@@ -24,9 +24,13 @@ internal static class CheckpointCheck
     ];
 
     /// <summary>Reads a checkpoint of a directory that is being opened.</summary>
-    public static Dictionary<TopicPartition, long> Open(LogDirectory directory, string name)
+    public static Dictionary<TopicPartition, long> Open(
+        LogDirectory directory,
+        string name,
+        Dictionary<TopicPartition, Uuid>? topicIds = null
+    )
     {
-        Dictionary<TopicPartition, long> offsets = Read(directory, name, out string? problem);
+        Dictionary<TopicPartition, long> offsets = Read(directory, name, out string? problem, topicIds);
         if (name == OffsetCheckpointFile.LogStart)
             offsets = RestoreLogStarts(directory, offsets, problem);
         else if (problem is not null)
@@ -36,13 +40,13 @@ internal static class CheckpointCheck
     }
 
     /// <summary>Rewrites the checkpoints of an open directory that are not as they were written.</summary>
-    public static void Scrub(LogDirectory directory, LogStore store)
+    public static void Scrub(LogDirectory directory)
     {
         foreach (string name in Names)
-            Scrub(directory, store, name);
+            Scrub(directory, name);
     }
 
-    private static void Scrub(LogDirectory directory, LogStore store, string name)
+    private static void Scrub(LogDirectory directory, string name)
     {
         string path = Path.Join(directory.Path, name);
         lock (directory.CheckpointGate)
@@ -66,12 +70,17 @@ internal static class CheckpointCheck
     }
 
     // Apache Kafka creates empty files, and need not have written them all.
-    private static Dictionary<TopicPartition, long> Read(LogDirectory directory, string name, out string? problem)
+    private static Dictionary<TopicPartition, long> Read(
+        LogDirectory directory,
+        string name,
+        out string? problem,
+        Dictionary<TopicPartition, Uuid>? topicIds = null
+    )
     {
         try
         {
             problem = null;
-            return OffsetCheckpointFile.Read(directory.Files, directory.Path, name);
+            return OffsetCheckpointFile.Read(directory.Files, directory.Path, name, topicIds);
         }
         catch (CheckpointException damaged)
         {

@@ -160,22 +160,21 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
             if (name == OffsetCheckpointFile.LogStart)
                 directory.LogStartsChanged = false;
             List<LogState> logs = LogsIn(without);
-            var offsets = new List<KeyValuePair<TopicPartition, long>>();
+            List<(TopicPartition Partition, long Offset, Uuid TopicId)> entries = [];
             foreach (LogState log in logs)
             {
                 if (OffsetFor(name, log) is { } offset)
-                    offsets.Add(KeyValuePair.Create(log.Partition, offset));
+                    entries.Add((log.Partition, offset, log.TopicId));
             }
 
-            offsets.AddRange(store.Untouched.EntriesOf(directory, name).Where(entry => entry.Key != without));
-            offsets.AddRange(
-                store
-                    .Vanished.Logs.EntriesOf(directory, name)
-                    .Where(entry => entry.Key != without && !logs.Exists(log => log.Partition == entry.Key))
+            entries.AddRange(store.Untouched.EntriesOf(directory, name));
+            entries.AddRange(
+                store.Vanished.Logs.EntriesOf(directory, name).Where(entry => !logs.Exists(log => log.Partition == entry.Partition))
             );
+            entries.RemoveAll(entry => entry.Partition == without);
             try
             {
-                OffsetCheckpointFile.Write(directory.Files, directory.Path, name, offsets);
+                OffsetCheckpointFile.WriteWithTopics(directory.Files, directory.Path, name, entries);
             }
             catch (IOException)
             {
@@ -184,7 +183,7 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
                 throw;
             }
 
-            directory.Checkpointed[name] = [.. offsets.Select(static entry => entry.Key)];
+            directory.Checkpointed[name] = [.. entries.Select(static entry => entry.Partition)];
             return logs;
         }
     }
@@ -195,7 +194,8 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
         [
             .. store
                 .Logs.Select(static log => log.State)
-                .Where(log => log.Directory == directory && log.Partition != WellKnown.ClusterMetadata && log.Partition != without),
+                .Where(log => log.Directory == directory && log.Partition != WellKnown.ClusterMetadata && log.Partition != without)
+                .Where(log => !store.Vanished.IsDisplacedBy(log)),
         ];
         // The newest first: an older one of the same log may be waiting for its removal.
         foreach (LogState copy in directory.CompletedCopies.AsEnumerable().Reverse().Select(static copy => copy.State))

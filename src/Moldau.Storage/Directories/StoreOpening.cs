@@ -48,6 +48,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         LeaveTieredLogs();
         store.Memory.State.Producers.Expect(work.Count);
         await Task.WhenAll(Directories.Select(OpenAllAsync));
+        foreach ((TopicPartition partition, long end) in replays.SelectMany(static replay => replay.UnusedEnds))
+            store.Vanished.Reached(partition, end);
         NoteOffline();
         DoubtCleanStop();
         store.LastRegistration = store.MayHaveLostRecords ? null : lastRun.Find(store);
@@ -118,10 +120,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     private async Task<JournalReplay[]> ReplayJournalsAsync()
     {
         ILookup<TopicPartition, FoundLog> logs = work.Where(static log => !log.IsFuture).ToLookup(static log => log.Partition);
-        JournalReplay[] replays =
-        [
-            .. Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs, store.Vanished)),
-        ];
+        JournalReplay[] replays = [.. Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs))];
         await Task.WhenAll(replays.Select(static replay => replay.RunAsync()));
         foreach (JournalReplay replay in replays)
         {
@@ -340,7 +339,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             || OffsetCheckpointFile.IsForeign(store.Files, directory.Path, OffsetCheckpointFile.HighWatermark);
         Dictionary<TopicPartition, long> recoveryPoints = CheckpointCheck.Open(directory, OffsetCheckpointFile.RecoveryPoint);
         Dictionary<TopicPartition, long> starts = CheckpointCheck.Open(directory, OffsetCheckpointFile.LogStart);
-        Dictionary<TopicPartition, long> watermarks = CheckpointCheck.Open(directory, OffsetCheckpointFile.HighWatermark);
+        Dictionary<TopicPartition, Uuid> topicIds = [];
+        Dictionary<TopicPartition, long> watermarks = CheckpointCheck.Open(directory, OffsetCheckpointFile.HighWatermark, topicIds);
         Dictionary<TopicPartition, long> cleaned = CheckpointCheck.Open(directory, OffsetCheckpointFile.Cleaner);
         directory.HadRecoveryPoints = recoveryPoints.Count > 0;
         lastRun.AddCommitted(watermarks);
@@ -354,6 +354,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         {
             ProvenEnd = directory.HasDurableWatermarks ? watermarks.GetValueOrDefault(partition) : 0,
             IsForeign = isForeign,
+            TopicId = topicIds.GetValueOrDefault(partition),
         };
     }
 
@@ -404,6 +405,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         // Not with the first append, which may be that of a coordinator, whose thread must not block.
         if (!state.Flush.IsDeferred)
             log.PrepareFirstAppend();
+        store.Vanished.AddIfDisplaced(item, log.TopicId);
         store.Add(log);
         return log;
     }

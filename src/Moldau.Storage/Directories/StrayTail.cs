@@ -5,7 +5,10 @@ using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Directories;
 
-/// <summary>Keeps the records that a truncation is about to remove, as segments in a stray folder. Blocking.</summary>
+/// <summary>Represents the batches of a file between two positions, none of which is below an offset.</summary>
+internal readonly record struct TailPart(string Path, int Position, int End, long BaseOffset);
+
+/// <summary>Keeps records that leave the end of a log, as segments in a stray folder. Blocking.</summary>
 public static class StrayTail
 {
     /// <summary>Copies the batches from an offset on durably. Returns the folder.</summary>
@@ -14,42 +17,46 @@ public static class StrayTail
     {
         using HeldLog held = log.HoldSegments();
         LogState state = held.State;
-        (LogSegment[] segments, int position) = log.Locked(_ => Locate(state, offset), beforehand: () => LogReader.Prepare(state, offset));
-        string folder = Path.Join(state.Directory.Path, FolderNames.Stray(log.Partition, state.Directory.Unique()));
-        return log.Unlocked(() =>
+        TailPart[] parts = log.Locked(_ => Locate(state, offset), beforehand: () => LogReader.Prepare(state, offset));
+        return log.Unlocked(() => Keep(state, parts, offset));
+    }
+
+    /// <summary>Copies parts of files, which have the batches from an offset on, durably. Returns the folder.</summary>
+    internal static string Keep(LogState log, TailPart[] parts, long offset)
+    {
+        string folder = Path.Join(log.Directory.Path, FolderNames.Stray(log.Partition, log.Directory.Unique()));
+        // Each attempt would fill the volume.
+        if (!log.Directory.Space.HasRoomFor(parts.Sum(static each => (long)each.End - each.Position), SpaceUse.OwnTopics))
+            throw new DiskException(DiskFailure.Full, folder, $"{folder}: no space to keep the records from offset {offset} on");
+        try
         {
-            // Each attempt would fill the volume.
-            if (!state.Directory.Space.HasRoomFor(segments.Sum(static each => (long)each.Size) - position, SpaceUse.OwnTopics))
-                throw new DiskException(DiskFailure.Full, folder, $"{folder}: no space to keep the records from offset {offset} on");
-            try
-            {
-                state.Files.CreateDirectory(folder);
-                foreach (LogSegment segment in segments)
-                    Copy(state, segment, segment == segments[0] ? position : 0, folder);
-                state.Files.FlushDirectory(folder);
-                state.Files.FlushDirectory(state.Directory.Path);
-                return folder;
-            }
-            catch (DiskException missing) when (missing.Failure is DiskFailure.Full or DiskFailure.Exhausted)
-            {
-                // Each attempt would leave a folder.
-                state.Files.DeleteDirectory(folder);
-                throw;
-            }
-        });
+            log.Files.CreateDirectory(folder);
+            Array.ForEach(parts, part => Copy(log, part, folder));
+            log.Files.FlushDirectory(folder);
+            log.Files.FlushDirectory(log.Directory.Path);
+            return folder;
+        }
+        catch (DiskException missing) when (missing.Failure is DiskFailure.Full or DiskFailure.Exhausted)
+        {
+            // Each attempt would leave a folder.
+            log.Files.DeleteDirectory(folder);
+            throw;
+        }
     }
 
-    private static (LogSegment[] Segments, int Position) Locate(LogState log, long offset)
-    {
-        LogSegment[] segments = log.Segments[LogState.Floor(log.Segments, offset)..];
-        return (segments, segments[0].CutPosition(offset));
-    }
+    private static TailPart[] Locate(LogState log, long offset) =>
+        [
+            .. log.Segments[LogState.Floor(log.Segments, offset)..]
+                .Select(
+                    (each, index) => new TailPart(each.Log.Path, index == 0 ? each.CutPosition(offset) : 0, each.Size, each.BaseOffset)
+                ),
+        ];
 
-    private static void Copy(LogState log, LogSegment segment, int position, string folder)
+    private static void Copy(LogState log, TailPart part, string folder)
     {
-        using IFile source = log.Files.Open(segment.Log.Path, FileOpen.Read),
-            target = log.Files.Open(Path.Join(folder, SegmentNames.File(segment.BaseOffset, SegmentNames.Log)), FileOpen.CreateEmpty);
-        log.Directory.Written(FileCopy.Run(new FileRegion(source, position, segment.Size - position), target, 0));
+        using IFile source = log.Files.Open(part.Path, FileOpen.Read),
+            target = log.Files.Open(Path.Join(folder, SegmentNames.File(part.BaseOffset, SegmentNames.Log)), FileOpen.CreateEmpty);
+        log.Directory.Written(FileCopy.Run(new FileRegion(source, part.Position, part.End - part.Position), target, 0));
         target.Flush();
     }
 }

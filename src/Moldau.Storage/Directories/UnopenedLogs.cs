@@ -26,6 +26,9 @@ internal sealed class UnopenedLogs
             log.Partition,
             log.Folder,
             new LogCheckpoints(true, log.Flush.InPlace.Offset, log.LogStartOffset, log.HighWatermark, log.FirstDirty)
+            {
+                TopicId = log.TopicId,
+            }
         );
 
     /// <summary>Removes and returns a log, which the caller opens, renames or deletes. Returns null if there is none.</summary>
@@ -37,14 +40,12 @@ internal sealed class UnopenedLogs
     /// </summary>
     public bool AreClean(LogDirectory directory) => logs.Values.All(log => log.Directory != directory || log.Checkpoints.Clean);
 
-    /// <summary>
-    /// Returns their entries in a checkpoint file of a directory. Called with <see cref="LogDirectory.CheckpointGate"/> held.
-    /// </summary>
-    public IEnumerable<KeyValuePair<TopicPartition, long>> EntriesOf(LogDirectory directory, string file) =>
+    /// <summary>Returns their entries in a checkpoint file. Called with <see cref="LogDirectory.CheckpointGate"/> held.</summary>
+    public IEnumerable<(TopicPartition Partition, long Offset, Uuid TopicId)> EntriesOf(LogDirectory directory, string file) =>
         directory.Checkpointed.TryGetValue(file, out HashSet<TopicPartition>? named)
             ? logs
                 .Values.Where(log => log.Directory == directory && named.Contains(log.Partition))
-                .Select(log => KeyValuePair.Create(log.Partition, OffsetIn(file, log.Checkpoints)))
+                .Select(log => (log.Partition, OffsetIn(file, log.Checkpoints), log.Checkpoints.TopicId))
             : [];
 
     private static long OffsetIn(string file, in LogCheckpoints offsets) =>

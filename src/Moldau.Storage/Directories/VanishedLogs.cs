@@ -1,6 +1,7 @@
 using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Integrity;
+using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
 
 namespace Moldau.Storage.Directories;
@@ -22,25 +23,36 @@ public sealed class VanishedLogs
 
     internal UnopenedLogs Logs { get; } = new();
 
-    /// <summary>Returns the checkpointed end of such a log, and whether it is certainly that of the replica; null if there is none.</summary>
+    /// <summary>Returns the checkpointed end of such a log, and whether it is certainly that of a topic; null if there is none.</summary>
     /// <param name="partition">The partition.</param>
+    /// <param name="topicId">The id of its topic.</param>
     /// <param name="config">The configuration of its topic.</param>
     /// <param name="assignedDirectory">The directory that the metadata have for the replica.</param>
-    public (long End, bool IsCertain)? Find(TopicPartition partition, LogConfig config, Uuid? assignedDirectory)
+    public (long End, bool IsCertain)? Find(TopicPartition partition, Uuid topicId, LogConfig config, Uuid? assignedDirectory) =>
+        Logs.Find(partition) is { Checkpoints: var stored }
+            ? (
+                stored.HighWatermark,
+                stored.TopicId == Uuid.Zero ? IsUnexplained(partition, config, assignedDirectory) : stored.TopicId == topicId
+            )
+            : null;
+
+    /// <summary>Returns whether the node itself cannot have removed or moved the folder of such a log.</summary>
+    public bool IsUnexplained(TopicPartition partition, LogConfig config, Uuid? assignedDirectory)
     {
-        if (Logs.Find(partition) is not { } lost)
-            return null;
-        // Checkpoints have no topic ids. That of a crashed node may still name an earlier topic, whose folder was deleted soon after it.
-        bool isSlowToDelete = config.FileDeleteDelayMs > 2 * store.Options.HighWatermarkCheckpointIntervalMs,
-            isCurrent = lost.Checkpoints.Clean || (isSlowToDelete && assignedDirectory == lost.Directory.Id);
-        return (lost.Checkpoints.HighWatermark, isCurrent && !explained.Contains(partition));
+        // The checkpoint of a crashed node may still name a log whose folder was deleted soon after it.
+        bool isSlowToDelete = config.FileDeleteDelayMs > 2 * store.Options.HighWatermarkCheckpointIntervalMs;
+        return Logs.Find(partition) is { } lost
+            && (lost.Checkpoints.Clean || (isSlowToDelete && assignedDirectory == lost.Directory.Id))
+            && !explained.Contains(partition);
     }
 
-    /// <summary>Adds the log that a folder of another topic may have displaced. That is certain if the checkpoints reach beyond the folder.</summary>
+    /// <summary>Adds the log that a folder of another topic may have displaced, unless the checkpoint has told that.</summary>
     public void AddDisplacedBy(PartitionLog other)
     {
+        // Without a topic id, it is certain only if the checkpoints reach beyond the folder.
         var checkpoints = new LogCheckpoints(other.Directory.WasClean, 0, 0, other.HighWatermark, -1);
-        Add(other.Directory, other.Partition, checkpoints, isExplained: !other.Damage.Any(range => range.To >= other.LogEndOffset));
+        if (Logs.Find(other.Partition) is null)
+            Add(other.Directory, other.Partition, checkpoints, isExplained: !other.Damage.Any(range => range.To >= other.LogEndOffset));
     }
 
     /// <summary>Returns whether the last run has ended without the checkpoint of a clean stop for such a log.</summary>
@@ -67,6 +79,17 @@ public sealed class VanishedLogs
         return log;
     }
 
+    /// <summary>Adds the log that the checkpoint names if its folder has that of another topic. Thread-safe.</summary>
+    internal void AddIfDisplaced(in FoundLog folder, Uuid topicId)
+    {
+        if (folder.Checkpoints.HighWatermark > 0 && AreOthers(folder.Checkpoints.TopicId, topicId))
+            Logs.Add(folder);
+    }
+
+    /// <summary>Returns whether the entries in the checkpoints are not those of a log, and must stay. Thread-safe.</summary>
+    internal bool IsDisplacedBy(LogState log) =>
+        Logs.Find(log.Partition) is { } lost && lost.Directory == log.Directory && AreOthers(lost.Checkpoints.TopicId, log.TopicId);
+
     /// <summary>Raises the end of such a log to that of its last entry in a journal.</summary>
     internal void Reached(TopicPartition partition, long end)
     {
@@ -76,8 +99,16 @@ public sealed class VanishedLogs
 
     internal void Add(LogDirectory directory, TopicPartition partition, LogCheckpoints checkpoints, bool isExplained)
     {
-        Logs.Add(new FoundLog(directory, partition, Path.Join(directory.Path, partition.ToString()), checkpoints));
+        // The directory from which a log was moved may still name it.
+        if (
+            Logs.Find(partition)?.Checkpoints is not { } other
+            || other.TopicId != checkpoints.TopicId
+            || other.HighWatermark < checkpoints.HighWatermark
+        )
+            Logs.Add(new FoundLog(directory, partition, Path.Join(directory.Path, partition.ToString()), checkpoints));
         if (isExplained)
             explained.Add(partition);
     }
+
+    private static bool AreOthers(Uuid one, Uuid other) => one != other && one != Uuid.Zero && other != Uuid.Zero;
 }

@@ -77,7 +77,7 @@ public static class DataFileNames
     /// </summary>
     public static DataFileKind KindOf(string name)
     {
-        string plain = WithoutLeftover(name);
+        string plain = LeftoverSuffix(name) is { } leftover ? name[..^leftover.Length] : name;
         return plain switch
         {
             Lock => DataFileKind.Lock,
@@ -112,8 +112,6 @@ public static class DataFileNames
             folder = folder[..dot];
         return Directories.FolderNames.TryParse(folder, out Protocol.TopicPartition partition) ? partition.Topic : null;
     }
-
-    private static string WithoutLeftover(string name) => LeftoverSuffix(name) is { } suffix ? name[..^suffix.Length] : name;
 
     private static DataFileKind OfSuffix(ReadOnlySpan<char> suffix) =>
         suffix switch

@@ -12,8 +12,7 @@ namespace Moldau.Storage.Journaling;
 /// </summary>
 /// <param name="directory">The directory.</param>
 /// <param name="logs">The logs of all directories: somebody may have moved a folder since the crash.</param>
-/// <param name="vanished">The logs without a folder, whose ends the journal may know better than the checkpoint.</param>
-internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartition, FoundLog> logs, VanishedLogs vanished)
+internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartition, FoundLog> logs)
 {
     private const string Remedy =
         "the intact entries of the journal are replayed. Acknowledged records may be missing, and are copied from other replicas if there are any";
@@ -25,6 +24,9 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
 
     /// <summary>Gets the offsets up to which the journal proves that logs were flushed.</summary>
     public Dictionary<TopicPartition, long> Ends { get; private set; } = [];
+
+    /// <summary>Gets the ends of the logs whose folders are missing or others. The checkpoints may know only earlier ones.</summary>
+    public Dictionary<TopicPartition, long> UnusedEnds { get; private set; } = [];
 
     /// <summary>Gets whether the directory has <see cref="ProvenEnds"/>, which the caller removes when the logs are open.</summary>
     public bool HasStoredEnds { get; private set; }
@@ -39,8 +41,6 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
             ResumeInterruptedStart();
             if (JournalContent.Read(directory.Files, directory.Path) is not { } content)
                 return;
-            foreach (TopicPartition partition in vanished.Partitions.Intersect(content.Partitions))
-                vanished.Reached(partition, content.EndOf(partition));
             named = [.. content.Partitions.SelectMany(partition => logs[partition])];
             restores = new LogRestore?[named.Length];
             await directory.RunBlocking<int>([.. Enumerable.Range(0, named.Length)], Limits.ConcurrentSmallFlushes, i =>
@@ -81,6 +81,7 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
                 Ends[log.Partition] = restore.ProvenEnd;
         }
 
+        UnusedEnds = content.Partitions.Except(Ends.Keys).ToDictionary(static partition => partition, content.EndOf);
         LogRestore[] done = [.. restores.OfType<LogRestore>()];
         NoteStaleLogs();
         if (!directory.WasClean)

@@ -60,6 +60,6 @@ internal sealed class RecoveryState(LogState log)
         return taken;
     }
 
-    /// <summary>Gets or sets what <see cref="Recovery.BehindHole"/> keeps; empty if there is nothing.</summary>
-    public ReadOnlyMemory<byte> BehindHole { get; set; }
+    /// <summary>What <see cref="Recovery.BehindHole"/> keeps. A field, because threads take it atomically.</summary>
+    public Recovery.KeptBatches[] BehindHole = [];
 }

@@ -55,6 +55,7 @@ internal static class LogSwap
         lock (target.Directory.CheckpointGate)
             target.Directory.CompletedCopies.Remove(copy);
         RemoveMark(target);
+        source.Directory.HighWatermarksChanged = true;
         source.Directory.CountLog(log.Partition, -1);
         target.Directory.CountLog(log.Partition, 1);
         LogMessages.Moved(store.Logger, log.Partition, source.Directory.Path, target.Directory.Path);
@@ -72,7 +73,7 @@ internal static class LogSwap
         lock (target.Gate)
         {
             CopyState(source, target);
-            MakeDurable(store, copy);
+            MakeDurable(copy);
             copy.IsComplete = true;
             Rename(store, source, target);
             log.ContinueIn(target);
@@ -98,7 +99,7 @@ internal static class LogSwap
         target.Verify();
     }
 
-    private static void MakeDurable(LogStore store, LogCopy copy)
+    private static void MakeDurable(LogCopy copy)
     {
         LogState target = copy.State;
         LogFlush.Run(target, FlushScope.All);

@@ -1,5 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
@@ -7,69 +8,174 @@ using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Recovery;
 
+/// <summary>Represents intact batches of one leader epoch that follow each other in a file.</summary>
+/// <param name="Name">The name of the file.</param>
+/// <param name="Position">The position of the first batch.</param>
+/// <param name="End">The position after the last one.</param>
+/// <param name="From">The first offset.</param>
+/// <param name="To">The offset after the last one.</param>
+/// <param name="Epoch">Their leader epoch.</param>
+internal readonly record struct KeptBatches(string Name, int Position, int End, long From, long To, LeaderEpoch Epoch);
+
 /// <summary>
-/// Keeps the batches that recovery has cut off behind a hole, until the replicas have been compared. The hole may have been damage, which
-/// another replica does not have. They are in memory, and in a file for the case that the node ends before.
+/// Keeps the batches that recovery cuts off behind a hole, in a file for each segment. The hole may be damage that another replica does not
+/// have, and that replica may lack what follows. Blocking.
 /// </summary>
 public static class BehindHole
 {
-    private const string Name = "moldau.behind-hole";
-    private const int BytesMax = 1024 * 1024;
+    private const string Prefix = "moldau.behind-hole.";
 
-    /// <summary>Returns whether a log keeps any.</summary>
-    public static bool HasBehindHole(this PartitionLog log) => !log.State.Recovery.BehindHole.IsEmpty;
+    // A run is read at once.
+    private const int RunBytes = 1024 * 1024;
 
-    /// <summary>Returns the intact batches that continue an epoch at an offset. The leader of an epoch writes each offset once.</summary>
-    public static ReadOnlyMemory<byte> FindBehindHole(this PartitionLog log, long next, LeaderEpoch epoch, int maxBytes = int.MaxValue)
+    /// <summary>Returns whether a log keeps any. Does not block.</summary>
+    public static bool HasBehindHole(this PartitionLog log) => log.State.Recovery.BehindHole.Length > 0;
+
+    /// <summary>Returns batches that continue a log at an offset. The leader of an epoch writes each offset once.</summary>
+    /// <param name="log">The log that keeps them.</param>
+    /// <param name="next">The end of the log that is to be continued.</param>
+    /// <param name="epoch">The leader epoch of its last record.</param>
+    /// <param name="maxBytes">The maximum size, unless the first batch is larger.</param>
+    public static ReadOnlyMemory<byte> ReadBehindHole(this PartitionLog log, long next, LeaderEpoch epoch, int maxBytes = int.MaxValue) =>
+        GuardedReads.Run(
+            log,
+            state => Find(state.Recovery.BehindHole, next, epoch) is { } run ? Read(state, run, next, maxBytes) : default,
+            default
+        );
+
+    /// <summary>
+    /// Deletes the files when the log leads or has caught up. Those with batches that may have been committed, and that it lacks, go to a
+    /// stray folder.
+    /// </summary>
+    /// <param name="log">The log.</param>
+    /// <param name="leaderInSyncSince">The epoch from which on its leader is known to have all committed records.</param>
+    public static void ReleaseBehindHole(this PartitionLog log, int? leaderInSyncSince)
     {
-        ReadOnlyMemory<byte> bytes = log.State.Recovery.BehindHole;
-        if (bytes.IsEmpty)
-            return bytes;
-        using var batches = new SegmentValidator(new MemoryFile(bytes), new SegmentBounds(0, long.MaxValue, bytes.Length));
+        if (!log.HasBehindHole())
+            return;
+        foreach (
+            IGrouping<string, KeptBatches> file in Interlocked
+                .Exchange(ref log.State.Recovery.BehindHole, [])
+                .GroupBy(static run => run.Name)
+        )
+            Release(log.State, [.. file], isNeeded: file.Any(run => !(run.Epoch.Value >= leaderInSyncSince) && Lacks(log, run)));
+    }
+
+    /// <summary>Finds what an earlier start has kept.</summary>
+    internal static void Load(LogState log, IReadOnlyList<string> names)
+    {
+        foreach (
+            string name in names.Where(static name => name.StartsWith(Prefix, StringComparison.Ordinal) && char.IsAsciiDigit(name[^1]))
+        )
+            Add(log, name);
+    }
+
+    /// <summary>Keeps the rest of a segment that is about to be cut off. Without the space, the node may have lost records.</summary>
+    internal static void Keep(LogState log, LogSegment segment, int position)
+    {
+        using OpenFile file = segment.Log.Acquire();
+        // A start that was interrupted may have kept them already.
+        List<KeptBatches> runs = RunsIn(file, "", position, segment.Size);
+        if (
+            runs.All(run =>
+                Array.Exists(log.Recovery.BehindHole, kept => (kept.From, kept.To, kept.Epoch) == (run.From, run.To, run.Epoch))
+            )
+        )
+            return;
+        string name = $"{Prefix}{runs[0].From}.{runs[^1].To}",
+            path = Path.Join(log.Folder, name);
+        try
+        {
+            var rest = new FileRegion(file, runs[0].Position, runs[^1].End - runs[0].Position);
+            AtomicFile.Write(log.Files, path, target => FileCopy.Run(rest, target, 0));
+            Add(log, name);
+        }
+        catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))
+        {
+            LogMessages.BehindHoleDropped(log.Directory.Logger, log.Partition, runs[0].From, runs[^1].To - 1, missing.Message);
+            log.Directory.MayHaveLostRecords = true;
+            log.Files.DeleteFile(path + SegmentNames.Temporary);
+        }
+    }
+
+    private static void Add(LogState log, string name)
+    {
+        List<KeptBatches> runs;
+        using (IFile file = log.Files.Open(Path.Join(log.Folder, name), FileOpen.Read))
+            runs = RunsIn(file, name, 0, (int)Math.Min(file.Length, int.MaxValue));
+        log.Recovery.BehindHole = [.. log.Recovery.BehindHole.Where(kept => kept.Name != name), .. runs];
+        if (runs.Count == 0)
+            log.Files.DeleteFile(Path.Join(log.Folder, name));
+    }
+
+    private static List<KeptBatches> RunsIn(IRegionFile file, string name, int position, int size)
+    {
+        List<KeptBatches> runs = [];
+        using var batches = new SegmentValidator(file, new SegmentBounds(0, long.MaxValue, size), position, 0);
+        while (batches.MoveNext())
+        {
+            if (batches.Damage is not null)
+                continue;
+            var one = new KeptBatches(
+                name,
+                batches.Position,
+                batches.EndPosition,
+                batches.Header.BaseOffset,
+                batches.NextOffset,
+                batches.Header.LeaderEpoch
+            );
+            if (runs is [.., var last] && (last.End, last.Epoch) == (one.Position, one.Epoch) && one.End - last.Position <= RunBytes)
+                runs[^1] = last with { End = one.End, To = one.To };
+            else
+                runs.Add(one);
+        }
+
+        return runs;
+    }
+
+    // A later epoch continues a log whose last record precedes it here too.
+    private static KeptBatches? Find(KeptBatches[] runs, long next, LeaderEpoch epoch)
+    {
+        bool hasLast = Array.Exists(runs, run => run.To == next && run.Epoch == epoch);
+        int index = Array.FindIndex(runs, run =>
+            run.From <= next && next < run.To && (run.Epoch == epoch || (hasLast && run.From == next && run.Epoch > epoch))
+        );
+        return index < 0 ? null : runs[index];
+    }
+
+    private static ReadOnlyMemory<byte> Read(LogState log, KeptBatches run, long next, int maxBytes)
+    {
+        using IFile file = log.Files.Open(Path.Join(log.Folder, run.Name), FileOpen.Read);
+        byte[] bytes = new FileRegion(file, run.Position, run.End - run.Position).ReadAll();
+        using var batches = new SegmentValidator(new MemoryFile(bytes), new SegmentBounds(run.From, run.To, bytes.Length));
         (int from, int to) = (0, 0);
         while (batches.MoveToIntact(bytes.Length) && batches.Header.BaseOffset <= next)
         {
             if (batches.Header.BaseOffset < next)
                 from = to = batches.EndPosition;
-            else if (batches.Header.LeaderEpoch == epoch && (to == from || batches.EndPosition - from <= maxBytes))
+            else if (batches.Header.LeaderEpoch == run.Epoch && (to == from || batches.EndPosition - from <= maxBytes))
                 (to, next) = (batches.EndPosition, batches.NextOffset);
         }
 
-        return bytes[from..to];
+        return bytes.AsMemory(from..to);
     }
 
-    /// <summary>Frees them, and deletes their file. Blocking.</summary>
-    public static void ForgetBehindHole(this PartitionLog log) => GuardedReads.Run(log, static state => Set(state, []), false);
+    // Another leader may have used the offsets.
+    private static bool Lacks(PartitionLog log, KeptBatches run) =>
+        run.To > log.LogStartOffset && (run.To > log.LogEndOffset || log.EpochForOffset((Offset)(run.To - 1)) != run.Epoch);
 
-    /// <summary>Reads what an earlier start has kept. Blocking.</summary>
-    internal static void Load(LogState log, IReadOnlyList<string> names) =>
-        log.Recovery.BehindHole = names.Contains(Name) ? FileHealing.ReadStored(log.Files, Path.Join(log.Folder, Name), BytesMax) : null;
-
-    /// <summary>Keeps the rest of a segment that is about to be cut off. Blocking.</summary>
-    internal static void Keep(LogState log, LogSegment segment, int position)
+    // A file that cannot be copied stays for the next start.
+    private static void Release(LogState log, KeptBatches[] file, bool isNeeded)
     {
-        ReadOnlyMemory<byte> kept = log.Recovery.BehindHole;
-        if (Math.Min(segment.Size - position, BytesMax - kept.Length) is not (> 0 and var bytes))
-            return;
-        using OpenFile file = segment.Log.Acquire();
-        Set(log, [.. kept.Span, .. new FileRegion(file, position, bytes).ReadAll()]);
-    }
-
-    // Returns false if resources are missing, so that only the memory has changed.
-    private static bool Set(LogState log, byte[] bytes)
-    {
-        log.Recovery.BehindHole = bytes;
-        try
+        (string path, long from, long to) = (Path.Join(log.Folder, file[0].Name), file[0].From, file[^1].To);
+        string keptIn = path;
+        log.Directory.Attempt(() =>
         {
-            if (bytes.Length == 0)
-                AtomicFile.Remove(log.Files, log.Folder, Name);
-            else
-                AtomicFile.Write(log.Files, Path.Join(log.Folder, Name), file => file.Write(0, bytes));
-            return true;
-        }
-        catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))
-        {
-            return false;
-        }
+            if (isNeeded)
+                keptIn = StrayTail.Keep(log, [new TailPart(path, file[0].Position, file[^1].End, from)], from);
+            AtomicFile.Remove(log.Files, log.Folder, file[0].Name);
+        });
+        if (isNeeded)
+            LogMessages.BehindHoleKept(log.Directory.Logger, log.Partition, from, to - 1, keptIn);
     }
 }

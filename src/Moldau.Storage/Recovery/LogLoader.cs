@@ -27,6 +27,9 @@ internal readonly record struct LogCheckpoints(bool Clean, long RecoveryPoint, l
 
     /// <summary>Gets whether the last run was one of Apache Kafka, or of a release that wrote no checksums into the checkpoints.</summary>
     public bool IsForeign { get; init; }
+
+    /// <summary>Gets the topic whose high watermark this is; zero if the checkpoint does not tell.</summary>
+    public Uuid TopicId { get; init; }
 }
 
 /// <summary>

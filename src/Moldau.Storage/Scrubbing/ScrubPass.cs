@@ -69,7 +69,7 @@ internal sealed class ScrubPass(LogStore store, LogDirectory directory, ScrubPos
     private IEnumerable<long> SmallFiles()
     {
         MetaPropertiesCopy.Check(directory);
-        CheckpointCheck.Scrub(directory, store);
+        CheckpointCheck.Scrub(directory);
         yield return Limits.ScrubFileBytes;
         // Once for the node: by the directory that it cannot do without.
         if (directory != (store.Find(WellKnown.ClusterMetadata)?.Directory ?? store.AllDirectories[0]))

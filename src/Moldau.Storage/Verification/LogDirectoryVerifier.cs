@@ -80,10 +80,10 @@ public static class LogDirectoryVerifier
         CompareDirectories(checks, clusterId, findings);
         Dictionary<Uuid, string>? topics = ReadTopics(files, checks);
         CompareTopics(topics, checks, findings);
-        StartForecast start = await StartForecast.RunAsync(files, directories, LogConfig.Default, scheduler);
-        AddReported(start, checks.SelectMany(static check => check.Partitions), findings);
+        StartForecast start = await StartForecast.RunAsync(files, directories, scheduler);
+        KeyValuePair<TopicPartition, PartitionCheck>[] logs = [.. checks.SelectMany(static check => check.Partitions)];
+        AddReported(start, logs, findings);
         AddVanished(start, topics, findings);
-        PartitionCheck[] logs = [.. checks.SelectMany(static check => check.Partitions.Values)];
         Finding[] complete =
         [
             .. findings
@@ -93,16 +93,14 @@ public static class LogDirectoryVerifier
         ];
         LogLoss[] losses =
         [
-            .. checks
-                .SelectMany(static check => check.Partitions)
-                .Select(log => new LogLoss(log.Key, log.Value.EndOffset, start.EndOffset(log.Key) ?? log.Value.EndOffset))
+            .. logs.Select(log => new LogLoss(log.Key, log.Value.EndOffset, start.EndOffset(log.Key) ?? log.Value.EndOffset))
                 .Where(static loss => loss.EndOffsetAfter < loss.EndOffset),
         ];
         return new VerifyReport(
             directories.Count,
             logs.Length,
-            logs.Sum(static log => log.Segments),
-            logs.Sum(static log => log.Bytes),
+            logs.Sum(static log => log.Value.Segments),
+            logs.Sum(static log => log.Value.Bytes),
             complete,
             losses,
             start.Messages
@@ -110,11 +108,7 @@ public static class LogDirectoryVerifier
     }
 
     // A start compares files with the manifests and their copies. For an index it may name the wrong one of the two.
-    private static void AddReported(
-        StartForecast start,
-        IEnumerable<KeyValuePair<TopicPartition, PartitionCheck>> logs,
-        FindingList findings
-    )
+    private static void AddReported(StartForecast start, KeyValuePair<TopicPartition, PartitionCheck>[] logs, FindingList findings)
     {
         HashSet<string> known = [.. findings.Where(static raw => raw.IsDamage).Select(static raw => raw.Damage.Path)];
         foreach ((string path, string problem, _, string remedy) in start.DamagedFiles)
@@ -134,11 +128,12 @@ public static class LogDirectoryVerifier
     // After a crash, the checkpoint may still have the partitions of a deleted topic.
     private static void AddVanished(StartForecast start, Dictionary<Uuid, string>? topics, FindingList findings)
     {
-        foreach (FoundLog log in start.Vanished.Where(log => topics?.ContainsValue(log.Partition.Topic) != false))
+        foreach (FoundLog log in start.Vanished)
         {
-            string problem =
-                $"the folder is in none of these directories, and had committed records below offset {log.Checkpoints.HighWatermark}";
-            findings.Damage(log.Folder, problem, SegmentCheck.WhenLogIsKept);
+            (Uuid id, long end) = (log.Checkpoints.TopicId, log.Checkpoints.HighWatermark);
+            string problem = $"the folder is in none of these directories, and had committed records below offset {end}";
+            if (topics is null || (id == Uuid.Zero ? topics.ContainsValue(log.Partition.Topic) : topics.ContainsKey(id)))
+                findings.Damage(log.Folder, problem, SegmentCheck.WhenLogIsKept);
         }
     }
 
@@ -147,6 +142,7 @@ public static class LogDirectoryVerifier
         MetaProperties? first = checks.Select(static check => check.Properties).FirstOrDefault(static properties => properties is not null);
         var ids = new Dictionary<Uuid, string>();
         var owners = new Dictionary<TopicPartition, string>();
+        Response notBoth = Response.Kept("the node does not start with both");
         foreach (DirectoryCheck check in checks)
         {
             string path = check.Folder;
@@ -163,14 +159,10 @@ public static class LogDirectoryVerifier
                     findings.Damage(
                         file,
                         $"the directory belongs to node {properties.NodeId.Value}, another to node {first.NodeId.Value}",
-                        Response.Kept("the node does not start with both")
+                        notBoth
                     );
                 if (properties.DirectoryId is { } id && !ids.TryAdd(id, path))
-                    findings.Damage(
-                        file,
-                        $"the directory has the same id as {ids[id]}",
-                        Response.Kept("the node does not start with both")
-                    );
+                    findings.Damage(file, $"the directory has the same id as {ids[id]}", notBoth);
             }
 
             foreach (TopicPartition partition in check.Partitions.Keys)

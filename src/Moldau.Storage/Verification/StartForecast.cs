@@ -31,12 +31,7 @@ internal sealed class StartForecast(DryRunFileSystem files)
     public List<DamagedFile> DamagedFiles { get; } = [];
 
     /// <summary>Opens the logs as a start does.</summary>
-    public static async Task<StartForecast> RunAsync(
-        IFileSystem disk,
-        IReadOnlyList<string> directories,
-        LogConfig config,
-        IScheduler scheduler
-    )
+    public static async Task<StartForecast> RunAsync(IFileSystem disk, IReadOnlyList<string> directories, IScheduler scheduler)
     {
         var dry = new DryRunFileSystem(disk);
         var forecast = new StartForecast(dry);
@@ -44,14 +39,13 @@ internal sealed class StartForecast(DryRunFileSystem files)
         var options = new LogStoreOptions
         {
             Directories = directories,
-            DefaultConfig = config,
             FlushPolicy = FlushPolicy.PageCache,
             WaitsForMetadata = true,
         };
         try
         {
             forecast.store = await LogStore.OpenAsync(options, dry, scheduler, new MessageCollector(forecast.Messages));
-            forecast.OpenWaitingLogs(forecast.store, config);
+            forecast.OpenWaitingLogs(forecast.store);
             forecast.store.Listener = new DamageCollector(forecast.DamagedFiles);
             foreach (LogDirectory directory in forecast.store.Directories)
             {
@@ -113,7 +107,7 @@ internal sealed class StartForecast(DryRunFileSystem files)
 
     // Neither the cluster's metadata nor the node's store is known here. Such logs are opened, so that the report has the records that they
     // may lose.
-    private void OpenWaitingLogs(LogStore opened, LogConfig config)
+    private void OpenWaitingLogs(LogStore opened)
     {
         IReadOnlySet<string>? tiered = opened.Find(WellKnown.ClusterMetadata) is { } metadata
             ? TieredTopics.Read(files, metadata.State.Folder)
@@ -129,7 +123,7 @@ internal sealed class StartForecast(DryRunFileSystem files)
                 Messages.Add($"{partition} stays closed until the node has the cluster's metadata, and is then opened {UnlessTiered}");
             try
             {
-                if (opened.OpenUntouched(partition, config with { IsTiered = isTiered }) is { } log)
+                if (opened.OpenUntouched(partition, LogConfig.Default with { IsTiered = isTiered }) is { } log)
                     waiting.Add(log.State.Folder);
             }
             catch (IOException broken)

@@ -29,7 +29,7 @@ public sealed class StrayTests
         });
 
     [Fact]
-    public void A_log_with_another_topic_id_is_renamed_and_replaced_by_a_new_one() =>
+    public void A_log_with_another_topic_id_is_renamed_and_its_offsets_are_not_used_again() =>
         NodeWorld.Run(async world =>
         {
             Uuid topic = await world.CreateTopicAsync("t");
@@ -41,11 +41,8 @@ public sealed class StrayTests
                 file.Write(0, System.Text.Encoding.ASCII.GetBytes($"version: 0\ntopic_id: {new Uuid(7, 7)}"));
             await world.StartNodeAsync();
             client = await world.ConnectAsync();
-            FetchResponse fetched = await client.AskAsync(Batches.Fetch("t", 0, 0), 11);
-            Assert.Equal(
-                (0, 0),
-                ((int)fetched.Responses[0].Partitions[0].ErrorCode, (int)fetched.Responses[0].Partitions[0].HighWatermark)
-            );
+            ProduceResponse next = await client.AskAsync(Batches.Produce("t", 0, Batches.Of(world.Now(), "new")), 9);
+            Assert.Equal(1, next.Responses[0].PartitionResponses[0].BaseOffset);
             Assert.Single(world.Machine.Disk.ListDirectories("/data"), static name =>
                 name.StartsWith("t-0.", StringComparison.Ordinal) && name.EndsWith("-stray", StringComparison.Ordinal)
             );

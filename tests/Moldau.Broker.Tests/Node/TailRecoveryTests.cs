@@ -216,7 +216,10 @@ public sealed class TailRecoveryTests : TailScenario
                 await RestartAsync(othersAfter: TimeSpan.FromMilliseconds(otherAfterMs));
 
                 await AssertNothingLostAsync(1, 2);
-                Assert.False(Disk.FileExists("/data/t-0/moldau.behind-hole"));
+                Assert.DoesNotContain(Disk.ListFiles("/data/t-0"), static name =>
+                    name.StartsWith("moldau.behind-hole", StringComparison.Ordinal)
+                );
+                Assert.Empty(StrayValuesOf(1));
             },
             ("moldau.journal.bytes", "0")
         );

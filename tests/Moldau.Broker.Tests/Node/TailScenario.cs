@@ -2,6 +2,7 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Simulation;
+using Moldau.Simulation.Disk;
 using Moldau.Storage;
 using Moldau.Storage.Files;
 
@@ -130,6 +131,18 @@ public abstract class TailScenario
                 Assert.Equal(Enumerable.Range(start, Written + 1 - start).Select(static offset => $"{offset:D2}"), ValuesOf(log));
             }
         }
+    }
+
+    private protected List<string> StrayValuesOf(int broker)
+    {
+        DiskDamage disk = Cluster.Machines[broker - 1].Disk.Damage;
+        return
+        [
+            .. disk.ListFiles()
+                .Where(static path => path.Contains("-stray/", StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal)
+                .SelectMany(path => Batches.Values(new RecordBytes(disk.Read(path)))),
+        ];
     }
 
     private protected static List<string> ValuesOf(PartitionLog log)

@@ -104,7 +104,7 @@ public sealed class FreshCopyTests
             LogStartOffset = 0,
             Records = new RecordBytes(batch),
         };
-        var applier = new FetchedDataApplier(log.Scheduler, NullLogger.Instance);
+        FetchedDataApplier applier = ReplicaHost.NewApplier(log.Scheduler, NullLogger.Instance);
         long doubted = followed.DoubtedOffset;
         FetchOutcome outcome = await applier.ApplyAsync(followed, data);
         // A lone batch after a gap is believed when it comes a second time.

@@ -79,7 +79,7 @@ public sealed class ReplicaFetcherTests
                 var services = new FollowerServices(
                     options,
                     throttles.Follower,
-                    new FetchedDataApplier(world.Scheduler, NullLogger.Instance),
+                    ReplicaHost.NewApplier(world.Scheduler, NullLogger.Instance),
                     new ReplicaFetcherMetrics(),
                     world.Scheduler,
                     NullLogger.Instance

@@ -53,6 +53,10 @@ internal sealed class ReplicaHost(int id, SimulatedProcess process, IReadOnlyDic
 
     public bool IsRunning { get; private set; }
 
+    /// <summary>Creates an applier for topics without unclean elections.</summary>
+    public static FetchedDataApplier NewApplier(IScheduler scheduler, ILogger logger) =>
+        new(new CutRecords(static _ => false, logger), scheduler, logger);
+
     /// <summary>Opens the logs and listens. Runs on the machine.</summary>
     public Task StartAsync() => process.Scheduler.Start("broker", async () =>
         {
@@ -81,7 +85,7 @@ internal sealed class ReplicaHost(int id, SimulatedProcess process, IReadOnlyDic
             var services = new FollowerServices(
                 replication,
                 throttles.Follower,
-                new FetchedDataApplier(process.Scheduler, logger),
+                NewApplier(process.Scheduler, logger),
                 new ReplicaFetcherMetrics(),
                 process.Scheduler,
                 logger

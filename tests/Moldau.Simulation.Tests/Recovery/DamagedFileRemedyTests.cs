@@ -76,7 +76,7 @@ public sealed class DamagedFileRemedyTests
             await incident.Cluster.UntilAsync(() => incident.LogOf(1).LocalStartOffset >= 40);
             TieredPartition tiered = incident[1].Running!.Part<TieringPart>().Tier.Find(incident.LogOf(1).TopicId, 0)!;
             RemoteSegment lost = tiered.View!.Chain.Spans[1].Segment;
-            await tiered.Services.Scheduler.Start("loss", () => tiered.Services.DeleteAsync(lost, 0, default));
+            await tiered.Services.Scheduler.Start("loss", () => tiered.Services.DeleteAsync(lost, default));
             Task reading = incident.Cluster.ReadAsync(Lines.Topic);
             await incident.UntilLoggedAsync("'moldau topic trim'");
 

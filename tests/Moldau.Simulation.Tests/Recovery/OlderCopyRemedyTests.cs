@@ -219,23 +219,18 @@ public sealed partial class OlderCopyRemedyTests
         });
 
     [Theory]
-    [InlineData(40, true)]
-    [InlineData(20, false)]
-    public void The_folder_of_an_earlier_topic_counts_as_a_missing_one(int records, bool keepsOffsets) =>
+    [InlineData(40)]
+    [InlineData(20)]
+    public void The_folder_of_an_earlier_topic_counts_as_a_missing_one(int records) =>
         Play(async incident =>
         {
             await CreateAgainAsync(incident, [1], records);
 
             await incident.StartAsync(1);
 
-            if (keepsOffsets)
-            {
-                Assert.Equal((0, records), await incident.UntilLostAsync(1));
-                await incident.AcceptGapAsync(1, 0, records);
-            }
-            else
-                await incident.UntilLoggedAsync("their offsets may be used again");
-            await incident.AssertGoesOnAsync([], keepsOffsets ? records : 0);
+            Assert.Equal((0, records), await incident.UntilLostAsync(1));
+            await incident.AcceptGapAsync(1, 0, records);
+            await incident.AssertGoesOnAsync([], records);
         });
 
     [Fact]

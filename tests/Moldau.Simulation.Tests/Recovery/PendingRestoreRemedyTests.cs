@@ -70,7 +70,7 @@ public sealed class PendingRestoreRemedyTests
         });
 
     [Fact]
-    public void A_folder_that_is_lost_beside_an_old_stray_one_is_reported() =>
+    public void A_folder_that_is_lost_beside_an_old_stray_one_keeps_its_offsets() =>
         Play(static async incident =>
         {
             await incident.BeginAsync(1, [1]);
@@ -80,8 +80,9 @@ public sealed class PendingRestoreRemedyTests
 
             await incident.StartAsync(1);
 
-            await incident.AssertGoesOnAsync([], 0);
-            Assert.True(incident.HasLogged("their offsets may be used again"));
+            Assert.Equal((0, 30), await incident.UntilLostAsync(1));
+            await incident.AcceptGapAsync(1, 0, 30);
+            await incident.AssertGoesOnAsync([], 30);
         });
 
     private static IEnumerable<string> Marks(Incident incident) =>

@@ -182,9 +182,58 @@ public sealed class LastRunTests
 
         await using TestStore store = await TestStore.Open(disk, "/a,/b");
 
-        Assert.Equal((1, !hasStray), store.Logs.Vanished.Find(name, LogConfig.Default, IdOf(1)));
+        Assert.Equal(-1, store.Logs.PreviousBrokerEpoch);
+        Assert.Equal(!hasStray, store.Logs.Vanished.IsUnexplained(name, LogConfig.Default, IdOf(1)));
+        Assert.Equal((1, true), store.Logs.Vanished.Find(name, new Uuid(1, 1), LogConfig.Default, IdOf(1)));
+        Assert.Equal((1, false), store.Logs.Vanished.Find(name, new Uuid(2, 2), LogConfig.Default, IdOf(1)));
         Assert.Equal(1, store.Logs.Vanished.OpenAsDamaged(name, new Uuid(1, 1), LogConfig.Default).LogEndOffset.Value);
         Assert.Empty(store.Logs.Vanished.Partitions);
+    }
+
+    [Fact]
+    public async Task A_stray_folder_does_not_explain_a_missing_log()
+    {
+        await CrashAsync(5);
+        disk.CreateDirectory("/a/ta-0.1-stray");
+        disk.DeleteDirectory("/a/ta-0");
+
+        Assert.Equal(-1, await RestartAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_checkpoint_without_topic_ids_is_trusted_unless_a_log_was_removed(bool hasStray)
+    {
+        await CrashAsync(5);
+        var name = new TopicPartition("ta", 0);
+        OffsetCheckpointFile.Write(disk, "/a", OffsetCheckpointFile.HighWatermark, [new(name, 1)]);
+        disk.Rename("/a/ta-0", hasStray ? "/a/ta-0.1-stray" : "/a/elsewhere");
+
+        await using TestStore store = await TestStore.Open(disk, "/a,/b");
+
+        Assert.Equal((1, !hasStray), store.Logs.Vanished.Find(name, new Uuid(1, 1), LogConfig.Default, IdOf(1)));
+    }
+
+    [Fact]
+    public async Task A_log_with_the_longer_folder_of_another_topic_in_its_place_is_remembered()
+    {
+        await CrashAsync(5);
+        var name = new TopicPartition("ta", 0);
+        await using (TestStore earlier = await TestStore.Open(disk, "/a,/b"))
+        {
+            PartitionLog other = earlier.Logs.Create(new("other", 0), new Uuid(2, 2), LogConfig.Default, IdOf(1));
+            other.AppendAsLeader(TestBatch.Of(5, "of", "another", "topic"), Client);
+        }
+
+        disk.DeleteDirectory("/a/ta-0");
+        disk.Rename("/a/other-0", "/a/ta-0");
+
+        for (int start = 0; start < 2; start++)
+        {
+            await using TestStore store = await TestStore.Open(disk, "/a,/b");
+            Assert.Equal((1, true), store.Logs.Vanished.Find(name, new Uuid(1, 1), LogConfig.Default, IdOf(1)));
+        }
     }
 
     [Fact]

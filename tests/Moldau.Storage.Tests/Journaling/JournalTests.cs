@@ -121,7 +121,7 @@ public sealed class JournalTests
 
         await using TestStore store = await TestStore.Open(disk, "/one");
 
-        Assert.Equal(Records, store.Logs.Vanished.Find(log.Partition, LogConfig.Default, null)?.End);
+        Assert.Equal(Records, store.Logs.Vanished.Find(log.Partition, log.TopicId, LogConfig.Default, null)?.End);
         Assert.True(store.Logs.Vanished.FollowsCrash(log.Partition));
     }
 

@@ -79,6 +79,8 @@ internal sealed class AnyReplicaFetch(StoredReplicas replicas, int nodeId)
         if (version < FirstVersionWithEpochs)
             return;
         partition.UnknownTags = [OwnTags.Fetch.IsUncompared.WithInt32(read.IsUncompared is true ? 1 : 0)];
+        if (read.InSyncSince is { } since)
+            partition.UnknownTags = [.. partition.UnknownTags, OwnTags.Fetch.InSyncSince.WithInt32(since)];
         if (read.LeadsIn is { } epoch)
             (partition.CurrentLeader.LeaderId, partition.CurrentLeader.LeaderEpoch) = (nodeId, epoch);
     }

@@ -1,3 +1,4 @@
+using Moldau.Broker.Configuration;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Recovery.Sources;
 using Moldau.Broker.Replication;
@@ -35,10 +36,12 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
     public override Task StartAsync(CancellationToken cancellation)
     {
         ReplicaFetcherOptions options = Options;
+        var settings = new TopicSettings(node.DynamicConfig);
+        var cuts = new CutRecords(topic => settings.AllowsUncleanElection(node.Metadata.Image, topic), node.Logger);
         var services = new FollowerServices(
             options,
             Throttles.Follower,
-            new FetchedDataApplier(node.Scheduler, node.Logger),
+            new FetchedDataApplier(cuts, node.Scheduler, node.Logger),
             metrics,
             node.Scheduler,
             node.Logger

@@ -74,8 +74,8 @@ internal sealed class LogTail
     /// <summary>Gets whether a replica that continues the log has committed records which it still lacks.</summary>
     public bool LacksCommitted => Log.LogEndOffset < committedEnd;
 
-    // Not the latest epoch of the log, which may have no record.
-    private LeaderEpoch LastEpoch =>
+    /// <summary>Gets the epoch with which the log is compared. Not its latest one, which may have no record.</summary>
+    public LeaderEpoch LastEpoch =>
         Log.LogEndOffset > Log.LogStartOffset && askedWithoutEpoch < 0
             ? Log.EpochForOffset((Offset)(Log.LogEndOffset.Value - 1))
             : LeaderEpoch.None;

@@ -6,7 +6,6 @@ using Moldau.Metadata;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Storage;
-using Moldau.Storage.Recovery;
 using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Recovery.Tails;
@@ -76,8 +75,6 @@ internal sealed class TailRecovery(
         outdated.RefuseToLead();
         if (backup is not null && !outdated.IsLossAccepted)
             await backup.CheckAsync(() => outdated.Trusted(store), isWhole: store.PreviousBrokerEpoch >= 0, cancellation);
-        foreach (PartitionLog log in store.LogsWhere(BehindHole.HasBehindHole))
-            await node.Scheduler.RunBlockingOn(log.Directory.Path, log.ForgetBehindHole);
     }
 
     private async Task<LogTail[]> CompareAsync(CancellationToken cancellation)

@@ -88,7 +88,7 @@ internal sealed class TailTarget(
                 continue;
             }
 
-            ReplicaRecords read = Complete(answer, source.Broker, hadRoom);
+            ReplicaRecords read = await CompleteAsync(answer, source.Broker, hadRoom);
             if (read.Error == ErrorCode.CorruptMessage)
                 tail.Postpone(source.Broker);
             TailVerdict verdict = tail.Judge(source.Broker, read, hadRoom);
@@ -150,17 +150,16 @@ internal sealed class TailTarget(
         return false;
     }
 
-    private ReplicaRecords Complete(ReplicaRecords read, int broker, bool hadRoom)
+    private async Task<ReplicaRecords> CompleteAsync(ReplicaRecords read, int broker, bool hadRoom)
     {
         // Apache Kafka does not name the leader, and answers only when it is registered.
         if (tail.Leader == broker && node.Metadata.Image.Cluster.Broker(broker) is { IsMoldau: false })
             read = read with { LeadsIn = tail.Epoch };
         // Each of the two may have what the other has lost.
         bool isAtEnd = hadRoom && read is { Error: ErrorCode.None, Divergence: null, LeadsIn: null };
-        ReadOnlyMemory<byte> own =
-            isAtEnd || read.Error == ErrorCode.CorruptMessage
-                ? tail.Log.FindBehindHole(tail.Log.LogEndOffset, tail.Log.LatestEpoch)
-                : default;
+        (PartitionLog log, ReadOnlyMemory<byte> own) = (tail.Log, default);
+        if (log.HasBehindHole() && (isAtEnd || read.Error == ErrorCode.CorruptMessage))
+            await threads.RunAsync(log.Directory.Path, () => own = log.ReadBehindHole(log.LogEndOffset, tail.LastEpoch));
         return own.IsEmpty ? read : read with { Error = ErrorCode.None, Records = own };
     }
 

@@ -1,0 +1,137 @@
+using Moldau.Protocol;
+using Moldau.Simulation.Disk;
+using Moldau.Storage.Files;
+using Moldau.Storage.Recovery;
+
+namespace Moldau.Storage.Tests.Crash;
+
+/// <summary>Zeroes batches of which no checkpoint knows, so that a start cuts off those behind them.</summary>
+public sealed class BehindHoleTests
+{
+    private const string Segment = "/data/t-0/00000000000000000000.log";
+    private const int Count = 40,
+        LaterEpochFrom = 30;
+
+    private static readonly byte[][] Written =
+    [
+        .. Enumerable.Range(0, Count).Select(static offset => TestBatch.At(offset, EpochOf(offset), 5, new string('x', 100_000))),
+    ];
+
+    private readonly SimulatedDisk disk = new(1);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task All_batches_behind_several_holes_continue_the_log(bool isRestarted)
+    {
+        await CrashWithHolesAsync(2, 20);
+        if (isRestarted)
+        {
+            await using TestStore interrupted = await TestStore.Open(disk, "/data");
+            disk.PowerCut();
+        }
+
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        PartitionLog log = store["t", 0];
+
+        Assert.Equal(2, Continue(log, 2, with: null));
+        Assert.Equal(20, Continue(log, 2, with: Written[2]));
+        Assert.Equal(Count, Continue(log, 20, with: Written[20]));
+        log.ReleaseBehindHole(leaderInSyncSince: null);
+
+        Assert.True(Holds(Segment, Written));
+        Assert.DoesNotContain(disk.Damage.ListFiles(), static path => path.Contains("hole", StringComparison.Ordinal) || IsStray(path));
+    }
+
+    [Theory]
+    [InlineData(10, 0)]
+    [InlineData(10, 2)]
+    [InlineData(LaterEpochFrom, 0)]
+    [InlineData(LaterEpochFrom + 1, 1)]
+    public async Task A_log_that_ends_in_another_epoch_is_not_continued(int next, int epoch)
+    {
+        await CrashWithHolesAsync(2);
+
+        await using TestStore store = await TestStore.Open(disk, "/data");
+
+        Assert.True(store["t", 0].ReadBehindHole(next, (LeaderEpoch)epoch).IsEmpty);
+        Assert.Equal(Written[next], store["t", 0].ReadBehindHole(next, (LeaderEpoch)EpochOf(next - 1), maxBytes: 1).ToArray());
+    }
+
+    [Fact]
+    public async Task Batches_that_a_leader_in_sync_lacks_are_deleted()
+    {
+        await CrashWithHolesAsync(2);
+        await using TestStore store = await TestStore.Open(disk, "/data");
+
+        store["t", 0].ReleaseBehindHole(leaderInSyncSince: 1);
+
+        Assert.DoesNotContain(disk.Damage.ListFiles(), static path => path.Contains("hole", StringComparison.Ordinal) || IsStray(path));
+    }
+
+    [Theory]
+    [InlineData(null, 0)]
+    [InlineData(2, 0)]
+    [InlineData(4, Count)]
+    public async Task Batches_behind_a_hole_that_nobody_fills_go_to_a_stray_folder(int? leaderInSyncSince, int replaced)
+    {
+        await CrashWithHolesAsync(2);
+        await using TestStore store = await TestStore.Open(disk, "/data");
+
+        for (int offset = 2; offset < replaced; offset++)
+            store["t", 0].AppendAsFollower(TestBatch.At(offset, 4, 5, "other"), (LeaderEpoch)4);
+
+        store["t", 0].ReleaseBehindHole(leaderInSyncSince);
+        disk.PowerCut();
+
+        string kept = Assert.Single(disk.Damage.ListFiles(), IsStray);
+        Assert.EndsWith("/00000000000000000003.log", kept, StringComparison.Ordinal);
+        Assert.True(Holds(kept, Written[3..]));
+        Assert.False(store["t", 0].HasBehindHole());
+    }
+
+    [Fact]
+    public async Task A_node_without_the_space_to_keep_them_may_have_lost_records()
+    {
+        await CrashWithHolesAsync(2);
+        disk.Faults.FailWrite(1, DiskFailure.Full, "behind-hole");
+
+        await using TestStore store = await TestStore.Open(disk, "/data");
+
+        Assert.Equal((2, true), (store["t", 0].LogEndOffset.Value, store.Logs.MayHaveLostRecords));
+        Assert.DoesNotContain(disk.Damage.ListFiles(), static path => path.Contains("hole", StringComparison.Ordinal));
+    }
+
+    private static int EpochOf(long offset) => offset < LaterEpochFrom ? 1 : 3;
+
+    private static bool IsStray(string path) => path.Contains("-stray/", StringComparison.Ordinal);
+
+    // Returns the end of the log after a batch from elsewhere and all that is kept behind it.
+    private static long Continue(PartitionLog log, long from, byte[]? with)
+    {
+        Assert.Equal(from, log.LogEndOffset.Value);
+        for (ReadOnlyMemory<byte> batches = with ?? Next(); !batches.IsEmpty; batches = Next())
+            Assert.Equal(ErrorCode.None, log.AppendAsFollower(batches, (LeaderEpoch)EpochOf(Count)).Error);
+        return log.LogEndOffset;
+
+        ReadOnlyMemory<byte> Next() => log.ReadBehindHole(log.LogEndOffset, (LeaderEpoch)EpochOf(log.LogEndOffset.Value - 1));
+    }
+
+    private bool Holds(string path, byte[][] batches) =>
+        disk.Damage.Read(path).AsSpan().SequenceEqual([.. batches.SelectMany(static batch => batch)]);
+
+    private async Task CrashWithHolesAsync(params int[] offsets)
+    {
+        await using (TestStore store = await TestStore.Open(disk, "/data"))
+        {
+            PartitionLog log = store.Create("t");
+            foreach (byte[] batch in Written)
+                Assert.Equal(ErrorCode.None, log.AppendAsFollower(batch, (LeaderEpoch)EpochOf(Count)).Error);
+            disk.PowerCut();
+        }
+
+        foreach (int offset in offsets)
+            disk.Damage.Zero(Segment, offset * Written[0].Length, 4096);
+        disk.Damage.Evict(Segment);
+    }
+}
