@@ -18,6 +18,9 @@ public sealed class PartitionState
     private readonly IBrokerStates brokers;
     private readonly InSyncReplicas inSync;
 
+    // The last epoch in which this replica has reached the high watermark of its leader.
+    private int? caughtUpIn;
+
     /// <summary>Initializes a replica without a known leader.</summary>
     /// <param name="self">Id of this node.</param>
     /// <param name="countsFlushedOnly">Whether only flushed records of this node count for the high watermark
@@ -133,11 +136,7 @@ public sealed class PartitionState
             isNewer = partitionEpoch != PartitionEpoch;
         if (!IsLeader)
             LeadingSince = leaderEpoch;
-        // A follower that starts in the ISR may have lost the end of the current epoch while it was down.
-        if (!isr.Contains(self))
-            InSyncSince = int.MaxValue;
-        else if (InSyncSince == int.MaxValue)
-            InSyncSince = leaderEpoch.Value + (PartitionEpoch < 0 && leader != self ? 1 : 0);
+        InSyncSince = isr.Contains(self) ? (InSyncSince < int.MaxValue ? InSyncSince : EntryEpoch(leader, leaderEpoch)) : int.MaxValue;
         (Leader, LeaderEpoch, PartitionEpoch, Replicas) = (leader, leaderEpoch, partitionEpoch, replicas);
         FindKafkaReplicas();
         if (isNewEpoch)
@@ -148,6 +147,9 @@ public sealed class PartitionState
             inSync.Follow(isr);
         return Advance(nowMs);
     }
+
+    /// <summary>Called after <see cref="Apply"/> if this replica has won an unclean election. It may have missed its removal from the ISR.</summary>
+    public void ElectedUnclean() => InSyncSince = LeaderEpoch.Value;
 
     /// <summary>
     /// Sets the replicas that may not join the ISR, because they are in lost log directories or demoted. Called after <see cref="Apply"/>.
@@ -318,8 +320,10 @@ public sealed class PartitionState
     public bool LeaderHighWatermark(Offset offset)
     {
         Invariant.That(!IsLeader);
-        if (offset <= LogEnd && InSyncSince == LeaderEpoch.Value + 1)
-            InSyncSince = LeaderEpoch.Value;
+        if (offset <= LogEnd)
+            caughtUpIn = LeaderEpoch.Value;
+        if (offset <= LogEnd && InSyncSince < int.MaxValue)
+            InSyncSince = Math.Min(InSyncSince, LeaderEpoch.Value);
         Offset seen = offset < LogEnd ? offset : LogEnd;
         if (seen <= HighWatermark)
             return false;
@@ -361,6 +365,13 @@ public sealed class PartitionState
 
     // With too few replicas in sync, a record could be lost with the leader although consumers have read it.
     private bool CanAdvance => IsLeader && HasEnoughInSync(MinInSyncReplicas);
+
+    // The change that adds a replica may end a reassignment, and with it the epoch. A follower that starts in the ISR may have lost the end
+    // of the current epoch while it was down.
+    private int EntryEpoch(BrokerId leader, LeaderEpoch next) =>
+        caughtUpIn == LeaderEpoch.Value ? LeaderEpoch.Value
+        : PartitionEpoch < 0 && leader != self ? next.Value + 1
+        : next.Value;
 
     private void FindKafkaReplicas() => HasKafkaReplica = Replicas.Any(id => id != self && brokers.IsKafka(id));
 

@@ -292,7 +292,7 @@ internal static partial class LogMessages
     [LoggerMessage(
         809,
         LogLevel.Warning,
-        "{Partition}: the offsets {From} to {To} followed a hole, and are not in the log. They are kept in {Folder}, which 'moldau log dump --records' prints. "
+        "{Partition}: the offsets {From} to {To} followed a hole, and the log lacks some or all of them. They are kept in {Folder}, which 'moldau log dump --records' prints. "
             + "They may have been acknowledged, if the hole is damage"
     )]
     public static partial void BehindHoleKept(ILogger logger, TopicPartition partition, long from, long to, string folder);

@@ -37,12 +37,30 @@ public sealed class PartitionStateTests
         PartitionState state = Leader(fsync: true);
         Assert.Equal(0, state.InSyncSince);
         state.Apply(Two, new LeaderEpoch(1), 2, [Me, Two], [Two], 0);
-        state.LeaderHighWatermark(Offset.Zero);
         Assert.Equal(int.MaxValue, state.InSyncSince);
 
         state.Apply(Me, new LeaderEpoch(2), 3, [Me, Two], [Me], 0);
 
         Assert.Equal(2, state.InSyncSince);
+    }
+
+    [Theory]
+    [InlineData(false, 4)]
+    [InlineData(true, 5)]
+    public void A_replica_that_joins_the_isr_as_its_leader_answers_for_the_last_epoch_unless_the_election_is_unclean(
+        bool isUnclean,
+        int since
+    )
+    {
+        var state = new PartitionState(Me, countsFlushedOnly: true, new Brokers(), lagMs: 1000);
+        state.Apply(Two, new LeaderEpoch(4), 1, [Me, Two, Three], [Two, Three], 0);
+        state.LeaderHighWatermark(Offset.Zero);
+
+        state.Apply(Me, new LeaderEpoch(5), 2, [Me, Three], [Me, Three], 0);
+        if (isUnclean)
+            state.ElectedUnclean();
+
+        Assert.Equal(since, state.InSyncSince);
     }
 
     [Fact]

@@ -546,9 +546,11 @@ internal sealed class HostedPartition : IPartition
             if (isNewEpoch && state.IsLeader)
             {
                 Log.AssignEpoch(epoch);
+                bool isUnclean = registration.RecoveryState == LeaderRecoveryState.Recovering;
+                if (isUnclean)
+                    state.ElectedUnclean();
                 // Only the stored epoch of an unclean election tells a later start that the log is no older copy.
-                mustFlush =
-                    Log.FlushOnAppend && (state.Flushed < state.LogEnd || registration.RecoveryState == LeaderRecoveryState.Recovering);
+                mustFlush = Log.FlushOnAppend && (state.Flushed < state.LogEnd || isUnclean);
             }
 
             Publish();

@@ -5,6 +5,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Replication.Opening;
 using Moldau.Storage;
+using Moldau.Storage.Recovery;
 using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Partitions;
@@ -227,6 +228,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
 
     private void PutAside(TopicPartition name)
     {
+        store.Find(name)?.ReleaseBehindHole(leaderInSyncSince: null);
         if (store.Find(name)?.LogEndOffset == Offset.Zero)
             store.Delete(name);
         else

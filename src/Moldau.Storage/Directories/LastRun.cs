@@ -19,8 +19,7 @@ internal sealed class LastRun
     private const int RunsMax = 16;
 
     private readonly List<KeyValuePair<TopicPartition, long>> committed = [];
-    private readonly HashSet<string> removed = new(StringComparer.Ordinal),
-        deleted = new(StringComparer.Ordinal);
+    private readonly HashSet<string> removed = new(StringComparer.Ordinal);
     private readonly HashSet<TopicPartition> unread = [];
 
     /// <summary>Called with the high watermarks that a directory has stored.</summary>
@@ -30,11 +29,9 @@ internal sealed class LastRun
     /// <summary>Called with the folder of a log that the node itself has removed.</summary>
     public void AddRemoved(string folder)
     {
-        string log = folder[..Math.Max(0, folder.LastIndexOf('.'))];
-        removed.Add(log);
-        // A stray folder stays for good, and would hide the loss of any later log.
-        if (folder.EndsWith(FolderNames.DeleteSuffix, StringComparison.Ordinal))
-            deleted.Add(log);
+        int dot = folder.LastIndexOf('.');
+        if (dot > 0)
+            removed.Add(folder[..dot]);
     }
 
     /// <summary>Returns whether the node itself has removed a log.</summary>
@@ -113,7 +110,7 @@ internal sealed class LastRun
     private bool IsThere(LogStore store, TopicPartition partition, long highWatermark) =>
         store.Find(partition) is { } log
             ? log.LogEndOffset.Value >= highWatermark
-            : !unread.Contains(partition) && (deleted.Contains(partition.ToString()) || store.UntouchedPartitions.Contains(partition));
+            : !unread.Contains(partition) && (WasRemoved(partition) || store.UntouchedPartitions.Contains(partition));
 
     private static BrokerEpochFile? Newest(IReadOnlyList<LogDirectory> directories)
     {

@@ -9,7 +9,7 @@ namespace Moldau.Storage.Directories;
 /// <summary>
 /// Holds the logs that had committed records according to the checkpoints, and whose folders the start has not found. Their entries stay
 /// in the checkpoints until they are accounted for, so that a start that ends early does not hide the loss from the next one.
-/// Used by one thread at a time.
+/// Used by one thread at a time, unless a member says otherwise.
 /// </summary>
 public sealed class VanishedLogs
 {
@@ -35,6 +35,9 @@ public sealed class VanishedLogs
                 stored.TopicId == Uuid.Zero ? IsUnexplained(partition, config, assignedDirectory) : stored.TopicId == topicId
             )
             : null;
+
+    /// <summary>Returns whether the checkpoint records that such a log was of a topic.</summary>
+    public bool IsOf(TopicPartition partition, Uuid topicId) => Logs.Find(partition)?.Checkpoints.TopicId == topicId;
 
     /// <summary>Returns whether the node itself cannot have removed or moved the folder of such a log.</summary>
     public bool IsUnexplained(TopicPartition partition, LogConfig config, Uuid? assignedDirectory)

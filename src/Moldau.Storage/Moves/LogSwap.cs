@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage;
@@ -28,6 +29,7 @@ internal static class LogSwap
         LogState source = log.State,
             target = copy.State;
         copy.Flush();
+        log.ReleaseBehindHole(leaderInSyncSince: null);
         target.Directory.Watch.Changing();
         lock (source.SwapGate)
             lock (source.Flush.Gate)

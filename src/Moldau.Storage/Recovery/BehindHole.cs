@@ -53,12 +53,15 @@ public static class BehindHole
     {
         if (!log.HasBehindHole())
             return;
-        foreach (
-            IGrouping<string, KeptBatches> file in Interlocked
-                .Exchange(ref log.State.Recovery.BehindHole, [])
-                .GroupBy(static run => run.Name)
-        )
-            Release(log.State, [.. file], isNeeded: file.Any(run => !(run.Epoch.Value >= leaderInSyncSince) && Lacks(log, run)));
+        KeptBatches[] runs = Interlocked.Exchange(ref log.State.Recovery.BehindHole, []);
+        foreach (KeptBatches[] file in runs.GroupBy(static run => run.Name, static (_, each) => each.ToArray()))
+        {
+            bool isNeeded = file.Any(run => run.Epoch.Value < (leaderInSyncSince ?? int.MaxValue) && Lacks(log, run));
+            // A file that cannot be copied stays for the next start.
+            string keptIn = GuardedReads.Run(log, state => Release(state, file, isNeeded), Path.Join(log.FolderPath, file[0].Name));
+            if (isNeeded)
+                LogMessages.BehindHoleKept(log.Directory.Logger, log.Partition, file[0].From, file[^1].To - 1, keptIn);
+        }
     }
 
     /// <summary>Finds what an earlier start has kept.</summary>
@@ -133,14 +136,14 @@ public static class BehindHole
         return runs;
     }
 
-    // A later epoch continues a log whose last record precedes it here too.
     private static KeptBatches? Find(KeptBatches[] runs, long next, LeaderEpoch epoch)
     {
-        bool hasLast = Array.Exists(runs, run => run.To == next && run.Epoch == epoch);
-        int index = Array.FindIndex(runs, run =>
-            run.From <= next && next < run.To && (run.Epoch == epoch || (hasLast && run.From == next && run.Epoch > epoch))
-        );
+        int index = Array.FindIndex(runs, run => run.From <= next && next < run.To && (run.Epoch == epoch || Follows(run)));
         return index < 0 ? null : runs[index];
+
+        // A later epoch continues a log whose last record precedes it here too.
+        bool Follows(KeptBatches run) =>
+            runs.Any(last => (last.Name, last.End, last.To, last.Epoch) == (run.Name, run.Position, next, epoch));
     }
 
     private static ReadOnlyMemory<byte> Read(LogState log, KeptBatches run, long next, int maxBytes)
@@ -164,18 +167,12 @@ public static class BehindHole
     private static bool Lacks(PartitionLog log, KeptBatches run) =>
         run.To > log.LogStartOffset && (run.To > log.LogEndOffset || log.EpochForOffset((Offset)(run.To - 1)) != run.Epoch);
 
-    // A file that cannot be copied stays for the next start.
-    private static void Release(LogState log, KeptBatches[] file, bool isNeeded)
+    // Returns the stray folder, if one is needed.
+    private static string Release(LogState log, KeptBatches[] file, bool isNeeded)
     {
-        (string path, long from, long to) = (Path.Join(log.Folder, file[0].Name), file[0].From, file[^1].To);
-        string keptIn = path;
-        log.Directory.Attempt(() =>
-        {
-            if (isNeeded)
-                keptIn = StrayTail.Keep(log, [new TailPart(path, file[0].Position, file[^1].End, from)], from);
-            AtomicFile.Remove(log.Files, log.Folder, file[0].Name);
-        });
-        if (isNeeded)
-            LogMessages.BehindHoleKept(log.Directory.Logger, log.Partition, from, to - 1, keptIn);
+        var all = new TailPart(Path.Join(log.Folder, file[0].Name), file[0].Position, file[^1].End, file[0].From);
+        string folder = isNeeded ? StrayTail.Keep(log, [all], all.BaseOffset) : "";
+        AtomicFile.Remove(log.Files, log.Folder, file[0].Name);
+        return folder;
     }
 }

@@ -131,7 +131,7 @@ public static class LogDirectoryVerifier
         foreach (FoundLog log in start.Vanished)
         {
             (Uuid id, long end) = (log.Checkpoints.TopicId, log.Checkpoints.HighWatermark);
-            string problem = $"the folder is in none of these directories, and had committed records below offset {end}";
+            string problem = $"its log is in none of these directories, and had committed records below offset {end}";
             if (topics is null || (id == Uuid.Zero ? topics.ContainsValue(log.Partition.Topic) : topics.ContainsKey(id)))
                 findings.Damage(log.Folder, problem, SegmentCheck.WhenLogIsKept);
         }

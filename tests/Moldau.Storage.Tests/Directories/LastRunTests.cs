@@ -182,22 +182,11 @@ public sealed class LastRunTests
 
         await using TestStore store = await TestStore.Open(disk, "/a,/b");
 
-        Assert.Equal(-1, store.Logs.PreviousBrokerEpoch);
         Assert.Equal(!hasStray, store.Logs.Vanished.IsUnexplained(name, LogConfig.Default, IdOf(1)));
         Assert.Equal((1, true), store.Logs.Vanished.Find(name, new Uuid(1, 1), LogConfig.Default, IdOf(1)));
         Assert.Equal((1, false), store.Logs.Vanished.Find(name, new Uuid(2, 2), LogConfig.Default, IdOf(1)));
         Assert.Equal(1, store.Logs.Vanished.OpenAsDamaged(name, new Uuid(1, 1), LogConfig.Default).LogEndOffset.Value);
         Assert.Empty(store.Logs.Vanished.Partitions);
-    }
-
-    [Fact]
-    public async Task A_stray_folder_does_not_explain_a_missing_log()
-    {
-        await CrashAsync(5);
-        disk.CreateDirectory("/a/ta-0.1-stray");
-        disk.DeleteDirectory("/a/ta-0");
-
-        Assert.Equal(-1, await RestartAsync());
     }
 
     [Theory]

@@ -64,7 +64,11 @@ internal sealed class TailRecovery(
     {
         var outdated = new OutdatedDirectories(node, store);
         outdated.RefuseToLead();
-        if (store.Logs.Any(MayDisplace))
+        // The folder of an earlier topic may have been put in the place of a log, and a stray or deleted one may seem to explain its absence.
+        if (
+            store.Logs.Any(log => IsCountedOn(log.Partition, log.MayDisplaceLogOf))
+            || store.Vanished.Partitions.Any(name => IsCountedOn(name, id => store.Vanished.IsOf(name, id)))
+        )
             store.AdmitLoss();
         // Recovered metadata does not know which replicas are in sync.
         bool isComplete = store.WasClosedComplete && TopicSettings.RewindOf(node.Metadata.Image) is null;
@@ -122,11 +126,10 @@ internal sealed class TailRecovery(
     public static PartitionRegistration? RegistrationOf(MetadataImage image, PartitionLog log) =>
         log.TopicId == Uuid.Zero ? null : image.Topics.Find(log.TopicId)?.Partition(log.Partition.Partition);
 
-    // The folder of an earlier topic may have been put in the place of a log on which the cluster counts.
-    private bool MayDisplace(PartitionLog log) =>
-        node.Metadata.Image.Topics.Find(log.Partition.Topic) is { } topic
-        && log.MayDisplaceLogOf(topic.Id)
-        && topic.Partition(log.Partition.Partition) is { Replicas.Length: > 1 } partition
+    private bool IsCountedOn(TopicPartition name, Predicate<Uuid> isTopic) =>
+        node.Metadata.Image.Topics.Find(name.Topic) is { } topic
+        && isTopic(topic.Id)
+        && topic.Partition(name.Partition) is { Replicas.Length: > 1 } partition
         && partition.IsCandidate(node.Options.NodeId);
 
     // Returns null if the log need not or cannot be compared.
