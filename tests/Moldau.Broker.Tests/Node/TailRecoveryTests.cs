@@ -294,6 +294,26 @@ public sealed class TailRecoveryTests : TailScenario
             ("moldau.journal.bytes", "0")
         );
 
+    [Theory]
+    [InlineData("stray")]
+    [InlineData("delete")]
+    public void A_broker_whose_folder_is_lost_beside_a_removed_one_does_not_lead_with_an_empty_log(string suffix) =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 5, 1, 2, 3);
+                await PassAsync(TimeSpan.FromSeconds(10));
+                CutPower();
+                Disk.CreateDirectory($"/data/t-0.1-{suffix}");
+                Disk.DeleteDirectory("/data/t-0");
+
+                await RestartAsync(othersAfter: TimeSpan.FromMinutes(1));
+
+                await AssertNothingLostAsync(1, 2, 3);
+            },
+            ("replica.high.watermark.checkpoint.interval.ms", "5000")
+        );
+
     /// <summary>Broker 2 ends with a record of its own leadership that the next leader has replaced, and it answers first.</summary>
     [Fact]
     public void The_tail_of_a_replica_that_is_out_of_sync_is_not_taken_instead_of_the_committed_one() =>

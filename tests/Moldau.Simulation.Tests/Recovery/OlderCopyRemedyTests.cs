@@ -233,24 +233,6 @@ public sealed partial class OlderCopyRemedyTests
             await incident.AssertGoesOnAsync([], records);
         });
 
-    [Theory]
-    [InlineData("stray")]
-    [InlineData("delete")]
-    public void A_broker_whose_folder_is_lost_beside_a_removed_one_does_not_lead_with_an_empty_log(string suffix) =>
-        Play(async incident =>
-        {
-            await incident.BeginAsync(3, [1, 2, 3]);
-            await incident.StopAsync(3, 2, 1);
-            incident[1].Host.Disk.CreateDirectory($"{Folder}.1-{suffix}");
-            incident.Delete(1, Folder);
-
-            await incident.StartAsync(1, 2);
-            await incident.Cluster.PauseAsync(SavedCluster.Age);
-            await incident.StartAsync(3);
-
-            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
-        });
-
     [Fact]
     public void A_broker_with_the_folder_of_an_earlier_topic_does_not_lead_with_an_empty_log() =>
         Play(static async incident =>
