@@ -47,8 +47,8 @@ public sealed class PartitionState
     public LeaderEpoch LeadingSince { get; private set; } = LeaderEpoch.None;
 
     /// <summary>
-    /// Gets the leader epoch from which on this replica has been in the ISR without a restart, so that it has every record that was committed in
-    /// these epochs; the maximum if it is not in the ISR.
+    /// Gets the leader epoch from which on this replica has been in the ISR without a restart, so that it has every record that was
+    /// committed in these epochs; the maximum if it is not in the ISR.
     /// </summary>
     public int InSyncSince { get; private set; } = int.MaxValue;
 
@@ -136,7 +136,10 @@ public sealed class PartitionState
             isNewer = partitionEpoch != PartitionEpoch;
         if (!IsLeader)
             LeadingSince = leaderEpoch;
-        InSyncSince = isr.Contains(self) ? (InSyncSince < int.MaxValue ? InSyncSince : EntryEpoch(leader, leaderEpoch)) : int.MaxValue;
+        if (!isr.Contains(self))
+            InSyncSince = int.MaxValue;
+        else if (InSyncSince == int.MaxValue)
+            InSyncSince = EntryEpoch(leader, leaderEpoch);
         (Leader, LeaderEpoch, PartitionEpoch, Replicas) = (leader, leaderEpoch, partitionEpoch, replicas);
         FindKafkaReplicas();
         if (isNewEpoch)
@@ -148,7 +151,7 @@ public sealed class PartitionState
         return Advance(nowMs);
     }
 
-    /// <summary>Called after <see cref="Apply"/> if this replica has won an unclean election. It may have missed its removal from the ISR.</summary>
+    /// <summary>Called after <see cref="Apply"/> if this replica has won an unclean election. It may have missed leaving the ISR.</summary>
     public void ElectedUnclean() => InSyncSince = LeaderEpoch.Value;
 
     /// <summary>

@@ -292,8 +292,8 @@ internal static partial class LogMessages
     [LoggerMessage(
         809,
         LogLevel.Warning,
-        "{Partition}: the offsets {From} to {To} followed a hole, and the log lacks some or all of them. They are kept in {Folder}, which 'moldau log dump --records' prints. "
-            + "They may have been acknowledged, if the hole is damage"
+        "{Partition}: the offsets {From} to {To} followed a hole, and the log lacks some or all of them. They are kept in {Folder}, "
+            + "which 'moldau log dump --deep --records' prints. They and the hole may have been acknowledged, if it is damage"
     )]
     public static partial void BehindHoleKept(ILogger logger, TopicPartition partition, long from, long to, string folder);
 

@@ -113,7 +113,9 @@ internal static partial class ReplicationLogMessages
     [LoggerMessage(
         808,
         LogLevel.Warning,
-        "Follower of {Partition}: the leader lacks the offsets {From} to {To}. They are kept in {Folder}, which 'moldau log dump --records' prints. They may have been acknowledged, if the leader has lost the end of its log or was not in sync"
+        "Follower of {Partition}: the leader lacks the offsets {From} to {To}. They are kept in {Folder}, which "
+            + "'moldau log dump --deep --records' prints. They may have been acknowledged, "
+            + "if the leader has lost the end of its log or was not in sync"
     )]
     public static partial void CutRecordsKept(this ILogger logger, string partition, long from, long to, string folder);
 

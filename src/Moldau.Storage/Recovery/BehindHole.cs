@@ -67,18 +67,18 @@ public static class BehindHole
     /// <summary>Finds what an earlier start has kept.</summary>
     internal static void Load(LogState log, IReadOnlyList<string> names)
     {
-        foreach (
-            string name in names.Where(static name => name.StartsWith(Prefix, StringComparison.Ordinal) && char.IsAsciiDigit(name[^1]))
-        )
-            Add(log, name);
+        // The others are temporary files.
+        foreach (string name in names.Where(static each => each.StartsWith(Prefix, StringComparison.Ordinal)))
+            if (char.IsAsciiDigit(name[^1]))
+                Add(log, name);
     }
 
     /// <summary>Keeps the rest of a segment that is about to be cut off. Without the space, the node may have lost records.</summary>
     internal static void Keep(LogState log, LogSegment segment, int position)
     {
         using OpenFile file = segment.Log.Acquire();
-        // A start that was interrupted may have kept them already.
         List<KeptBatches> runs = RunsIn(file, "", position, segment.Size);
+        // There may be none, or a start that was interrupted has kept them already.
         if (
             runs.All(run =>
                 Array.Exists(log.Recovery.BehindHole, kept => (kept.From, kept.To, kept.Epoch) == (run.From, run.To, run.Epoch))
@@ -170,8 +170,9 @@ public static class BehindHole
     // Returns the stray folder, if one is needed.
     private static string Release(LogState log, KeptBatches[] file, bool isNeeded)
     {
-        var all = new TailPart(Path.Join(log.Folder, file[0].Name), file[0].Position, file[^1].End, file[0].From);
-        string folder = isNeeded ? StrayTail.Keep(log, [all], all.BaseOffset) : "";
+        // Without the damaged bytes between the runs.
+        TailPart[] parts = Array.ConvertAll(file, run => new TailPart(Path.Join(log.Folder, run.Name), run.Position, run.End, run.From));
+        string folder = isNeeded ? StrayTail.Keep(log, parts, file[0].From) : "";
         AtomicFile.Remove(log.Files, log.Folder, file[0].Name);
         return folder;
     }

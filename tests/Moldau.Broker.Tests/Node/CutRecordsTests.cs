@@ -33,6 +33,7 @@ public sealed class CutRecordsTests : TailScenario
                 await AssertNothingLostAsync(1, 2, 3);
                 Assert.Equal(Lost, StrayValuesOf(2));
                 Assert.Equal(Lost, StrayValuesOf(3));
+                Assert.Contains(Cluster.Node(3).Context.Logger.Failures!.Read(), static failure => failure.Id == 808);
             },
             NoJournal
         );

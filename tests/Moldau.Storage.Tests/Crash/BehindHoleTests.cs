@@ -39,7 +39,7 @@ public sealed class BehindHoleTests
         Assert.Equal(Count, Continue(log, 20, with: Written[20]));
         log.ReleaseBehindHole(leaderInSyncSince: null);
 
-        Assert.True(Holds(Segment, Written));
+        Assert.True(Holds([Segment], Written));
         Assert.DoesNotContain(disk.Damage.ListFiles(), static path => path.Contains("hole", StringComparison.Ordinal) || IsStray(path));
     }
 
@@ -75,7 +75,7 @@ public sealed class BehindHoleTests
     [InlineData(4, Count)]
     public async Task Batches_behind_a_hole_that_nobody_fills_go_to_a_stray_folder(int? leaderInSyncSince, int replaced)
     {
-        await CrashWithHolesAsync(2);
+        await CrashWithHolesAsync(2, 20);
         await using TestStore store = await TestStore.Open(disk, "/data");
 
         for (int offset = 2; offset < replaced; offset++)
@@ -84,9 +84,9 @@ public sealed class BehindHoleTests
         store["t", 0].ReleaseBehindHole(leaderInSyncSince);
         disk.PowerCut();
 
-        string kept = Assert.Single(disk.Damage.ListFiles(), IsStray);
-        Assert.EndsWith("/00000000000000000003.log", kept, StringComparison.Ordinal);
-        Assert.True(Holds(kept, Written[3..]));
+        string[] kept = [.. disk.Damage.ListFiles().Where(IsStray).Order(StringComparer.Ordinal)];
+        Assert.EndsWith("/00000000000000000003.log", kept[0], StringComparison.Ordinal);
+        Assert.True(Holds(kept, [.. Written[3..20], .. Written[21..]]));
         Assert.False(store["t", 0].HasBehindHole());
     }
 
@@ -117,8 +117,8 @@ public sealed class BehindHoleTests
         ReadOnlyMemory<byte> Next() => log.ReadBehindHole(log.LogEndOffset, (LeaderEpoch)EpochOf(log.LogEndOffset.Value - 1));
     }
 
-    private bool Holds(string path, byte[][] batches) =>
-        disk.Damage.Read(path).AsSpan().SequenceEqual([.. batches.SelectMany(static batch => batch)]);
+    private bool Holds(string[] paths, byte[][] batches) =>
+        paths.SelectMany(disk.Damage.Read).SequenceEqual(batches.SelectMany(static batch => batch));
 
     private async Task CrashWithHolesAsync(params int[] offsets)
     {

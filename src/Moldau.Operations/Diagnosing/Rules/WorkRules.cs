@@ -46,7 +46,8 @@ internal static class WorkRules
                 + $"{each.Text(EventField.Partitions)} in an unclean election {evidence.Ago(each.LastMs)}.",
             [
                 new Remedy(
-                    "The former leader removes these records when it starts. To keep them, copy its log directories first. "
+                    "The former leader removes these records when it starts. It keeps them in a -stray folder (event 808), unless the topic "
+                        + "allows unclean elections, or moldau.durability is pagecache. In those cases, copy its log directories first. "
                         + "'moldau storage detach' turns the copy into a cluster from which you can read them."
                 ),
                 new Remedy(
