@@ -283,10 +283,14 @@ public sealed class KafkaLogDirectoryTests
         {
             string[] expected = files.GetProperty(name).GetString()!.Split('\n');
             string[] found = File.ReadAllText(Path.Join(data, name)).Split('\n');
-            // The checksum is one more entry.
-            Assert.Equal(["0", $"{expected.Length - 2}"], found[..2]);
+            // The checksum and the topic ids are further entries.
+            string[] ids = Array.FindAll(found, static line => line.StartsWith("moldau@", StringComparison.Ordinal));
+            Assert.Equal(["0", $"{expected.Length - 2 + ids.Length}"], found[..2]);
             Assert.Matches("^moldau:crc32c:[0-9a-f]{8} 0 0$", found[2]);
-            Assert.Equal(expected[2..].Order(StringComparer.Ordinal), found[3..].Order(StringComparer.Ordinal));
+            Assert.Equal(
+                expected[2..].Order(StringComparer.Ordinal),
+                found[3..].Where(line => !ids.Contains(line)).Order(StringComparer.Ordinal)
+            );
         }
 
         Assert.Equal("{\"version\":0,\"brokerEpoch\":7}", File.ReadAllText(Path.Join(data, CleanShutdownFile.Name)));
