@@ -121,8 +121,12 @@ public sealed class SegmentValidator : IDisposable
         return batch.IsLegacy || HasRightEpoch(batch) ? null : DamageKind.Epoch;
     }
 
+    // The offset of a damaged batch counts if an intact one follows it, and overlaps the batch before it too.
+    private bool IsContinued(in PlacedBatch damaged, long lastBefore) =>
+        reader.TryRead(damaged.End, out PlacedBatch after) && after.BaseOffset > damaged.BaseOffset && after.BaseOffset <= lastBefore;
+
     // A raised base offset looks like a gap before the batch, and makes it overlap its successor. A successor that is damaged itself, such
-    // as one that leaves no room for this batch at all, neither confirms the gap nor refutes it.
+    // as one that leaves no room for this batch at all, neither confirms the gap nor refutes it by itself.
     private bool IsGapConfirmed(in PlacedBatch batch)
     {
         long start = batch.BaseOffset;
@@ -133,7 +137,7 @@ public sealed class SegmentValidator : IDisposable
             if (next.BaseOffset > batch.LastOffset)
                 return true;
             long end = EndIfMovedDown(batch);
-            if (next.BaseOffset == end || (next.BaseOffset > end && reader.Verify(next) is null))
+            if (next.BaseOffset == end || (next.BaseOffset > end && (reader.Verify(next) is null || IsContinued(next, batch.LastOffset))))
                 return false;
         }
         else if (
