@@ -85,6 +85,7 @@ public sealed class CorruptionTests
     [InlineData(1510136)] // A start took the largest timestamp from a damaged header, and the time index got it after the repair.
     [InlineData(1510185)] // What was cut off behind a hole was only in memory, and the node crashed before it had compared its logs.
     [InlineData(1580050)] // In a compacted log, a raised base offset overlapped a damaged batch and the intact one after that.
+    [InlineData(1600704)] // The only batch of a metadata segment was that of its neighbour, whose offset differs by one bit.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => CorruptionScenario.Play(seed, Lie.None);
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>

@@ -105,9 +105,9 @@ internal sealed class BatchScanner(IFile file, long next, long due, long end) : 
         (uint crc, long timestampMs) = Identify(next);
         if (!isOneByte || crc == previous.Crc || timestampMs < previous.TimestampMs)
             return false;
-        // The only batch of a file has no neighbour, and the first one of another segment may have the same size.
+        // The only batch of a file has no neighbour, and the first one of another segment may have the same size and a similar offset.
         if (next + size == end)
-            return next > 0 || long.PopCount(difference) == 1;
+            return next > 0 || (long.PopCount(difference) == 1 && Ends?.Contains(BaseOffset(next)) != true);
         return Begins(next + size, due + Count(next))
             && Identify(next + size) is var after
             && after.Crc != crc
