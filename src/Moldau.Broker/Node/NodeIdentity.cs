@@ -150,7 +150,8 @@ internal sealed record NodeIdentity(string ClusterId, Uuid MetadataDirectoryId)
             string folder = Path.Join(directory, RaftNode.Partition.ToString());
             if (directory != options.MetadataLogDir && files.DirectoryExists(folder))
                 throw new NodeStartException(
-                    $"{folder} is a metadata log outside of the metadata log directory {options.MetadataLogDir}; set metadata.log.dir to the directory that contains the metadata log of this node"
+                    $"{folder} is a metadata log outside of the metadata log directory {options.MetadataLogDir}; "
+                        + "set metadata.log.dir to the directory that contains the metadata log of this node"
                 );
         }
     }
@@ -173,7 +174,8 @@ internal sealed record NodeIdentity(string ClusterId, Uuid MetadataDirectoryId)
             && NodeRoles.OrBoth(options.Values).IsController;
         if (!isAlone)
             throw new NodeStartException(
-                "this node joins a cluster whose id it cannot know: format it first with 'moldau storage format --cluster-id ID', or set controller.quorum.voters"
+                "this node joins a cluster whose id it cannot know: format it first with 'moldau storage format --cluster-id ID', "
+                    + "or set controller.quorum.voters"
             );
     }
 

@@ -1,6 +1,7 @@
 using Moldau.Broker.Metrics;
 using Moldau.Broker.Requests.Connections;
 using Moldau.Broker.Requests.Pipeline;
+using Moldau.Coordinators.Groups;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -38,6 +39,10 @@ internal abstract class RequestContext : IMeasuredRequest
 
     /// <summary>Returns NONE if the caller may use a resource in requests of this API, and the error to answer otherwise.</summary>
     public ErrorCode Check(ResourceType type, string name) => Access.Check(Handler.Key, type, name);
+
+    /// <summary>Checks the access to a group as <see cref="Check"/> does, and then returns INVALID_GROUP_ID for an empty id.</summary>
+    public ErrorCode CheckGroup(string groupId) =>
+        Check(ResourceType.Group, groupId) is not ErrorCode.None and var refusal ? refusal : RequestChecks.GroupId(groupId);
 
     /// <summary>Gets a token that is cancelled when the connection is closed, so that requests that wait can stop.</summary>
     public CancellationToken Cancellation => Connection.Closed;
@@ -152,16 +157,9 @@ internal abstract class RequestContext : IMeasuredRequest
         Connection = connection;
         forwarded = null;
         hasAllowedNext = 0;
-        IsRefusedByController =
-            MayBeAbandoned =
-            SendsNoAnswer =
-            ClosesConnection =
-            IsLastAnswer =
-            IsRawToken =
-            IsUnknownApiVersion =
-            IsDone =
-            hasFailed =
-                false;
+        IsRawToken = IsUnknownApiVersion = MayBeAbandoned = false;
+        SendsNoAnswer = ClosesConnection = IsLastAnswer = false;
+        IsRefusedByController = IsDone = hasFailed = false;
         FrameBytes = 0;
         ResponseBytesHint = ResponseBytes = 0;
         TookThread = LeftThread = 0;

@@ -34,13 +34,8 @@ internal sealed class ConsumerGroupDescribeHandler(GroupCoordinator coordinator,
         }
     }
 
-    private ErrorCode Check(RequestContext context, string groupId)
-    {
-        if (protocols.ConsumerRefusal != ErrorCode.None)
-            return ErrorCode.UnsupportedVersion;
-        ErrorCode refusal = context.Check(ResourceType.Group, groupId);
-        return refusal == ErrorCode.None && groupId.Length == 0 ? ErrorCode.InvalidGroupId : refusal;
-    }
+    private ErrorCode Check(RequestContext context, string groupId) =>
+        protocols.ConsumerRefusal == ErrorCode.None ? context.CheckGroup(groupId) : ErrorCode.UnsupportedVersion;
 
     private static IEnumerable<string> TopicsOf(DescribedGroup group) =>
         group

@@ -28,10 +28,8 @@ internal sealed class DescribeGroupsHandler(GroupCoordinator coordinator)
         );
         foreach (DescribeGroupsResponse.DescribedGroup group in groups)
         {
-            bool includesOperations = context.Request.IncludeAuthorizedOperations && group.ErrorCode == (short)ErrorCode.None;
-            group.AuthorizedOperations = includesOperations
-                ? AuthorizedOperations.Of(context.Access, ResourceType.Group, group.GroupId)
-                : AuthorizedOperations.NotAsked;
+            if (context.Request.IncludeAuthorizedOperations && group.ErrorCode == (short)ErrorCode.None)
+                group.AuthorizedOperations = AuthorizedOperations.Of(context.Access, ResourceType.Group, group.GroupId);
             context.Response.Groups.Add(group);
         }
     }

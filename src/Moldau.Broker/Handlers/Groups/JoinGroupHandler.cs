@@ -29,15 +29,9 @@ internal sealed class JoinGroupHandler(GroupCoordinator coordinator)
             refusal = RequestChecks.JoinGroup(request, coordinator.Config);
         JoinGroupResponse answer = refusal != ErrorCode.None ? Refused(memberId, refusal) : await ExecuteAsync(context, request, memberId);
 
-        JoinGroupResponse response = context.Response;
-        response.ErrorCode = answer.ErrorCode;
-        response.GenerationId = answer.GenerationId;
-        response.ProtocolType = answer.ProtocolType;
-        response.ProtocolName = answer.ProtocolName ?? (context.Version < NullProtocolNameSince ? "" : null);
-        response.Leader = answer.Leader;
-        response.SkipAssignment = answer.SkipAssignment;
-        response.MemberId = answer.MemberId;
-        response.Members.AddRange(answer.Members);
+        if (context.Version < NullProtocolNameSince)
+            answer.ProtocolName ??= "";
+        context.Answer(answer);
     }
 
     private Task<JoinGroupResponse> ExecuteAsync(RequestContext context, JoinGroupRequest request, string memberId)

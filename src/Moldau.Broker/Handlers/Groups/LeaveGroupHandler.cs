@@ -1,9 +1,7 @@
 using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Requests;
-using Moldau.Coordinators.Groups;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 
@@ -21,9 +19,7 @@ internal sealed class LeaveGroupHandler(GroupCoordinator coordinator)
     protected internal override async ValueTask HandleAsync(Context context)
     {
         LeaveGroupRequest request = context.Version < SeveralMembersSince ? Single(context.Request) : context.Request;
-        ErrorCode refusal = context.Check(ResourceType.Group, request.GroupId);
-        if (refusal == ErrorCode.None)
-            refusal = RequestChecks.GroupId(request.GroupId);
+        ErrorCode refusal = context.CheckGroup(request.GroupId);
         LeaveGroupResponse answer =
             refusal != ErrorCode.None
                 ? Refused(refusal)

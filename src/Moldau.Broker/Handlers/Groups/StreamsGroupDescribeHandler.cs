@@ -51,13 +51,8 @@ internal sealed class StreamsGroupDescribeHandler(GroupCoordinator coordinator, 
         return group;
     }
 
-    private ErrorCode Check(RequestContext context, string groupId)
-    {
-        if (protocols.StreamsRefusal != ErrorCode.None)
-            return ErrorCode.UnsupportedVersion;
-        ErrorCode refusal = context.Check(ResourceType.Group, groupId);
-        return refusal == ErrorCode.None && groupId.Length == 0 ? ErrorCode.InvalidGroupId : refusal;
-    }
+    private ErrorCode Check(RequestContext context, string groupId) =>
+        protocols.StreamsRefusal == ErrorCode.None ? context.CheckGroup(groupId) : ErrorCode.UnsupportedVersion;
 
     private static IEnumerable<string> TopicsOf(DescribedGroup group) =>
         (group.Topology?.Subtopologies ?? [])

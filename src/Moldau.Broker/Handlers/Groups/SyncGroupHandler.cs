@@ -33,11 +33,7 @@ internal sealed class SyncGroupHandler(GroupCoordinator coordinator)
                     Refused
                 );
 
-        SyncGroupResponse response = context.Response;
-        response.ErrorCode = answer.ErrorCode;
-        response.ProtocolType = answer.ProtocolType;
-        response.ProtocolName = answer.ProtocolName;
-        response.Assignment = answer.Assignment;
+        context.Answer(answer);
     }
 
     private static SyncGroupResponse Refused(ErrorCode error) => new() { ErrorCode = (short)error };

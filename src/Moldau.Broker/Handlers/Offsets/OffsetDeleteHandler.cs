@@ -4,7 +4,6 @@ using Moldau.Coordinators.Groups;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 
@@ -21,9 +20,7 @@ internal sealed class OffsetDeleteHandler(GroupCoordinator coordinator, GroupTop
     {
         var unknown = new MessageArray<OffsetDeleteResponse.OffsetDeleteResponseTopic>();
         OffsetDeleteRequest existing = SelectExisting(context, unknown);
-        ErrorCode refusal = context.Check(ResourceType.Group, existing.GroupId);
-        if (refusal == ErrorCode.None)
-            refusal = RequestChecks.GroupId(existing.GroupId);
+        ErrorCode refusal = context.CheckGroup(existing.GroupId);
         RequestOrigin origin = RequestOriginFactory.Of(context);
         OffsetDeleteResponse answer =
             refusal != ErrorCode.None

@@ -30,9 +30,7 @@ internal sealed class TxnOffsetCommitHandler(GroupCoordinator groups, GroupTopic
         OffsetCommitRequest request = ToOffsetCommit(context.Request);
         ErrorCode refusal = context.Check(ResourceType.TransactionalId, context.Request.TransactionalId);
         if (refusal == ErrorCode.None)
-            refusal = context.Check(ResourceType.Group, request.GroupId);
-        if (refusal == ErrorCode.None)
-            refusal = RequestChecks.GroupId(request.GroupId);
+            refusal = context.CheckGroup(request.GroupId);
         if (refusal != ErrorCode.None)
         {
             Fill(context, OffsetCommitFilter.Refused(request, refusal));

@@ -5,9 +5,6 @@ namespace Moldau.Broker.Handlers;
 /// <summary>The operations that a client may do on a resource, with one bit for each operation's code (KIP-430).</summary>
 internal static class AuthorizedOperations
 {
-    /// <summary>The value for a client that did not ask.</summary>
-    public const int NotAsked = int.MinValue;
-
     /// <summary>Returns the allowed operations on a topic or a group.</summary>
     public static int Of(Access access, ResourceType type, string name)
     {

@@ -27,12 +27,7 @@ internal sealed class DescribeTransactionsHandler(TransactionCoordinator transac
         Access access = context.Access with { IsQuiet = true };
         foreach (DescribeTransactionsResponse.TransactionStateEntry state in states)
         {
-            DescribeTransactionsResponse.TopicData[] visible =
-            [
-                .. state.Topics.Where(topic => access.Check(Key, ResourceType.Topic, topic.Topic) == ErrorCode.None),
-            ];
-            state.Topics.Clear();
-            state.Topics.AddRange(visible);
+            state.Topics = [.. state.Topics.Where(topic => access.Check(Key, ResourceType.Topic, topic.Topic) == ErrorCode.None)];
             context.Response.TransactionStates.Add(state);
         }
     }

@@ -48,18 +48,11 @@ internal sealed record ServerParts(
     /// <summary>Gets what is called at least every 30 seconds, so that it needs no timer that wakes an idle node.</summary>
     public Action? Housekeeping { get; init; }
 
-    /// <summary>Gets what estimates large responses; null: they are built without a lease.</summary>
+    /// <summary>Gets what estimates large responses, so that they wait for memory before they are built; null: none waits.</summary>
     public ResponseSizes? Sizes { get; init; }
 
     /// <summary>Gets the steps that requests take.</summary>
-    public RequestPipeline Pipeline =>
-        field ??= new RequestPipeline(Quota, Metrics, Scheduler)
-        {
-            Gate = Gate,
-            Filter = Filter,
-            Outcomes = Outcomes,
-            Sizes = Sizes,
-        };
+    public RequestPipeline Pipeline => field ??= new RequestPipeline(Quota, Metrics, Scheduler, Gate, Filter, Outcomes, Sizes);
 
     /// <summary>Gets the log of connections that were refused.</summary>
     public RefusedClients RefusedClients { get; } = new(Logger, Scheduler.Time);

@@ -22,14 +22,14 @@ internal static class AccessEvents
             from pair in request.Creations.Zip(response.Results)
             where pair.Second.ErrorCode == 0
             let acl = pair.First
-            select new Entry(
-                acl.Principal,
-                acl.PermissionType,
-                acl.Operation,
-                acl.ResourceType,
+            select new Acl(
+                (ResourceType)acl.ResourceType,
                 acl.ResourceName,
-                acl.ResourcePatternType,
-                acl.Host
+                (PatternType)acl.ResourcePatternType,
+                acl.Principal,
+                acl.Host,
+                (AclOperation)acl.Operation,
+                (AclPermission)acl.PermissionType
             )
         );
 
@@ -39,14 +39,14 @@ internal static class AccessEvents
             from filter in response.FilterResults
             from acl in filter.MatchingAcls
             where filter.ErrorCode == 0 && acl.ErrorCode == 0
-            select new Entry(
-                acl.Principal,
-                acl.PermissionType,
-                acl.Operation,
-                acl.ResourceType,
+            select new Acl(
+                (ResourceType)acl.ResourceType,
                 acl.ResourceName,
-                acl.PatternType,
-                acl.Host
+                (PatternType)acl.PatternType,
+                acl.Principal,
+                acl.Host,
+                (AclOperation)acl.Operation,
+                (AclPermission)acl.PermissionType
             )
         );
 
@@ -86,10 +86,10 @@ internal static class AccessEvents
         );
     }
 
-    private static IEnumerable<Occurrence> OfAcls(EventKind kind, IEnumerable<Entry> acls) =>
+    private static IEnumerable<Occurrence> OfAcls(EventKind kind, IEnumerable<Acl> acls) =>
         Bounded(kind, [.. acls.Distinct().GroupBy(static acl => acl.Principal)], same =>
             kind.Of(same.Key.StartsWith(UserPrefix, StringComparison.Ordinal) ? same.Key[UserPrefix.Length..] : same.Key)
-                .With(EventField.Change, EventText.ListOf([.. same], static (Entry acl) => acl.Text))
+                .With(EventField.Change, EventText.ListOf([.. same], static (Acl acl) => TextOf(acl)))
         );
 
     private static IEnumerable<Occurrence> OfUsers(
@@ -120,19 +120,8 @@ internal static class AccessEvents
     private static string TextOf(AlterClientQuotasRequest.OpData change) =>
         change.Remove ? $"{change.Key} removed" : string.Create(CultureInfo.InvariantCulture, $"{change.Key}={change.Value}");
 
-    private readonly record struct Entry(
-        string Principal,
-        sbyte Permission,
-        sbyte Operation,
-        sbyte Type,
-        string Name,
-        sbyte Pattern,
-        string Host
-    )
-    {
-        public string Text =>
-            $"{(AclPermission)Permission} {(AclOperation)Operation} on {(ResourceType)Type} {Name}"
-            + ((PatternType)Pattern == PatternType.Prefixed ? "*" : "")
-            + (Host == Acl.Wildcard ? "" : $" from {Host}");
-    }
+    private static string TextOf(Acl acl) =>
+        $"{acl.Permission} {acl.Operation} on {acl.ResourceType} {acl.ResourceName}"
+        + (acl.PatternType == PatternType.Prefixed ? "*" : "")
+        + (acl.Host == Acl.Wildcard ? "" : $" from {acl.Host}");
 }

@@ -10,20 +10,16 @@ namespace Moldau.Broker.Requests.Pipeline;
 /// its response has been sent; authentication is checked before the body is decoded (<see cref="RequestDecoder"/>). One per node,
 /// thread-safe.
 /// </summary>
-internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics, IScheduler scheduler)
+internal sealed class RequestPipeline(
+    IClientQuota quota,
+    RequestMetrics metrics,
+    IScheduler scheduler,
+    StartGate? gate,
+    IRequestFilter? filter,
+    RequestOutcomes? outcomes,
+    ResponseSizes? sizes
+)
 {
-    /// <summary>Gets the filter that requests pass before they are handled; null: none.</summary>
-    public IRequestFilter? Filter { get; init; }
-
-    /// <summary>Gets the gate that holds back requests until the node has started; null for none.</summary>
-    public StartGate? Gate { get; init; }
-
-    /// <summary>Gets what records errors and pauses for clients and as events; null: nothing does.</summary>
-    public RequestOutcomes? Outcomes { get; init; }
-
-    /// <summary>Gets what estimates large responses, so that they wait for memory before they are built; null: none waits.</summary>
-    public ResponseSizes? Sizes { get; init; }
-
     /// <summary>Authorizes and handles a request. A handler that throws gives a failed task, never an exception to the caller.</summary>
     public ValueTask HandleAsync(RequestContext context)
     {
@@ -49,7 +45,7 @@ internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics
             throttleMs = Math.Max(quota.Record(context), asked);
         if (throttleMs > asked)
             context.ResponseMessage.ThrottleTimeMs = throttleMs;
-        Outcomes?.Completed(context, throttleMs);
+        outcomes?.Completed(context, throttleMs);
         metrics.Completed(context);
         return throttleMs;
     }
@@ -79,19 +75,19 @@ internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics
     }
 
     private ValueTask Handle(RequestContext context) =>
-        Gate is { } gate && gate.Holds(context) ? HandleAfterStartAsync(gate, context)
-        : Filter is { } filter && filter.Concerns(context) ? HandleFilteredAsync(filter, context)
+        gate is not null && gate.Holds(context) ? HandleAfterStartAsync(context)
+        : filter is not null && filter.Concerns(context) ? HandleFilteredAsync(context)
         : HandlePassed(context);
 
-    private async ValueTask HandleAfterStartAsync(StartGate gate, RequestContext context)
+    private async ValueTask HandleAfterStartAsync(RequestContext context)
     {
-        if (await gate.WaitAsync(context))
+        if (await gate!.WaitAsync(context))
             await Handle(context);
     }
 
-    private async ValueTask HandleFilteredAsync(IRequestFilter filter, RequestContext context)
+    private async ValueTask HandleFilteredAsync(RequestContext context)
     {
-        if (await filter.PassAsync(context))
+        if (await filter!.PassAsync(context))
             await HandlePassed(context);
     }
 
@@ -122,7 +118,7 @@ internal sealed class RequestPipeline(IClientQuota quota, RequestMetrics metrics
 
     private ValueTask HandleWithMemory(RequestContext context) =>
         context.Handler.Describes
-        && Sizes?.Of(context.RequestMessage, context.Version) is > ConnectionLeases.SmallResponseBytes and long bytes
+        && sizes?.Of(context.RequestMessage, context.Version) is > ConnectionLeases.SmallResponseBytes and long bytes
             ? HandleAfterLeaseAsync(context, bytes)
             : context.HandleAsync();
 
