@@ -34,8 +34,8 @@ internal sealed class BatchScanner(IFile file, long next, long due, long end) : 
     private int windowLength;
     private (uint Crc, long TimestampMs) previous = (0, long.MinValue);
 
-    /// <summary>Gets the offsets at which the file may end; null if they are not known. No successor confirms the offset of its last batch.</summary>
-    public IReadOnlyList<long>? Ends { get; init; }
+    /// <summary>Gets what is recorded about the other files and the end of the log. No successor confirms the offset of the last batch.</summary>
+    public (long[] BaseOffsets, long? End) Log { get; init; } = ([], null);
 
     /// <summary>Gets the current batch, with a correct header apart from its epoch. Valid until the next call.</summary>
     public Memory<byte> Current { get; private set; }
@@ -105,9 +105,9 @@ internal sealed class BatchScanner(IFile file, long next, long due, long end) : 
         (uint crc, long timestampMs) = Identify(next);
         if (!isOneByte || crc == previous.Crc || timestampMs < previous.TimestampMs)
             return false;
-        // The only batch of a file has no neighbour, and the first one of another segment may have the same size and a similar offset.
+        // The only batch of a file has no neighbour. The names of the segments tell whether it is the first one of another.
         if (next + size == end)
-            return next > 0 || (long.PopCount(difference) == 1 && Ends?.Contains(BaseOffset(next)) != true);
+            return next > 0 || (long.PopCount(difference) == 1 && !Log.BaseOffsets.Contains(BaseOffset(next)));
         return Begins(next + size, due + Count(next))
             && Identify(next + size) is var after
             && after.Crc != crc
@@ -117,11 +117,12 @@ internal sealed class BatchScanner(IFile file, long next, long due, long end) : 
     // Nothing before the batch confirms its offset, and a misdirected write may have brought it from another log.
     private bool CanResumeAt(long position, int size)
     {
-        long baseOffset = BaseOffset(position);
+        long baseOffset = BaseOffset(position),
+            after = baseOffset + Count(position);
         bool isConfirmed =
             position + size == end
-                ? position > next && baseOffset > due && Ends?.Contains(baseOffset + Count(position)) != false
-                : Begins(position + size, baseOffset + Count(position));
+                ? position > next && baseOffset > due && ((Log.End ?? after) == after || Log.BaseOffsets.Contains(after))
+                : Begins(position + size, after);
         if (baseOffset < 0 || !isConfirmed)
             return false;
         try

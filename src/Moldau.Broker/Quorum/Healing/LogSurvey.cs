@@ -42,21 +42,21 @@ internal sealed class LogSurvey(IFileSystem files)
         [
             .. SegmentsIn(files, folder).Select(static name => (name, DataFileNames.BaseOffset(name)!.Value)),
         ];
-        long[]? ends = end is { } known ? [known, .. segments.Select(static segment => segment.Offset)] : null;
+        long[] baseOffsets = Array.ConvertAll(segments, static segment => segment.Offset);
         foreach ((string name, long offset) in segments)
-            survey.Add(Path.Join(folder, name), offset, ends);
+            survey.Add(Path.Join(folder, name), offset, baseOffsets, end);
         survey.Settle(witnesses);
         return survey;
     }
 
-    /// <summary>Reads the next file, which has one of the <see cref="BatchScanner.Ends"/>.</summary>
-    public void Add(string path, long baseOffset, long[]? ends = null)
+    /// <summary>Reads the next file. See <see cref="BatchScanner.Log"/>.</summary>
+    public void Add(string path, long baseOffset, long[]? baseOffsets = null, long? end = null)
     {
         StartOffset ??= baseOffset;
         Join(path, baseOffset);
         using IFile file = files.Open(path, FileOpen.Read);
         (long position, long due, long length) = (0, baseOffset, file.Length);
-        using var scanner = new BatchScanner(file, 0, due, length) { Ends = ends };
+        using var scanner = new BatchScanner(file, 0, due, length) { Log = (baseOffsets ?? [], end) };
         while (scanner.MoveNext())
         {
             var header = new RecordBatchHeader(scanner.Current.Span);
