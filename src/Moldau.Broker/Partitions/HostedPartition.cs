@@ -96,8 +96,6 @@ internal sealed class HostedPartition : IPartition
     /// <summary>Gets or sets the offset from which this run knows the records to be kept elsewhere.</summary>
     public long KeptFrom { get; set; } = long.MaxValue;
 
-    public int InSyncSince => state.InSyncSince;
-
     /// <summary>Gets whether only the schema registry may produce.</summary>
     public bool IsOfRegistry { get; init; }
 
@@ -154,6 +152,15 @@ internal sealed class HostedPartition : IPartition
         {
             lock (gate)
                 return (state.Leader, state.LeaderEpoch);
+        }
+    }
+
+    public (LeaderEpoch Epoch, int InSyncSince)? Leading
+    {
+        get
+        {
+            lock (gate)
+                return state.IsLeader ? (state.LeaderEpoch, state.InSyncSince) : null;
         }
     }
 

@@ -46,8 +46,8 @@ internal interface IPartition
 
     (BrokerId Leader, LeaderEpoch Epoch) Leadership { get; }
 
-    /// <inheritdoc cref="Moldau.Replication.PartitionState.InSyncSince"/>
-    int InSyncSince { get; }
+    /// <summary>Gets the epoch in which this node leads, and <see cref="Moldau.Replication.PartitionState.InSyncSince"/>; null if it does not.</summary>
+    (LeaderEpoch Epoch, int InSyncSince)? Leading { get; }
 
     /// <summary>Gets how far <see cref="Leadership"/> can be relied on. A change wakes the <see cref="Watchers"/>.</summary>
     Standing Standing { get; }

@@ -38,7 +38,7 @@ internal readonly record struct ReplicaRecords(ErrorCode Error, long LogStart = 
     /// <summary>Gets the epoch in which the replica leads; null if it does not lead, or is on an Apache Kafka broker.</summary>
     public LeaderEpoch? LeadsIn { get; init; }
 
-    /// <summary>Gets <see cref="IPartition.InSyncSince"/> of a replica that leads; null if its broker does not tell.</summary>
+    /// <summary>Gets <see cref="Moldau.Replication.PartitionState.InSyncSince"/> of a replica that leads; null if its broker does not tell.</summary>
     public int? InSyncSince { get; init; }
 
     /// <summary>Gets whether the replica is in <see cref="LogStore.Uncompared"/>; null if its broker does not tell.</summary>
@@ -49,7 +49,7 @@ internal readonly record struct ReplicaRecords(ErrorCode Error, long LogStart = 
 /// Reads the logs of this node for other brokers, up to their ends. Uses the log store and not the hosted partitions, so that it works
 /// before the broker has registered. Thread-safe.
 /// </summary>
-internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, MetadataCache metadata, int nodeId, IScheduler scheduler)
+internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, MetadataCache metadata, IScheduler scheduler)
 {
     private readonly DirectoryThreads threads = new(scheduler);
 
@@ -142,11 +142,11 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
     private ReplicaRecords Result(PartitionLog log, ErrorCode error)
     {
         var result = new ReplicaRecords(error, log.LogStartOffset, log.HighWatermark);
-        return hosted.Find(log.TopicId, log.Partition.Partition) is { Leadership: var known } partition && known.Leader == nodeId
+        return hosted.Find(log.TopicId, log.Partition.Partition)?.Leading is { } leading
             ? result with
             {
-                LeadsIn = known.Epoch,
-                InSyncSince = partition.InSyncSince,
+                LeadsIn = leading.Epoch,
+                InSyncSince = leading.InSyncSince,
             }
             : result;
     }

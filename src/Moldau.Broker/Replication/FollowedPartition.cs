@@ -54,11 +54,14 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     /// <summary>Gets or sets whether the leader has yet to be asked if its log is marked as uncompared.</summary>
     public bool MustAskLeader { get; set; }
 
-    /// <summary>Gets or sets the <see cref="IPartition.InSyncSince"/> of the leader; null if it has not told.</summary>
+    /// <summary>Gets or sets the <see cref="Moldau.Replication.PartitionState.InSyncSince"/> of the leader; null if it has not told.</summary>
     public int? LeaderInSyncSince { get; set; }
 
     /// <summary>Gets or sets whether the leader has found no divergence, so that it has all records of this log.</summary>
     public bool IsAccepted { get; set; }
+
+    /// <summary>Gets or sets whether the log has reached the high watermark of the leader at some time.</summary>
+    public bool HasCaughtUp { get; set; }
 
     /// <summary>Gets or sets whether this node could not apply what the leader has sent.</summary>
     public bool IsFailed { get; set; }

@@ -40,7 +40,7 @@ internal sealed class PartitionsPart(
         get
         {
             var finder = new PartitionFinder(storage.Partitions, node.Metadata, node.Options.NodeId);
-            var replicas = new StoredReplicas(storage.Store, storage.Partitions, node.Metadata, node.Options.NodeId, node.Scheduler);
+            var replicas = new StoredReplicas(storage.Store, storage.Partitions, node.Metadata, node.Scheduler);
             var sessions = new FetchSessionLookup(
                 fetchSessions = new FetchSessionCache(
                     node.Scheduler,
