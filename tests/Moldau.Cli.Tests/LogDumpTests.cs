@@ -31,6 +31,23 @@ public sealed class LogDumpTests(MoldauCli cli)
         Assert.Equal(whole.Length, Assert.Single(OfType(lines, "damage")).GetProperty("position").GetInt64());
     }
 
+    [Theory]
+    [InlineData(FirstSegment)]
+    [InlineData("moldau.behind-hole.0.2")]
+    public async Task The_records_of_a_stray_folder_are_dumped_and_can_be_produced_again(string name)
+    {
+        string topic = await ProducedAsync("kept", "a\nb\n"),
+            folder = Directory.CreateDirectory(cli.PathOf($"{topic}-0.1-stray")).FullName;
+        File.Copy(Segment(topic), Path.Combine(folder, name));
+
+        Finished dump = (await cli.RunAsync("log", "dump", "--deep", "--records", "--json", folder)).Succeeded();
+        IEnumerable<string?> values = OfType(MoldauCli.Lines(dump), "record")
+            .Select(static record => record.GetProperty("value").GetString());
+        string again = await ProducedAsync("again", string.Join('\n', values) + "\n");
+
+        Assert.Equal("a\nb\n", (await cli.RunAsync("consume", again, "--from", "beginning", "--exit-at-end")).Succeeded().Output);
+    }
+
     [Fact]
     public async Task Deep_finds_a_wrong_checksum_and_dumps_the_following_batches()
     {

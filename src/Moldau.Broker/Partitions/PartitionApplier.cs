@@ -230,7 +230,8 @@ internal sealed class PartitionApplier(
         {
             hosted.ReturnMark?.Remove();
             hosted.KeptFrom = long.MaxValue;
-            hosted.Log.ReleaseBehindHole(leaderInSyncSince: null);
+            if (beginsToLead)
+                _ = hosted.Log.ReleaseBehindHoleAsync(leaderInSyncSince: null);
         }
 
         if (AreAllInSync(change))

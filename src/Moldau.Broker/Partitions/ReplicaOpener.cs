@@ -228,8 +228,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
 
     private void PutAside(TopicPartition name)
     {
-        store.Find(name)?.ReleaseBehindHole(leaderInSyncSince: null);
-        if (store.Find(name)?.LogEndOffset == Offset.Zero)
+        if (store.Find(name) is { } log && log.LogEndOffset == Offset.Zero && !log.HasBehindHole())
             store.Delete(name);
         else
             store.PutAside(name);

@@ -226,16 +226,14 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
             SaveStart(followed);
         if (partition.ReturnMark is { } mark && partition.Log.LogEndOffset >= data.HighWatermark)
             await scheduler.RunBlockingOn(partition.Log.Directory.Path, mark.Remove);
-        if (partition.Log.HasBehindHole() && partition.Log.LogEndOffset >= data.HighWatermark)
-            await ReleaseBehindHoleAsync(followed);
+        if (!followed.HasCaughtUp && partition.Log.LogEndOffset >= data.HighWatermark)
+        {
+            followed.HasCaughtUp = true;
+            await partition.Log.ReleaseBehindHoleAsync(followed.LeaderInSyncSince);
+        }
+
         return error;
     }
-
-    // Separate method, so that an append allocates no further closure.
-    private Task ReleaseBehindHoleAsync(FollowedPartition followed) =>
-        scheduler.RunBlockingOn(followed.Partition.Log.Directory.Path, () =>
-            followed.Partition.Log.ReleaseBehindHole(followed.LeaderInSyncSince)
-        );
 
     // No election counts on the records that are dropped: a replica whose log ends below the high watermark is in neither ISR nor ELR.
     private async Task<ErrorCode> CopyAfreshAsync(FollowedPartition followed, Offset leaderStart)

@@ -53,6 +53,14 @@ internal static class LogRemoval
             LogMessages.PutAside(log.Directory.Logger, log.Partition, state.Folder);
         else
             LogMessages.LogDeleted(log.Directory.Logger, log.Partition);
+        if (isStray && state.Recovery.BehindHole is { Length: > 0 } runs)
+            LogMessages.BehindHoleKept(
+                log.Directory.Logger,
+                log.Partition,
+                runs.Min(static run => run.From),
+                runs.Max(static run => run.To) - 1,
+                state.Folder
+            );
     }
 
     /// <summary>Gives the folder of a log that is not open another name.</summary>

@@ -60,6 +60,6 @@ internal sealed class RecoveryState(LogState log)
         return taken;
     }
 
-    /// <summary>What <see cref="Recovery.BehindHole"/> keeps. A field, because threads take it atomically.</summary>
-    public Recovery.KeptBatches[] BehindHole = [];
+    /// <summary>Gets or sets what <see cref="Recovery.BehindHole"/> keeps. Read without a lock.</summary>
+    public Recovery.KeptBatches[] BehindHole { get; set; } = [];
 }

@@ -5,6 +5,7 @@ using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Producers;
+using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage;
@@ -41,6 +42,18 @@ internal sealed class LogCopy(PartitionLog log, LogDirectory target, string fold
 
     /// <summary>Gets whether the copy has everything that the log has.</summary>
     public bool IsCaughtUp => revision == log.State.Revision && State.End.Offset == log.State.End.Offset;
+
+    /// <summary>Copies the files of <see cref="BehindHole"/>, apart from those that an operator has deleted. Blocking.</summary>
+    public void TakeBehindHole()
+    {
+        LogState source = log.State;
+        // The log may have released them since an earlier attempt.
+        foreach (KeptBatches[] file in BehindHole.FilesOf(State))
+            BehindHole.Remove(State, file, isNeeded: false);
+        foreach (KeptBatches[] file in BehindHole.FilesOf(source))
+            if (FromSource(() => source.Files.FileExists(Path.Join(source.Folder, file[0].Name))))
+                BehindHole.Write(State, file, run => FromSource(() => BehindHole.BytesOf(source, run)));
+    }
 
     /// <summary>Copies the next batches. Returns their bytes. Blocking.</summary>
     /// <exception cref="SourceFailedException">The log cannot be read.</exception>

@@ -2,7 +2,6 @@ using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Logs;
-using Moldau.Storage.Recovery;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage;
@@ -29,9 +28,10 @@ internal static class LogSwap
         LogState source = log.State,
             target = copy.State;
         copy.Flush();
-        log.ReleaseBehindHole(leaderInSyncSince: null);
         target.Directory.Watch.Changing();
         lock (source.SwapGate)
+        {
+            copy.TakeBehindHole();
             lock (source.Flush.Gate)
             {
                 lock (source.Gate)
@@ -53,6 +53,7 @@ internal static class LogSwap
                     }
                 }
             }
+        }
 
         lock (target.Directory.CheckpointGate)
             target.Directory.CompletedCopies.Remove(copy);

@@ -28,6 +28,9 @@ public static class BehindHole
     // A run is read at once.
     private const int RunBytes = 1024 * 1024;
 
+    /// <summary>Returns whether a name is that of such a file, and not of a temporary one.</summary>
+    public static bool IsFile(string name) => name.StartsWith(Prefix, StringComparison.Ordinal) && char.IsAsciiDigit(name[^1]);
+
     /// <summary>Returns whether a log keeps any. Does not block.</summary>
     public static bool HasBehindHole(this PartitionLog log) => log.State.Recovery.BehindHole.Length > 0;
 
@@ -44,62 +47,63 @@ public static class BehindHole
         );
 
     /// <summary>
-    /// Deletes the files when the log leads or has caught up. Those with batches that may have been committed, and that it lacks, go to a
-    /// stray folder.
+    /// Deletes the files when the log leads or has caught up, on a thread of its directory. Those with batches that may have been committed,
+    /// and that it lacks, are first copied to a stray folder. A file that cannot be copied stays with the log for the next call.
     /// </summary>
     /// <param name="log">The log.</param>
     /// <param name="leaderInSyncSince">The epoch from which on its leader is known to have all committed records.</param>
-    public static void ReleaseBehindHole(this PartitionLog log, int? leaderInSyncSince)
-    {
-        if (!log.HasBehindHole())
-            return;
-        KeptBatches[] runs = Interlocked.Exchange(ref log.State.Recovery.BehindHole, []);
-        foreach (KeptBatches[] file in runs.GroupBy(static run => run.Name, static (_, each) => each.ToArray()))
-        {
-            bool isNeeded = file.Any(run => run.Epoch.Value < (leaderInSyncSince ?? int.MaxValue) && Lacks(log, run));
-            // A file that cannot be copied stays for the next start.
-            string keptIn = GuardedReads.Run(log, state => Release(state, file, isNeeded), Path.Join(log.FolderPath, file[0].Name));
-            if (isNeeded)
-                LogMessages.BehindHoleKept(log.Directory.Logger, log.Partition, file[0].From, file[^1].To - 1, keptIn);
-        }
-    }
+    public static Task ReleaseBehindHoleAsync(this PartitionLog log, int? leaderInSyncSince) =>
+        log.HasBehindHole() ? log.Directory.RunBlocking(() => Release(log, leaderInSyncSince ?? int.MaxValue)) : Task.CompletedTask;
 
     /// <summary>Finds what an earlier start has kept.</summary>
     internal static void Load(LogState log, IReadOnlyList<string> names)
     {
-        // The others are temporary files.
-        foreach (string name in names.Where(static each => each.StartsWith(Prefix, StringComparison.Ordinal)))
-            if (char.IsAsciiDigit(name[^1]))
-                Add(log, name);
+        foreach (string name in names.Where(IsFile))
+            Add(log, name);
+    }
+
+    /// <summary>Returns the batches of each file.</summary>
+    internal static IEnumerable<KeptBatches[]> FilesOf(LogState log) =>
+        log.Recovery.BehindHole.GroupBy(static run => run.Name, static (_, each) => each.ToArray());
+
+    /// <summary>Gives a log a file with batches. It has the format of a segment.</summary>
+    internal static void Write(LogState log, KeptBatches[] runs, Func<KeptBatches, byte[]> read)
+    {
+        AtomicFile.Write(log.Files, Path.Join(log.Folder, NameOf(runs)), file =>
+            Array.ForEach(runs, run => file.Write(file.Length, read(run)))
+        );
+        Add(log, NameOf(runs));
+    }
+
+    internal static byte[] BytesOf(LogState log, KeptBatches run)
+    {
+        using IFile file = log.Files.Open(Path.Join(log.Folder, run.Name), FileOpen.Read);
+        return new FileRegion(file, run.Position, run.End - run.Position).ReadAll();
     }
 
     /// <summary>Keeps the rest of a segment that is about to be cut off. Without the space, the node may have lost records.</summary>
     internal static void Keep(LogState log, LogSegment segment, int position)
     {
         using OpenFile file = segment.Log.Acquire();
-        List<KeptBatches> runs = RunsIn(file, "", position, segment.Size);
+        KeptBatches[] runs = [.. RunsIn(file, "", position, segment.Size)];
         // There may be none, or a start that was interrupted has kept them already.
-        if (
-            runs.All(run =>
-                Array.Exists(log.Recovery.BehindHole, kept => (kept.From, kept.To, kept.Epoch) == (run.From, run.To, run.Epoch))
-            )
-        )
+        if (!runs.ExceptBy(log.Recovery.BehindHole.Select(RecordsOf), RecordsOf).Any())
             return;
-        string name = $"{Prefix}{runs[0].From}.{runs[^1].To}",
-            path = Path.Join(log.Folder, name);
         try
         {
-            var rest = new FileRegion(file, runs[0].Position, runs[^1].End - runs[0].Position);
-            AtomicFile.Write(log.Files, path, target => FileCopy.Run(rest, target, 0));
-            Add(log, name);
+            Write(log, runs, run => new FileRegion(file, run.Position, run.End - run.Position).ReadAll());
         }
         catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))
         {
             LogMessages.BehindHoleDropped(log.Directory.Logger, log.Partition, runs[0].From, runs[^1].To - 1, missing.Message);
             log.Directory.MayHaveLostRecords = true;
-            log.Files.DeleteFile(path + SegmentNames.Temporary);
+            log.Files.DeleteFile(Path.Join(log.Folder, NameOf(runs) + SegmentNames.Temporary));
         }
     }
+
+    private static (long, long, LeaderEpoch) RecordsOf(KeptBatches run) => (run.From, run.To, run.Epoch);
+
+    private static string NameOf(KeptBatches[] runs) => $"{Prefix}{runs[0].From}.{runs[^1].To}";
 
     private static void Add(LogState log, string name)
     {
@@ -127,7 +131,11 @@ public static class BehindHole
                 batches.NextOffset,
                 batches.Header.LeaderEpoch
             );
-            if (runs is [.., var last] && (last.End, last.Epoch) == (one.Position, one.Epoch) && one.End - last.Position <= RunBytes)
+            if (
+                runs is [.., var last]
+                && (last.End, last.To, last.Epoch) == (one.Position, one.From, one.Epoch)
+                && one.End - last.Position <= RunBytes
+            )
                 runs[^1] = last with { End = one.End, To = one.To };
             else
                 runs.Add(one);
@@ -148,8 +156,7 @@ public static class BehindHole
 
     private static ReadOnlyMemory<byte> Read(LogState log, KeptBatches run, long next, int maxBytes)
     {
-        using IFile file = log.Files.Open(Path.Join(log.Folder, run.Name), FileOpen.Read);
-        byte[] bytes = new FileRegion(file, run.Position, run.End - run.Position).ReadAll();
+        byte[] bytes = BytesOf(log, run);
         using var batches = new SegmentValidator(new MemoryFile(bytes), new SegmentBounds(run.From, run.To, bytes.Length));
         (int from, int to) = (0, 0);
         while (batches.MoveToIntact(bytes.Length) && batches.Header.BaseOffset <= next)
@@ -167,13 +174,30 @@ public static class BehindHole
     private static bool Lacks(PartitionLog log, KeptBatches run) =>
         run.To > log.LogStartOffset && (run.To > log.LogEndOffset || log.EpochForOffset((Offset)(run.To - 1)) != run.Epoch);
 
-    // Returns the stray folder, if one is needed.
-    private static string Release(LogState log, KeptBatches[] file, bool isNeeded)
+    private static void Release(PartitionLog log, int leaderInSyncSince)
     {
-        // Without the damaged bytes between the runs.
-        TailPart[] parts = Array.ConvertAll(file, run => new TailPart(Path.Join(log.Folder, run.Name), run.Position, run.End, run.From));
-        string folder = isNeeded ? StrayTail.Keep(log, parts, file[0].From) : "";
-        AtomicFile.Remove(log.Files, log.Folder, file[0].Name);
+        // A move or a removal would take the files away.
+        using HeldLog held = log.HoldSegments();
+        foreach (KeptBatches[] file in held.State.Closed ? [] : FilesOf(held.State))
+        {
+            string path = Path.Join(log.FolderPath, file[0].Name);
+            // An operator may have dumped and deleted it.
+            bool isNeeded =
+                file.Any(run => run.Epoch.Value < leaderInSyncSince && Lacks(log, run))
+                && GuardedReads.Run(log, state => state.Files.FileExists(path), otherwise: true);
+            string keptIn = GuardedReads.Run(log, state => Remove(state, file, isNeeded), otherwise: path);
+            if (isNeeded)
+                LogMessages.BehindHoleKept(log.Directory.Logger, log.Partition, file[0].From, file[^1].To - 1, keptIn);
+        }
+    }
+
+    /// <summary>Deletes a file. If it is needed, returns the stray folder to which it was copied first.</summary>
+    internal static string Remove(LogState log, KeptBatches[] file, bool isNeeded)
+    {
+        (string name, long from) = (file[0].Name, file[0].From);
+        string folder = isNeeded ? StrayTail.Keep(log, [new TailPart(Path.Join(log.Folder, name), 0, file[^1].End, from)], from) : "";
+        log.Recovery.BehindHole = Array.FindAll(log.Recovery.BehindHole, run => run.Name != name);
+        AtomicFile.Remove(log.Files, log.Folder, name);
         return folder;
     }
 }

@@ -97,5 +97,5 @@ internal readonly record struct Response(StartOutcome Outcome, string Text)
 
     public static Response Rebuilt(string from = "from the log") => new(StartOutcome.Rebuilt, $"rebuilt {from}");
 
-    public static Response Cut(long length) => new(StartOutcome.Cut, $"cut at byte {length}: the data after it is lost");
+    public static Response Cut(long length) => new(StartOutcome.Cut, $"cut at byte {length}: the log loses the data after it");
 }

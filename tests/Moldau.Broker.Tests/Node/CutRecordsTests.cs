@@ -1,5 +1,7 @@
+using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Simulation;
+using Moldau.Simulation.Disk;
 using Moldau.Storage.Files;
 
 namespace Moldau.Broker.Tests.Node;
@@ -7,6 +9,8 @@ namespace Moldau.Broker.Tests.Node;
 /// <summary>Tests that a replica keeps what it truncates for a leader that may have lost acknowledged records, and nothing else.</summary>
 public sealed class CutRecordsTests : TailScenario
 {
+    private const int BehindHoleKept = 809;
+
     private static readonly (string, string) NoJournal = ("moldau.journal.bytes", "0");
     private static readonly string[] Lost = ["02", "03", "04"];
 
@@ -106,18 +110,108 @@ public sealed class CutRecordsTests : TailScenario
         Run(
             async () =>
             {
-                await LeadWithoutBroker2Async();
-                Cluster.Machines[1].Disk.Faults.Rule = static each =>
-                    each.Path.Contains("-stray/", StringComparison.Ordinal) ? DiskFailure.Full : null;
-                await Cluster.StartAsync(2);
-                await PassAsync(TimeSpan.FromSeconds(30));
-                Assert.Equal(["00", "01", .. Lost], ValuesOf(Cluster.Replica(2, "t")!.Log));
+                await ReturnWithoutSpaceAsync();
 
                 await Cluster.StopAsync(2);
                 await Cluster.StartWithAsync(2, ("unclean.leader.election.enable", "true"));
 
                 await AssertNothingLostAsync(1, 2);
                 Assert.Empty(StrayValuesOf(2));
+            },
+            NoJournal
+        );
+
+    [Fact]
+    public void A_replica_that_cannot_keep_them_goes_on_without_a_restart_when_the_topic_allows_unclean_elections() =>
+        Run(
+            async () =>
+            {
+                await ReturnWithoutSpaceAsync();
+
+                var allow = new IncrementalAlterConfigsRequest.AlterConfigsResource
+                {
+                    ResourceType = 2,
+                    ResourceName = "t",
+                    Configs = [new() { Name = "unclean.leader.election.enable", Value = "true" }],
+                };
+                var request = new IncrementalAlterConfigsRequest { Resources = [allow] };
+                Assert.Equal(0, (await Cluster.AskAsync(1, request, 1)).Responses[0].ErrorCode);
+
+                await AssertNothingLostAsync(1, 2);
+                Assert.Empty(StrayValuesOf(2));
+            },
+            NoJournal
+        );
+
+    [Fact]
+    public void A_replica_that_cannot_keep_them_goes_on_when_space_is_freed() =>
+        Run(
+            async () =>
+            {
+                await ReturnWithoutSpaceAsync();
+
+                Cluster.Machines[1].Disk.Faults.Rule = null;
+
+                await AssertNothingLostAsync(1, 2);
+                Assert.Equal(Lost, StrayValuesOf(2));
+            },
+            NoJournal
+        );
+
+    [Fact]
+    public void Kept_records_are_produced_again_and_their_folder_is_deleted() =>
+        Run(
+            async () =>
+            {
+                await LeadWithoutBroker2Async();
+                await Cluster.StartAsync(2);
+                await Cluster.UntilAsync(() => Registration(0).Isr.Length == 2);
+
+                await ProduceAgainAndDeleteAsync(2);
+                await Cluster.StopAsync(2);
+                await Cluster.StartAsync(2);
+                await Cluster.UntilAsync(() => Registration(0).Isr.Length == 2);
+                await WriteAsync(1);
+
+                foreach (int broker in (int[])[1, 2])
+                    Assert.Equal(["00", "01", "02", .. Lost, "03"], ValuesOf(Cluster.Replica(broker, "t")!.Log));
+                Assert.Empty(StrayValuesOf(2));
+            },
+            NoJournal
+        );
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Records_behind_a_hole_are_produced_again_and_their_folder_is_deleted(bool lacksSpace) =>
+        Run(
+            async () =>
+            {
+                const string Kept = "/data/t-0/moldau.behind-hole.8.12";
+                string[] behind = ["08", "09", "10", "11"];
+                SimulatedDisk disk = Cluster.Machines[0].Disk;
+                await CreateAndWriteAsync(1, records: 12, 1);
+                CutPower();
+                // The first sector has only what was written up to offset 1.
+                Written = 2;
+                Change(SegmentOf(0), static file => file.Write(2 * BatchBytes, new byte[512 - 2 * BatchBytes]));
+                if (lacksSpace)
+                {
+                    FillUp(disk);
+                    await Cluster.StartAllAsync(1, 2, 3, Controller);
+                    await UntilKeptInAsync(Kept);
+                    Assert.Equal(behind, Batches.Values(new RecordBytes(disk.Damage.Read(Kept))));
+                    await Cluster.StopAsync(1);
+                    disk.Faults.Rule = null;
+                }
+
+                await Cluster.StartAllAsync(lacksSpace ? [1] : [1, 2, 3, Controller]);
+                await UntilKeptInAsync("-stray");
+                await ProduceAgainAndDeleteAsync(1);
+                await WriteAsync(1);
+
+                Assert.Equal(["00", "01", .. behind, "02"], ValuesOf(Cluster.Replica(1, "t")!.Log));
+                Assert.DoesNotContain(Kept, disk.Damage.ListFiles());
             },
             NoJournal
         );
@@ -150,6 +244,30 @@ public sealed class CutRecordsTests : TailScenario
             Assert.Single(Lines.Of(73));
             Assert.Empty(StrayValuesOf(1));
         });
+
+    private static void FillUp(SimulatedDisk disk) =>
+        disk.Faults.Rule = static each => each.Path.Contains("-stray/", StringComparison.Ordinal) ? DiskFailure.Full : null;
+
+    private Task UntilKeptInAsync(string place) =>
+        Cluster.UntilAsync(() => Lines.Of(BehindHoleKept).Any(line => line.Contains(place, StringComparison.Ordinal)));
+
+    private async Task ProduceAgainAndDeleteAsync(int broker)
+    {
+        SimulatedDisk disk = Cluster.Machines[broker - 1].Disk;
+        await Cluster.AskAsync(1, Batches.Produce("t", 0, Batches.Of(0, [.. StrayValuesOf(broker)])), 9);
+        disk.DeleteDirectory(
+            $"/data/{disk.ListDirectories("/data").Single(static name => name.EndsWith("-stray", StringComparison.Ordinal))}"
+        );
+    }
+
+    private async Task ReturnWithoutSpaceAsync()
+    {
+        await LeadWithoutBroker2Async();
+        FillUp(Cluster.Machines[1].Disk);
+        await Cluster.StartAsync(2);
+        await PassAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(["00", "01", .. Lost], ValuesOf(Cluster.Replica(2, "t")!.Log));
+    }
 
     private async Task LeadWithoutBroker2Async()
     {

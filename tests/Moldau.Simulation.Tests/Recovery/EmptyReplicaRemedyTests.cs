@@ -68,6 +68,33 @@ public sealed class EmptyReplicaRemedyTests
             await incident.UntilInSyncAsync();
         });
 
+    /// <summary>No checkpoint covers the hole, so recovery takes it for a torn write and empties the log.</summary>
+    [Fact]
+    public void A_refill_keeps_the_batches_behind_a_hole_at_offset_0_in_a_stray_folder() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(5, [5, 4], hasBackup: true, "log.initial.task.delay.ms=3600000");
+            SimulatedNode node = incident[4];
+            (node.IsSupervised, node.MayBeDamaged) = (false, true);
+            node.Host.PowerCut();
+            await incident.Cluster.UntilAsync(() => incident.Partition.Isr is [5]);
+            await incident.StopAsync(5);
+            node.Host.Disk.Damage.Lose($"{SavedCluster.Data}/replication-offset-checkpoint");
+            node.Host.Disk.Damage.Zero($"{Folder}/{0:D20}.log", 0, 512);
+            await incident.StartAsync(4);
+            await AssertLeaderlessAsync(incident);
+            Assert.Equal(0, incident.LogOf(4).LogEndOffset.Value);
+
+            await incident.ElectUncleanlyAsync();
+
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+            string kept = Assert.Single(node.Host.Disk.Damage.ListFiles(), static path =>
+                path.Contains("/moldau.behind-hole.", StringComparison.Ordinal)
+            );
+            Assert.Contains("-stray/", kept, StringComparison.Ordinal);
+            Assert.EndsWith(".30", kept, StringComparison.Ordinal);
+        });
+
     [Fact]
     public void If_the_broker_with_the_records_is_lost_for_good_an_unclean_election_continues_from_the_backup() =>
         Play(static async incident =>

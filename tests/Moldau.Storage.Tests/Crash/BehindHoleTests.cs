@@ -37,9 +37,9 @@ public sealed class BehindHoleTests
         Assert.Equal(2, Continue(log, 2, with: null));
         Assert.Equal(20, Continue(log, 2, with: Written[2]));
         Assert.Equal(Count, Continue(log, 20, with: Written[20]));
-        log.ReleaseBehindHole(leaderInSyncSince: null);
+        await log.ReleaseBehindHoleAsync(leaderInSyncSince: null);
 
-        Assert.True(Holds([Segment], Written));
+        Assert.True(Holds(Segment, Written));
         Assert.DoesNotContain(disk.Damage.ListFiles(), static path => path.Contains("hole", StringComparison.Ordinal) || IsStray(path));
     }
 
@@ -64,7 +64,7 @@ public sealed class BehindHoleTests
         await CrashWithHolesAsync(2);
         await using TestStore store = await TestStore.Open(disk, "/data");
 
-        store["t", 0].ReleaseBehindHole(leaderInSyncSince: 1);
+        await store["t", 0].ReleaseBehindHoleAsync(leaderInSyncSince: 1);
 
         Assert.DoesNotContain(disk.Damage.ListFiles(), static path => path.Contains("hole", StringComparison.Ordinal) || IsStray(path));
     }
@@ -81,13 +81,63 @@ public sealed class BehindHoleTests
         for (int offset = 2; offset < replaced; offset++)
             store["t", 0].AppendAsFollower(TestBatch.At(offset, 4, 5, "other"), (LeaderEpoch)4);
 
-        store["t", 0].ReleaseBehindHole(leaderInSyncSince);
+        await store["t", 0].ReleaseBehindHoleAsync(leaderInSyncSince);
         disk.PowerCut();
 
-        string[] kept = [.. disk.Damage.ListFiles().Where(IsStray).Order(StringComparer.Ordinal)];
-        Assert.EndsWith("/00000000000000000003.log", kept[0], StringComparison.Ordinal);
-        Assert.True(Holds(kept, [.. Written[3..20], .. Written[21..]]));
+        AssertStray("/00000000000000000003.log", [.. Written[3..20], .. Written[21..]]);
         Assert.False(store["t", 0].HasBehindHole());
+    }
+
+    [Fact]
+    public async Task A_file_without_space_for_its_copy_stays_until_there_is_some()
+    {
+        await CrashWithHolesAsync(2);
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        await FailToReleaseAsync(store["t", 0]);
+
+        await store["t", 0].ReleaseBehindHoleAsync(leaderInSyncSince: null);
+
+        AssertStray("/00000000000000000003.log", Written[3..]);
+        Assert.Equal(3, Continue(store["t", 0], 2, with: Written[2]));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_move_takes_the_file_along(bool isRestarted)
+    {
+        await CrashWithHolesAsync(2);
+        await using TestStore store = await TestStore.Open(disk, "/data,/other");
+        await FailToReleaseAsync(store["t", 0]);
+
+        Move(store);
+        if (isRestarted)
+            disk.PowerCut();
+
+        await using TestStore? restarted = isRestarted ? await TestStore.Open(disk, "/data,/other") : null;
+        PartitionLog log = (restarted ?? store)["t", 0];
+        Assert.Equal(("/other", Count), (log.Directory.Path, Continue(log, 2, with: Written[2])));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_file_that_was_deleted_is_forgotten(bool isMoved)
+    {
+        await CrashWithHolesAsync(2);
+        await using TestStore store = await TestStore.Open(disk, "/data,/other");
+        disk.DeleteFile($"/data/t-0/moldau.behind-hole.3.{Count}");
+
+        if (isMoved)
+            Move(store);
+        else
+            await store["t", 0].ReleaseBehindHoleAsync(leaderInSyncSince: null);
+
+        Assert.False(store["t", 0].HasBehindHole());
+        Assert.Equal(
+            isMoved ? 0 : 1,
+            disk.ListDirectories("/data").Count(static name => !name.EndsWith("-delete", StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -117,8 +167,30 @@ public sealed class BehindHoleTests
         ReadOnlyMemory<byte> Next() => log.ReadBehindHole(log.LogEndOffset, (LeaderEpoch)EpochOf(log.LogEndOffset.Value - 1));
     }
 
-    private bool Holds(string[] paths, byte[][] batches) =>
-        paths.SelectMany(disk.Damage.Read).SequenceEqual(batches.SelectMany(static batch => batch));
+    private static void Move(TestStore store)
+    {
+        LogMove move = store.Logs.BeginMove(store["t", 0], store.Logs.Directories.Single(static each => each.Path == "/other"));
+        for (int step = 0; move.Outcome == MoveOutcome.Copied && step < 100; step++)
+            move.Step(1_000_000);
+        Assert.Equal(MoveOutcome.Moved, move.Outcome);
+    }
+
+    private async Task FailToReleaseAsync(PartitionLog log)
+    {
+        disk.Faults.FailWrite(1, DiskFailure.Full, "-stray/");
+        await log.ReleaseBehindHoleAsync(leaderInSyncSince: null);
+        Assert.True(log.HasBehindHole());
+        Assert.DoesNotContain(disk.Damage.ListFiles(), IsStray);
+    }
+
+    private void AssertStray(string name, byte[][] batches)
+    {
+        string kept = Assert.Single(disk.Damage.ListFiles(), IsStray);
+        Assert.EndsWith(name, kept, StringComparison.Ordinal);
+        Assert.True(Holds(kept, batches));
+    }
+
+    private bool Holds(string path, byte[][] batches) => disk.Damage.Read(path).SequenceEqual(batches.SelectMany(static batch => batch));
 
     private async Task CrashWithHolesAsync(params int[] offsets)
     {

@@ -1,5 +1,6 @@
 using Moldau.Operations;
 using Moldau.Storage.Inspection;
+using Moldau.Storage.Recovery;
 
 namespace Moldau.Commands.Logs;
 
@@ -43,6 +44,7 @@ internal readonly record struct DataFile(string Path, DataFileKind Kind, long By
     private static DataFile? Of(string path)
     {
         var file = new FileInfo(path);
-        return file.Exists ? new DataFile(path, DataFileNames.KindOf(file.Name), file.Length) : null;
+        DataFileKind kind = BehindHole.IsFile(file.Name) ? DataFileKind.Segment : DataFileNames.KindOf(file.Name);
+        return file.Exists ? new DataFile(path, kind, file.Length) : null;
     }
 }
