@@ -28,13 +28,12 @@ public sealed class LogStore
     private readonly ConcurrentDictionary<TopicPartition, bool> offline = new();
     private readonly ConcurrentQueue<DamagedFile> unreported = new();
     private ILogListener listener = NoListener;
-    private long producerExpirationMs;
     private List<LogDirectory> directories = [];
 
     private LogStore(LogStoreOptions options, IFileSystem files, IScheduler scheduler, ILogger logger)
     {
         Options = options;
-        producerExpirationMs = options.ProducerExpirationMs;
+        ProducerExpirationMs = options.ProducerExpirationMs;
         ThreadsPerDirectory = options.ThreadsPerDirectory;
         var retrying = new RetryingFileSystem(ReopeningFileSystem.Over(files, scheduler, logger), scheduler);
         Files = retrying;
@@ -117,8 +116,8 @@ public sealed class LogStore
     /// <summary>Gets or sets <c>producer.id.expiration.ms</c>. A change applies from the next check.</summary>
     public long ProducerExpirationMs
     {
-        get => Volatile.Read(ref producerExpirationMs);
-        set => Volatile.Write(ref producerExpirationMs, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>
@@ -447,7 +446,7 @@ public sealed class LogStore
     /// Stores the incarnation id of the broker before it registers, if every append is flushed: the next run then knows
     /// <see cref="PreviousBrokerEpoch"/> after a crash too.
     /// </summary>
-    public Task BeginRunAsync(Uuid incarnation) => SaveAsync(LastRun.Begin(LastRegistration, incarnation, Directories));
+    public Task BeginRunAsync(Uuid incarnation) => LastRun.BeginAsync(this, incarnation);
 
     /// <summary>Records that acknowledged records may be missing. Called before <see cref="BeginRunAsync"/>, which makes that durable.</summary>
     public void AdmitLoss()
@@ -474,10 +473,7 @@ public sealed class LogStore
         Directories.Where(each => !registered.Contains(each.Id) && LastRun.Lacks(each, brokerEpoch, incarnation));
 
     /// <summary>Stores the epoch of the broker when its registration was accepted.</summary>
-    public Task EndRunAsync(long brokerEpoch, Uuid incarnation) => SaveAsync(LastRun.End(brokerEpoch, incarnation, Directories));
-
-    private Task SaveAsync(BrokerEpochFile registration) =>
-        LastRun.SaveAsync(Options.FlushPolicy == FlushPolicy.Fsync ? registration : null, this);
+    public Task EndRunAsync(long brokerEpoch, Uuid incarnation) => LastRun.SaveAsync(this, brokerEpoch, [incarnation]);
 
     /// <summary>
     /// Stops the background work, and flushes and closes all logs. With <paramref name="clean"/> the directories are marked as cleanly
@@ -485,21 +481,6 @@ public sealed class LogStore
     /// </summary>
     public async Task CloseAsync(bool clean, long brokerEpoch = -1)
     {
-        await Task.WhenAll(directories.Select(static directory => directory.EarlyFlushes.StopAsync()));
-        await Scrubber.StopAsync();
-        await LogCleaner.StopAsync();
-        await Task.WhenAll(directories.Select(static directory => directory.Housekeeping.StopAsync()));
-        // The watch changes nothing, so nobody waits for its end.
-        directories.ForEach(static directory => directory.Watch.StopAsync());
-        foreach (LogDirectory directory in directories)
-        {
-            await directory.JournalRounds.CloseAsync();
-            await directory.Journal.Release.StopAsync();
-            await directory.Commits.CloseAsync();
-        }
-
-        foreach (LogMove move in Moves)
-            move.Abandon();
         await StoreClosing.RunAsync(this, clean, brokerEpoch);
         logs.Clear();
     }
@@ -570,7 +551,7 @@ public sealed class LogStore
         bool any = false;
         foreach (LogDirectory directory in directories)
         {
-            if (path.StartsWith(directory.Path, StringComparison.Ordinal))
+            if (directory.Contains(path))
                 any |= directory.ReclaimSpace();
         }
 
@@ -581,19 +562,9 @@ public sealed class LogStore
     private static (bool, bool, int) Rank(LogDirectory directory) => (!directory.CanStoreRecords, directory.IsCordoned, directory.LogCount);
 
     // As in Kafka, the directory with the fewest logs.
-    private LogDirectory Choose(Uuid? id)
-    {
-        LogDirectory? best = null;
-        foreach (LogDirectory directory in id is null ? Directories : directories)
-        {
-            if (directory.IsOffline || (id is { } wanted && directory.Id != wanted))
-                continue;
-            if (best is null || Rank(directory).CompareTo(Rank(best)) < 0)
-                best = directory;
-        }
-
-        return best ?? throw new IOException(id is null ? "no log directory is online" : $"log directory {id} is not online");
-    }
+    private LogDirectory Choose(Uuid? id) =>
+        (id is null ? Directories : directories.Where(each => each.Id == id)).Where(static each => !each.IsOffline).MinBy(Rank)
+        ?? throw new IOException(id is null ? "no log directory is online" : $"log directory {id} is not online");
 
     internal UInt128 Unique()
     {

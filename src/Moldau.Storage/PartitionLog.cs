@@ -19,11 +19,6 @@ public sealed class PartitionLog
     // Replaced when the log is moved to another directory, with the locks of both states held.
     private volatile LogState log;
 
-    private ValidationRules? rules;
-    private volatile bool hasReplicaOutOfSync,
-        isFollower;
-    private long keptForReplicas;
-
     internal PartitionLog(LogState log)
     {
         this.log = log;
@@ -101,21 +96,7 @@ public sealed class PartitionLog
     public long SizeInBytes => log.SizeInBytes;
 
     /// <summary>Gets the size of the segments with records that have not been compacted, without the active one.</summary>
-    public long UncompactedBytes
-    {
-        get
-        {
-            LogSegment[] segments = log.Segments;
-            long bytes = 0;
-            for (int i = 0; i < segments.Length - 1; i++)
-            {
-                if (segments[i + 1].BaseOffset > log.FirstDirty)
-                    bytes += segments[i].Size;
-            }
-
-            return bytes;
-        }
-    }
+    public long UncompactedBytes => log.SegmentsFrom(log.FirstDirty).SkipLast(1).Sum(static segment => (long)segment.Size);
 
     /// <summary>
     /// Gets or sets whether an assigned replica is not in the ISR. The cleaner then keeps tombstones and transaction markers beyond
@@ -123,15 +104,15 @@ public sealed class PartitionLog
     /// </summary>
     public bool HasReplicaOutOfSync
     {
-        get => hasReplicaOutOfSync;
-        set => hasReplicaOutOfSync = value;
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>Gets or sets whether another replica decides where the log starts, so that retention does not raise the start.</summary>
     public bool IsFollower
     {
-        get => isFollower;
-        set => isFollower = value;
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>
@@ -139,8 +120,8 @@ public sealed class PartitionLog
     /// </summary>
     public long KeptForReplicas
     {
-        get => Volatile.Read(ref keptForReplicas);
-        internal set => Volatile.Write(ref keptForReplicas, value);
+        get => Volatile.Read(ref field);
+        internal set => Volatile.Write(ref field, value);
     }
 
     /// <summary>Gets the ranges that are known to be damaged, in order. Reads end before them, and fail within them.</summary>
@@ -218,9 +199,8 @@ public sealed class PartitionLog
     /// <summary>Has the next reads of the segments between two offsets validated, even if this run has written the batches.</summary>
     public void Distrust(Offset from, Offset before)
     {
-        LogSegment[] segments = log.Segments;
-        for (int i = LogState.Floor(segments, from); i < segments.Length && segments[i].BaseOffset < before; i++)
-            segments[i].Verified.Forget(segments[i].Size);
+        foreach (LogSegment segment in log.SegmentsFrom(from).TakeWhile(each => each.BaseOffset < before))
+            segment.Verified.Forget(segment.Size);
     }
 
     /// <summary>
@@ -412,16 +392,7 @@ public sealed class PartitionLog
     /// later epoch has begun. Blocks, because the truncation is flushed.
     /// </summary>
     /// <exception cref="LogUnavailableException">The log is closed or its directory is offline.</exception>
-    public ErrorCode TruncateTo(Offset offset, int leaderEpoch = int.MaxValue)
-    {
-        using HeldLog held = HoldSegments();
-        // An empty log at an offset in the tier would lack the earlier epochs and producers. Emptied at its start, the follower is sent to
-        // the tier for them.
-        if (held.State.Config.IsTiered && offset < held.State.Segments[0].BaseOffset)
-            return TruncateFullyAndStartAt((Offset)Math.Min(offset, LogStartOffset), leaderEpoch);
-        long end = Locked(_ => LogTruncation.EndBefore(log, offset), beforehand: () => LogReader.Prepare(log, offset));
-        return GuardedTruncation.Run(this, end, leaderEpoch, LogTruncation.TruncateTo, end);
-    }
+    public ErrorCode TruncateTo(Offset offset, int leaderEpoch = int.MaxValue) => GuardedTruncation.TruncateTo(this, offset, leaderEpoch);
 
     /// <summary>Removes everything. The log continues at an offset. Blocks and returns errors as <see cref="TruncateTo"/> does.</summary>
     /// <exception cref="LogUnavailableException">The log is closed or its directory is offline.</exception>
@@ -461,14 +432,7 @@ public sealed class PartitionLog
     public IReadOnlyList<ProducerInfo> ActiveProducers()
     {
         using HeldLog held = Hold();
-        return Array.ConvertAll(held.State.Producers.Ordered(), static producer => new ProducerInfo(
-            producer.Id,
-            producer.Epoch,
-            producer.LastSequence,
-            producer.LastTimestampMs,
-            producer.CoordinatorEpoch,
-            (Offset)producer.TransactionStart
-        ));
+        return Array.ConvertAll(held.State.Producers.Ordered(), static producer => producer.Describe());
     }
 
     /// <summary>
@@ -519,7 +483,7 @@ public sealed class PartitionLog
                 return false;
             }
 
-            held = new HeldLog(now, now.Gate, isTaken: true);
+            held = new HeldLog(now, now.Gate);
             if (now == log)
                 return true;
             held.Dispose();
@@ -528,15 +492,16 @@ public sealed class PartitionLog
 
     internal HeldLog HoldSegments() => Hold(static state => state.SwapGate);
 
-    private HeldLog Hold(Func<LogState, Lock> gate)
+    private HeldLog Hold(Func<LogState, Lock> gateOf)
     {
         while (true)
         {
             LogState now = log;
-            var held = new HeldLog(now, gate(now));
+            Lock gate = gateOf(now);
+            gate.Enter();
             if (now == log)
-                return held;
-            held.Dispose();
+                return new HeldLog(now, gate);
+            gate.Exit();
         }
     }
 
@@ -552,36 +517,17 @@ public sealed class PartitionLog
         next.CountProducers();
     }
 
-    internal ProduceValidationOptions RulesOf(LogConfig config)
-    {
-        ValidationRules? known = rules;
-        if (known is null || !ReferenceEquals(known.Config, config))
-            rules = known = new ValidationRules(config);
-        return known.Options;
-    }
-
-    // Without the folder, the volume may be gone.
-    private static bool IsLostFile(LogState log, IOException broken) =>
-        broken is FileNotFoundException { FileName: var path } && path == log.Active.Log.Path && log.Files.DirectoryExists(log.Folder);
-
     // The only place that handles a failed change: the directory goes offline, unless the log is consistent, and only resources were
-    // missing or the change has read damaged batches. The indexes of the metadata log are rebuilt synchronously, because the
-    // quorum retries the change at once.
+    // missing or the change has read damaged batches.
     internal void HandleFailure(IOException broken)
     {
         LogState now = log;
-        bool isConsistent,
-            isMetadata = Partition == WellKnown.ClusterMetadata;
+        bool isConsistent;
         lock (now.Gate)
             isConsistent = now.IsConsistent;
-        if (isConsistent && (Recovery.IndexRebuild.MayHelp(broken) || (!isMetadata && IsLostFile(now, broken))))
-        {
-            if (isMetadata)
-                Recovery.IndexRebuild.TryRebuild(now, now.Active);
-            else
-                Recovery.IndexRebuild.Begin(now, now.Active, isForced: true);
-        }
-        else if (!isConsistent || isMetadata || !now.Directory.StaysOnlineAfter(broken))
+        if (isConsistent && Recovery.IndexRebuild.MayHelp(now, broken))
+            Recovery.IndexRebuild.AfterFailedChange(now);
+        else if (!isConsistent || Partition == WellKnown.ClusterMetadata || !now.Directory.StaysOnlineAfter(broken))
             now.Directory.Fail(broken);
     }
 

@@ -48,15 +48,11 @@ internal sealed class LastRun
     public TopicPartition? FindIncomplete(LogStore store) =>
         committed.FindIndex(each => !IsThere(store, each.Key, each.Value)) is >= 0 and var index ? committed[index].Key : null;
 
-    /// <summary>Returns what to store before a run registers.</summary>
-    public static BrokerEpochFile Begin(BrokerEpochFile? last, Uuid run, IReadOnlyList<LogDirectory> directories) =>
-        last is null ? new BrokerEpochFile(-1, [run], IdsOf(directories))
-        : last.Runs.Count < RunsMax ? new BrokerEpochFile(last.BrokerEpoch, [.. last.Runs, run], IdsOf(directories))
-        : new BrokerEpochFile(last.BrokerEpoch, [last.Runs[0], .. last.Runs.Skip(2), run], IdsOf(directories));
-
-    /// <summary>Returns what to store when the registration of a run was answered.</summary>
-    public static BrokerEpochFile End(long brokerEpoch, Uuid run, IReadOnlyList<LogDirectory> directories) =>
-        new(brokerEpoch, [run], IdsOf(directories));
+    /// <summary>Adds a run to the last registration, before the run registers.</summary>
+    public static Task BeginAsync(LogStore store, Uuid run) =>
+        store.LastRegistration is not { } last ? SaveAsync(store, -1, [run])
+        : last.Runs.Count < RunsMax ? SaveAsync(store, last.BrokerEpoch, [.. last.Runs, run])
+        : SaveAsync(store, last.BrokerEpoch, [last.Runs[0], .. last.Runs.Skip(2), run]);
 
     /// <summary>
     /// Reads the last registration from a directory. Returns null if there is none, or if the high watermarks are missing: somebody has
@@ -75,13 +71,15 @@ internal sealed class LastRun
         && directory.RecordedBrokerEpoch < brokerEpoch
         && !last.AllRuns.Contains(run);
 
-    /// <summary>Stores a registration in all directories that are online. A run without one removes that of an earlier run.</summary>
-    public static Task SaveAsync(BrokerEpochFile? registration, LogStore store) =>
-        Task.WhenAll(
-            store
-                .Directories.Where(directory => !directory.IsOffline && (registration ?? directory.LastRegistration) is not null)
-                .Select(directory => directory.RunBlocking(() => Save(directory, registration)))
-        );
+    /// <summary>Stores a registration in all online directories, or removes the last one if not every append is flushed.</summary>
+    public static Task SaveAsync(LogStore store, long brokerEpoch, Uuid[] runs)
+    {
+        List<LogDirectory> online = [.. store.Directories.Where(static directory => !directory.IsOffline)];
+        Uuid[] ids = [.. online.Select(static directory => directory.Id)];
+        BrokerEpochFile? registration = store.Options.FlushPolicy == FlushPolicy.Fsync ? new(brokerEpoch, runs, ids) : null;
+        List<LogDirectory> changed = online.FindAll(directory => (registration ?? directory.LastRegistration) is not null);
+        return Task.WhenAll(changed.Select(directory => directory.RunBlocking(() => Save(directory, registration))));
+    }
 
     // If there is no space for the file, the old one goes: with it the directory would seem to be an older copy.
     private static void Save(LogDirectory directory, BrokerEpochFile? registration)
@@ -103,9 +101,6 @@ internal sealed class LastRun
 
     private static Uuid[] EarlierRuns(LogDirectory directory, BrokerEpochFile registration) =>
         [.. (directory.LastRegistration?.AllRuns ?? []).Except(registration.Runs).TakeLast(RunsMax)];
-
-    private static Uuid[] IdsOf(IReadOnlyList<LogDirectory> directories) =>
-        [.. directories.Where(static directory => !directory.IsOffline).Select(static directory => directory.Id)];
 
     private bool IsThere(LogStore store, TopicPartition partition, long highWatermark) =>
         store.Find(partition) is { } log

@@ -24,9 +24,7 @@ public sealed class LogDirectory
     private readonly string readThreads;
     private Exception? failure;
     private bool namesUnflushed,
-        removalsUnflushed,
-        logStartsChanged,
-        isCordoned;
+        removalsUnflushed;
     private int logCount;
     private long bytesSinceCheckpoint,
         damagedFiles,
@@ -70,8 +68,8 @@ public sealed class LogDirectory
     /// </summary>
     public bool IsCordoned
     {
-        get => Volatile.Read(ref isCordoned);
-        set => Volatile.Write(ref isCordoned, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>Gets whether the directory has only the metadata log (<c>metadata.log.dir</c> outside of <c>log.dirs</c>).</summary>
@@ -212,8 +210,8 @@ public sealed class LogDirectory
     /// <summary>Gets or sets whether the start of a log has risen since the last checkpoint.</summary>
     internal bool LogStartsChanged
     {
-        get => Volatile.Read(ref logStartsChanged);
-        set => Volatile.Write(ref logStartsChanged, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>

@@ -6,9 +6,25 @@ namespace Moldau.Storage.Directories;
 /// <summary>Closes the logs of a node. A log that was not changed since it was opened needs no work.</summary>
 internal static class StoreClosing
 {
-    /// <summary>Closes all logs and releases the locks of the directories.</summary>
+    /// <summary>Stops the background work, closes all logs and releases the locks of the directories.</summary>
     public static async Task RunAsync(LogStore store, bool clean, long brokerEpoch)
     {
+        await Task.WhenAll(store.AllDirectories.Select(static directory => directory.EarlyFlushes.StopAsync()));
+        await store.Scrubber.StopAsync();
+        await store.LogCleaner.StopAsync();
+        await Task.WhenAll(store.AllDirectories.Select(static directory => directory.Housekeeping.StopAsync()));
+        // The watch changes nothing, so nobody waits for its end.
+        foreach (LogDirectory directory in store.AllDirectories)
+            _ = directory.Watch.StopAsync();
+        foreach (LogDirectory directory in store.AllDirectories)
+        {
+            await directory.JournalRounds.CloseAsync();
+            await directory.Journal.Release.StopAsync();
+            await directory.Commits.CloseAsync();
+        }
+
+        foreach (LogMove move in store.Moves)
+            move.Abandon();
         PartitionLog[] logs = [.. store.Logs];
         await Task.WhenAll(store.AllDirectories.Select(directory => CloseAllAsync(directory, logs, clean, store.ThreadsPerDirectory)));
         foreach (LogDirectory directory in store.AllDirectories)

@@ -181,16 +181,16 @@ internal sealed class TransactionIndex(IFileSystem files, string path)
         return before is null || bytes.AsSpan().StartsWith(Encode(before.Entries.AsSpan(0, written)));
     }
 
-    /// <summary>Writes and flushes all entries. Blocking. Returns whether there was anything to flush.</summary>
-    public bool Flush()
+    /// <summary>Writes and flushes all entries. Blocking.</summary>
+    public void Flush()
     {
         if (!Dirty)
-            return false;
+            return;
         isDirty = false;
         try
         {
             Persist();
-            return files.FlushIfPresent(path);
+            files.FlushIfPresent(path);
         }
         catch (IOException)
         {

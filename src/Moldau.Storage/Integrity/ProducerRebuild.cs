@@ -35,7 +35,7 @@ internal static class ProducerRebuild
     {
         ProducerStateTable producers = ProducerReplay.StateAt(log, from, log.Directory.NowMs);
         long before = producers.FirstInTransaction?.TransactionStart ?? from;
-        foreach (LogSegment segment in log.Segments[LogState.Floor(log.Segments, from)..])
+        foreach (LogSegment segment in log.SegmentsFrom(from))
         {
             List<AbortedTransaction> aborted = [];
             var indexed = segment.Transactions.Entries.Where(each => each.LastOffset >= from && each.LastOffset < intactEnd);

@@ -33,9 +33,5 @@ internal static class ProvenEnds
         OffsetCheckpointFile.Write(files, directory, Name, [.. ends]);
 
     /// <summary>Removes the file durably, before a log can be truncated. Blocking.</summary>
-    public static void Remove(IFileSystem files, string directory)
-    {
-        files.DeleteFile(Path.Join(directory, Name));
-        files.FlushDirectory(directory);
-    }
+    public static void Remove(IFileSystem files, string directory) => AtomicFile.Remove(files, directory, Name);
 }

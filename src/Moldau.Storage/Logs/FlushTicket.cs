@@ -6,15 +6,12 @@ namespace Moldau.Storage.Logs;
 /// Represents a log in the group commit of its directory: the requested flush, and the one in progress. A log that is moved gets a new
 /// ticket, so that the group commits of two directories never share one.
 /// </summary>
-internal sealed class FlushTicket
+internal sealed class FlushTicket(LogState log, PartitionLog owner)
 {
-    private long begunAt;
     private int paceWindow;
 
-    public FlushTicket(LogState log, PartitionLog owner) => (Log, Owner) = (log, owner);
-
     /// <summary>Gets the state of the log in this directory.</summary>
-    public LogState Log { get; }
+    public LogState Log { get; } = log;
 
     /// <summary>Gets or sets whether the log is queued for the journal. Guarded by the lock of its rounds.</summary>
     public bool WaitsForJournal { get; set; }
@@ -26,7 +23,7 @@ internal sealed class FlushTicket
     public JournalOutcome Outcome { get; set; }
 
     /// <summary>Gets the log that is passed to the listener.</summary>
-    public PartitionLog Owner { get; }
+    public PartitionLog Owner { get; } = owner;
 
     /// <summary>Gets or sets the requested scope. Guarded by the lock of the group commit.</summary>
     public FlushScope? Asked { get; set; }
@@ -37,8 +34,8 @@ internal sealed class FlushTicket
     /// <summary>Gets or sets the timestamp at which the flush of the group commit began; 0 if there is none.</summary>
     public long BegunAt
     {
-        get => Volatile.Read(ref begunAt);
-        set => Volatile.Write(ref begunAt, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>Gets the action that flushes <see cref="Covered"/>. Blocking.</summary>

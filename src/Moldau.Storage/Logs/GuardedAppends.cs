@@ -14,7 +14,7 @@ internal static class GuardedAppends
             return Refuse(log.State);
         ProduceFailure? failure = ProduceValidator.Validate(
             records,
-            log.RulesOf(log.Config),
+            log.State.Rules.Options,
             context.ProduceVersion,
             context.Origin,
             log.Directory.NowMs,

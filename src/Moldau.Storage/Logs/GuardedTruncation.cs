@@ -5,6 +5,19 @@ namespace Moldau.Storage.Logs;
 /// <summary>Truncates a log for the leader of an epoch, unless a later epoch has begun. Blocking.</summary>
 internal static class GuardedTruncation
 {
+    /// <summary>See <see cref="PartitionLog.TruncateTo"/>.</summary>
+    public static ErrorCode TruncateTo(PartitionLog log, long offset, int leaderEpoch)
+    {
+        using HeldLog unswapped = log.HoldSegments();
+        LogState state = unswapped.State;
+        // An empty log at an offset in the tier would lack the earlier epochs and producers. Emptied at its start, the follower is sent to
+        // the tier for them.
+        if (state.Config.IsTiered && offset < state.Segments[0].BaseOffset)
+            return log.TruncateFullyAndStartAt((Offset)Math.Min(offset, state.LogStartOffset), leaderEpoch);
+        long end = log.Locked(_ => LogTruncation.EndBefore(state, offset), beforehand: () => LogReader.Prepare(state, offset));
+        return Run(log, end, leaderEpoch, LogTruncation.TruncateTo, end);
+    }
+
     /// <summary>Removes everything from an offset on.</summary>
     /// <param name="log">The log.</param>
     /// <param name="offset">The first offset that is removed.</param>

@@ -44,8 +44,7 @@ internal static class LargestTimestamp
     private static IEnumerable<(LogSegment Segment, TimestampOffset Largest)> Candidates(LogState log, long start)
     {
         // Segments below the log start stay until their removal, and a power cut may bring them back.
-        LogSegment[] all = log.Segments,
-            segments = all[LogState.Floor(all, start)..];
+        LogSegment[] segments = log.SegmentsFrom(start);
         foreach (LogSegment segment in segments)
             IndexRebuild.Ensure(log, segment);
         return segments

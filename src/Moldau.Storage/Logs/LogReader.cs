@@ -57,7 +57,7 @@ internal static class LogReader
     /// <summary>Validates the batches and the indexes that a search for an offset uses. Blocking.</summary>
     public static void Prepare(LogState log, long offset)
     {
-        LogSegment segment = log.Segments[LogState.Floor(log.Segments, offset)];
+        LogSegment segment = log.SegmentAt(offset);
         IndexRebuild.Ensure(log, segment);
         try
         {

@@ -14,8 +14,6 @@ namespace Moldau.Storage.Logs;
 /// </remarks>
 internal sealed class LogRetention(LogState log)
 {
-    private long tieredEnd;
-
     // The last segment that was found too old with a complete time index, so that each is examined once.
     private long examinedBase = -1;
 
@@ -24,11 +22,11 @@ internal sealed class LogRetention(LogState log)
     /// </summary>
     public long TieredEnd
     {
-        get => Volatile.Read(ref tieredEnd);
+        get => Volatile.Read(ref field);
         set
         {
             log.AssertHeld();
-            Volatile.Write(ref tieredEnd, value);
+            Volatile.Write(ref field, value);
         }
     }
 

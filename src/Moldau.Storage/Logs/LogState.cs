@@ -19,11 +19,6 @@ internal sealed class LogState
     private volatile LogConfig config;
     private volatile LogSegment[] segments = [];
     private volatile LogMark end = new(0, 0, 0);
-    private long logStartOffset,
-        highWatermark,
-        lastStableOffset,
-        cleanedTo = -1;
-    private int truncations;
     private long producerBytes;
 
     public LogState(LogDirectory directory, TopicPartition partition, Uuid topicId, string folder, LogConfig config)
@@ -99,6 +94,9 @@ internal sealed class LogState
         set => config = value;
     }
 
+    /// <summary>Gets the validation rules of the current configuration.</summary>
+    public ValidationRules Rules => field is { } known && ReferenceEquals(known.Config, config) ? known : field = new(config);
+
     public IFileSystem Files => Directory.Files;
 
     /// <summary>Gets or sets the segments in offset order. The last one is active. The array is never modified.</summary>
@@ -138,8 +136,8 @@ internal sealed class LogState
     /// <summary>Gets or sets the start of the whole log. That of a tiered log may lie before its first segment.</summary>
     public long LogStartOffset
     {
-        get => Volatile.Read(ref logStartOffset);
-        set => Volatile.Write(ref logStartOffset, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>Gets the first offset that can be read from the disk.</summary>
@@ -147,12 +145,12 @@ internal sealed class LogState
 
     public long HighWatermark
     {
-        get => Volatile.Read(ref highWatermark);
+        get => Volatile.Read(ref field);
         set
         {
             if (value == HighWatermark)
                 return;
-            Volatile.Write(ref highWatermark, value);
+            Volatile.Write(ref field, value);
             // The metadata log is not in the checkpoint, and it grows continually: it would cause the file to be rewritten for nothing.
             if (Partition != WellKnown.ClusterMetadata)
                 Directory.HighWatermarksChanged = true;
@@ -161,8 +159,8 @@ internal sealed class LogState
 
     public long LastStableOffset
     {
-        get => Volatile.Read(ref lastStableOffset);
-        set => Volatile.Write(ref lastStableOffset, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>
@@ -176,8 +174,8 @@ internal sealed class LogState
     /// </summary>
     public int Truncations
     {
-        get => Volatile.Read(ref truncations);
-        set => Volatile.Write(ref truncations, Owned(value));
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, Owned(value));
     }
 
     /// <summary>Gets a number that changes when a copy of the earlier segments no longer fits the later ones.</summary>
@@ -193,9 +191,9 @@ internal sealed class LogState
     /// <summary>Gets or sets the offset up to which the log has been compacted; -1 if it was never cleaned.</summary>
     public long CleanedTo
     {
-        get => Volatile.Read(ref cleanedTo);
-        set => Volatile.Write(ref cleanedTo, value);
-    }
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = -1;
 
     /// <summary>Gets or sets whether the cleaner's checkpoint lacks a cleaned log, which is how operators and repairs ask for a full pass.</summary>
     public bool IsWhollyDirty { get; set; }
@@ -245,6 +243,13 @@ internal sealed class LogState
     {
         LogSegment[] all = segments;
         return all[Floor(all, offset)];
+    }
+
+    /// <summary>Returns <see cref="SegmentAt"/> and the segments after it.</summary>
+    public LogSegment[] SegmentsFrom(long offset)
+    {
+        LogSegment[] all = segments;
+        return all[Floor(all, offset)..];
     }
 
     /// <summary>Marks the log as closed, and closes its files.</summary>

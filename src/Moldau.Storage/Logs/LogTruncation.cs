@@ -15,7 +15,7 @@ internal static class LogTruncation
     /// </summary>
     public static bool LowerFlushed(LogState log, long offset)
     {
-        LogSegment segment = log.Segments[LogState.Floor(log.Segments, offset)];
+        LogSegment segment = log.SegmentAt(offset);
         // The batch that contains the offset is removed completely.
         if (segment.Find(offset, out BatchPlace place))
             offset = Math.Min(offset, place.BaseOffset);
@@ -57,7 +57,7 @@ internal static class LogTruncation
     /// </summary>
     public static long EndBefore(LogState log, long offset) =>
         log.Config.Compact && offset > log.LocalStartOffset && offset < log.End.Offset
-            ? Math.Max(log.LocalStartOffset, log.Segments[LogState.Floor(log.Segments, offset)].EndBefore(offset))
+            ? Math.Max(log.LocalStartOffset, log.SegmentAt(offset).EndBefore(offset))
             : offset;
 
     /// <summary>Removes everything from an offset on.</summary>

@@ -69,6 +69,9 @@ internal sealed class ProducerState(ProducerId id)
     /// <summary>Returns whether the producer has a transaction open in an epoch.</summary>
     public bool HasTransaction(short epoch) => TransactionStart >= 0 && Epoch == epoch;
 
+    /// <summary>Returns the state as DescribeProducers reports it.</summary>
+    public ProducerInfo Describe() => new(Id, Epoch, LastSequence, LastTimestampMs, CoordinatorEpoch, (Offset)TransactionStart);
+
     /// <summary>Sets the epoch. Batches of another epoch are forgotten.</summary>
     public void SetEpoch(short epoch)
     {

@@ -1,4 +1,5 @@
 using Moldau.Protocol.Batches;
+using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Inspection;
@@ -18,9 +19,19 @@ internal static class IndexRebuild
     public const string Remedy = "rebuilt from the log";
 
     /// <summary>Returns whether the failure of a write is due to a short or lost file of a segment, and says nothing about the disk.</summary>
-    public static bool MayHelp(IOException failure) =>
+    public static bool MayHelp(LogState log, IOException failure) =>
         failure is IndexException or EndOfStreamException
-        || Path.GetExtension((failure as FileNotFoundException)?.FileName) is SegmentNames.OffsetIndex or SegmentNames.TimeIndex;
+        || Path.GetExtension((failure as FileNotFoundException)?.FileName) is SegmentNames.OffsetIndex or SegmentNames.TimeIndex
+        || (log.Partition != WellKnown.ClusterMetadata && IsLostLogFile(log, failure));
+
+    /// <summary>Rebuilds the indexes of the active segment, for the metadata log synchronously: the quorum retries at once.</summary>
+    public static void AfterFailedChange(LogState log)
+    {
+        if (log.Partition == WellKnown.ClusterMetadata)
+            TryRebuild(log, log.Active, isForced: true);
+        else
+            Begin(log, log.Active, isForced: true);
+    }
 
     /// <summary>
     /// Finds out why a search has failed in a segment: records the damage of its log file, or rebuilds its indexes. Blocking. Of several
@@ -92,7 +103,7 @@ internal static class IndexRebuild
     }
 
     /// <summary>Does the work of <see cref="Begin"/> on this thread, and handles a failure as that of a read. Blocking.</summary>
-    public static void TryRebuild(LogState log, LogSegment segment, bool isForced = true) =>
+    private static void TryRebuild(LogState log, LogSegment segment, bool isForced) =>
         GuardedReads.Run(
             log.Ticket.Owner,
             _ =>
@@ -147,6 +158,10 @@ internal static class IndexRebuild
         if (isToBlame)
             log.Directory.Report(new DamagedFile(damage!.Path, damage.Problem, true, Remedy));
     }
+
+    // Without the folder, the volume may be gone.
+    private static bool IsLostLogFile(LogState log, IOException failure) =>
+        failure is FileNotFoundException { FileName: var path } && path == log.Active.Log.Path && log.Files.DirectoryExists(log.Folder);
 
     private static Lock GateOf(LogState log) => log.Gate.IsHeldByCurrentThread ? log.Gate : log.IndexGate;
 
