@@ -448,6 +448,21 @@ public sealed class LogStore
     /// </summary>
     public Task BeginRunAsync(Uuid incarnation) => LastRun.BeginAsync(this, incarnation);
 
+    /// <summary>Checkpoints the high watermarks now, if every append is flushed. Returns false if an online directory hangs or is full.</summary>
+    public async Task<bool> TrySaveHighWatermarksAsync()
+    {
+        List<LogDirectory> due = [.. Directories.Where(static each => !each.IsOffline && each.FlushPolicy == FlushPolicy.Fsync)];
+        bool areSaved = due.RemoveAll(static each => each.IsHanging) == 0;
+        await Task.WhenAll(due.Select(each => each.RunBlocking(() => Save(each))));
+        return areSaved;
+
+        void Save(LogDirectory directory)
+        {
+            if (directory.Attempt(directory.Checkpoints.SaveHighWatermarks) is not null)
+                areSaved = false;
+        }
+    }
+
     /// <summary>Records that acknowledged records may be missing. Called before <see cref="BeginRunAsync"/>, which makes that durable.</summary>
     public void AdmitLoss()
     {

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Tiering;
 using Moldau.Metadata.Image;
+using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
@@ -12,11 +13,13 @@ namespace Moldau.Broker.Backups;
 
 /// <summary>
 /// Keeps a broker from going on with an older copy of its directories when only the backup knows better (docs/adr/0042). The broker notes
-/// the time of each round before it writes it, so a later round of its own shows the copy. Those of other brokers show less.
+/// the time of each round before it writes it, so a later round of its own shows the copy. Those of other brokers show less, and so do
+/// those before which it could not checkpoint its high watermarks.
 /// </summary>
 internal sealed class BackupWitness(
     BackupServices services,
     IFileSystem files,
+    LogStore store,
     string directory,
     MetadataCache metadata,
     MetadataSaver saver
@@ -25,13 +28,22 @@ internal sealed class BackupWitness(
     private const string FileName = "moldau.backup-round";
     private const int FileBytesMax = 128;
 
+    // A disk may begin to hang, and the last round of a stop has little time.
+    private static readonly TimeSpan CheckpointTime = TimeSpan.FromSeconds(1);
+
+    // The last round whose records the checkpoints of the high watermarks cover. They show a start that a log has lost saved records.
+    private long? coveredMs;
+
     /// <summary>Notes a round. If that fails, the next start only compares in vain.</summary>
-    public Task NoteAsync(RoundHeader round, BackupState state)
+    public async Task NoteAsync(RoundHeader round, BackupState state)
     {
         // The clock may have been set back.
         long timeMs = state.LastRounds.Values.Where(each => each.NodeId == round.NodeId).Append(round).Max(static each => each.TimeMs);
-        return services.TryOnDiskAsync(directory, FileName, () =>
-            AtomicFile.Write(files, directory, FileName, $"{timeMs} {SettingsOf(state.Metadata!)}")
+        Task<bool> saving = store.TrySaveHighWatermarksAsync();
+        coveredMs =
+            await saving.EndsWithinAsync(CheckpointTime, services.Scheduler) && await saving ? timeMs : coveredMs ?? round.TimeMs - 1;
+        await services.TryOnDiskAsync(directory, FileName, () =>
+            AtomicFile.Write(files, directory, FileName, $"{timeMs} {SettingsOf(state.Metadata!)} {coveredMs}")
         );
     }
 
@@ -45,13 +57,14 @@ internal sealed class BackupWitness(
         string? noted = null;
         await services.TryOnDiskAsync(directory, FileName, () => noted = AtomicFile.Read(files, directory, FileName, FileBytesMax));
         if (
-            noted?.Split(' ') is not [var time, var settings]
-            || !long.TryParse(time, CultureInfo.InvariantCulture, out long lastMs)
+            noted?.Split(' ') is not [var time, var settings, var covered]
+            || !long.TryParse(time, CultureInfo.InvariantCulture, out long notedMs)
+            || !long.TryParse(covered, CultureInfo.InvariantCulture, out long lastMs)
             || await services.AskAtStartAsync(late => services.Reader.ListAsync(BackupKeys.Rounds, late)) is not { } rounds
             || !rounds.Exists(key => BackupKeys.IsLaterRound(key, lastMs))
         )
             return;
-        bool isCopy = rounds.Exists(key => BackupKeys.IsLaterRound(key, lastMs, services.NodeId));
+        bool isCopy = rounds.Exists(key => BackupKeys.IsLaterRound(key, notedMs, services.NodeId));
         BackupState state = BackupState.Empty;
         Task<BackupState> RefreshAsync(CancellationToken token) => services.RefreshAsync(BackupState.Empty, token);
         async Task ReadAsync() => state = isCopy ? await RefreshAsync(cancellation) : await services.AskAtStartAsync(RefreshAsync) ?? state;

@@ -35,7 +35,7 @@ internal sealed class Housekeeping : BackgroundLoop
                 FirstMs = first,
             },
             new(options.LogStartCheckpointIntervalMs, files.WriteLogStarts, () => directory.LogStartsChanged) { FirstMs = first },
-            new(options.HighWatermarkCheckpointIntervalMs, HighWatermarks),
+            new(options.HighWatermarkCheckpointIntervalMs, files.SaveHighWatermarks),
             new(options.RetentionCheckIntervalMs, Retain) { FirstMs = first },
             new(options.ProducerExpirationCheckIntervalMs, ExpireProducers),
             new(options.FlushCheckIntervalMs, FlushOverdue) { OnlyWhen = AnyFlushMs },
@@ -157,22 +157,6 @@ internal sealed class Housekeeping : BackgroundLoop
         return Math.Max(1, next - now);
     }
 
-    private void HighWatermarks()
-    {
-        if (!directory.HighWatermarksChanged)
-            return;
-        directory.HighWatermarksChanged = false;
-        try
-        {
-            directory.Checkpoints.WriteHighWatermarks();
-        }
-        catch
-        {
-            directory.HighWatermarksChanged = true;
-            throw;
-        }
-    }
-
     private void Retain()
     {
         long pausedMs = directory.UptimeMs;
@@ -183,7 +167,7 @@ internal sealed class Housekeeping : BackgroundLoop
             // Each log that loses a segment takes two flushes, and the urgent jobs do not wait for thousands of them.
             if (directory.UptimeMs - pausedMs < Limits.SlowJobPauseMs || directory.IsOffline)
                 continue;
-            Guarded(HighWatermarks);
+            Guarded(directory.Checkpoints.SaveHighWatermarks);
             directory.Deletions.Run(directory.Space.IsLow ? long.MaxValue : directory.UptimeMs);
             pausedMs = directory.UptimeMs;
         }

@@ -103,6 +103,26 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
         directory.ThrowIfFailed();
     }
 
+    /// <summary>Makes the high watermarks durable, unless they are. Concurrent callers wait as in <see cref="SaveLogStarts"/>.</summary>
+    public void SaveHighWatermarks()
+    {
+        lock (directory.CheckpointGate)
+        {
+            if (!directory.HighWatermarksChanged)
+                return;
+            directory.HighWatermarksChanged = false;
+            try
+            {
+                WriteHighWatermarks();
+            }
+            catch
+            {
+                directory.HighWatermarksChanged = true;
+                throw;
+            }
+        }
+    }
+
     /// <summary>
     /// Removes a partition from the files, where a deleted log of the same name may have left it: a new log must not take over its start,
     /// nor its recovery point.
@@ -222,14 +242,21 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
         return point;
     }
 
+    // A follower may fetch ahead of its flushes. After a power cut, the records would be missed: see LastRun.
+    private static long HighWatermark(LogState log)
+    {
+        (long committed, long durable) = (log.HighWatermark, log.Flush.Durable.Offset);
+        if (!log.Flush.IsOnAppend || committed <= durable)
+            return committed;
+        log.Directory.HighWatermarksChanged = true;
+        return durable;
+    }
+
     private static long? OffsetFor(string name, LogState log) =>
         name switch
         {
             OffsetCheckpointFile.RecoveryPoint => RecoveryPoint(log),
-            // A follower may fetch ahead of its flushes. After a power cut, the records would be missed: see LastRun.
-            OffsetCheckpointFile.HighWatermark => log.Flush.IsOnAppend
-                ? Math.Min(log.HighWatermark, log.Flush.Durable.Offset)
-                : log.HighWatermark,
+            OffsetCheckpointFile.HighWatermark => HighWatermark(log),
             OffsetCheckpointFile.Cleaner => log.FirstDirty >= 0 ? log.FirstDirty : null,
             _ when log.Config.IsTiered => log.LogStartOffset,
             // While a power cut can still bring back removed segments, the start offset is needed to keep their records deleted.

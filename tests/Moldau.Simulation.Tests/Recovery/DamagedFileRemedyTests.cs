@@ -3,7 +3,9 @@ using Moldau.Broker.Tiering;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
 using Moldau.Simulation.Tests.Backups;
+using Moldau.Simulation.Tests.Nodes;
 using Moldau.Simulation.Tests.Rewinds;
+using Moldau.Storage.Files;
 using Moldau.Tiering;
 using static Moldau.Simulation.Tests.Recovery.Incident;
 
@@ -35,6 +37,53 @@ public sealed class DamagedFileRemedyTests
             },
             $"cordoned.log.dirs={Clusters.SimulatedCluster.Removable}"
         );
+
+    [Theory]
+    [InlineData("end")]
+    [InlineData("beginning")]
+    [InlineData("segment")]
+    public void An_only_replica_that_loses_saved_records_in_a_crash_gets_them_from_the_backup(string lost) =>
+        Play(async incident =>
+        {
+            const string Segment = Folder + "/00000000000000000000.log";
+            string[] settings = ["log.initial.task.delay.ms=3600000", "replica.high.watermark.checkpoint.interval.ms=3600000"];
+            await incident.BeginAsync(1, [1], hasBackup: true, [.. settings, "moldau.journal.bytes=0"]);
+            SimulatedNode node = incident[1];
+            (node.IsSupervised, node.MayBeDamaged) = (false, true);
+            node.Host.PowerCut();
+            if (lost == "end")
+                node.Host.Disk.Damage.Shorten(Segment, 100);
+            else if (lost == "beginning")
+                node.Host.Disk.Damage.Zero(Segment, 0, 512);
+            else
+                node.Host.Disk.Damage.Lose(Segment);
+
+            await incident.StartAsync(1);
+
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
+            await incident.AssertGoesOnAndIsSavedAsync(30);
+        });
+
+    [Fact]
+    public void A_node_that_could_not_checkpoint_saved_records_refuses_to_go_on_without_them() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true, "log.initial.task.delay.ms=3600000", "moldau.journal.bytes=0");
+            SimulatedNode node = incident[1];
+            long saved = incident.LogOf(1).SizeInBytes;
+            node.Host.Disk.Faults.Rule = static each =>
+                each.Path.Contains("replication-offset-checkpoint", StringComparison.Ordinal) ? DiskFailure.Exhausted : null;
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 5);
+            await incident.Cluster.SavedAsync();
+            (node.IsSupervised, node.MayBeDamaged) = (false, true);
+            node.Host.PowerCut();
+            node.Host.Disk.Faults.Clear();
+            node.Host.Disk.Damage.Shorten($"{Folder}/{0:D20}.log", saved);
+
+            _ = incident.StartAsync(1);
+
+            await incident.UntilLoggedAsync("has later records of lines-0");
+        });
 
     [Theory]
     [InlineData(true)]
@@ -85,6 +134,54 @@ public sealed class DamagedFileRemedyTests
 
             await reading;
             await incident.AssertGoesOnAsync(Numbers(next, 60 - next), 60);
+        });
+
+    [Fact]
+    public void A_node_that_has_run_without_its_object_store_serves_its_tiered_topic_once_it_has_it_again() =>
+        Play(static async incident =>
+        {
+            const string HasStore = "remote.log.storage.system.enable";
+            incident.Cluster = await SavedCluster.StartAsync(incident.World, incident.Store, 1, "moldau.backup.enable=false");
+            await incident.Cluster.CreateAsync(Lines.Topic, 1, SavedCluster.Tiered);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 0, 60);
+            await incident.Cluster.UntilAsync(() => incident.LogOf(1).LocalStartOffset >= 40);
+            await incident.StopAsync(1);
+            incident[1].Store = null;
+            incident[1].Properties[HasStore] = "false";
+            await incident.StartAsync(1);
+            await incident.UntilLoggedAsync("Start it with the object store of the cluster");
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
+
+            await incident.StopAsync(1);
+            incident[1].Store = incident.Store;
+            incident[1].Properties[HasStore] = "true";
+            await incident.StartAsync(1);
+
+            await incident.AssertGoesOnAsync(Numbers(0, 60), 60);
+        });
+
+    [Fact]
+    public void The_only_voter_is_restored_from_its_backup_after_damage_to_its_metadata() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            (SimulatedNode node, bool isAdvised) = (incident[1], false);
+            (node.IsSupervised, node.MayBeDamaged) = (false, true);
+            node.MayRefuse = refusal => isAdvised = refusal.Message.Contains("with 'moldau restore'", StringComparison.Ordinal);
+            node.Host.PowerCut();
+            node.Host.Disk.Damage.Zero($"{OperatedCluster.MetadataFolder}/{0:D20}.log", 0, 1024);
+            _ = incident.StartAsync(1);
+            await incident.Cluster.UntilAsync(() => isAdvised);
+
+            await incident.Cluster.LoseAsync();
+            incident.Cluster = await SavedCluster.RestoreAsync(incident.World, incident.Store, "new", 1, static options =>
+                options with
+                {
+                    TakesOver = true,
+                }
+            );
+
+            await incident.AssertGoesOnAndIsSavedAsync(30);
         });
 
     private static async Task AbortAsync(Incident incident, int number)

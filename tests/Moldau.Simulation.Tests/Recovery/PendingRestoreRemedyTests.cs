@@ -1,5 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Simulation.Tests.Backups;
+using Moldau.Simulation.Tests.Rewinds;
 using Moldau.Tiering.Backups;
 using static Moldau.Simulation.Tests.Recovery.Incident;
 
@@ -55,13 +56,15 @@ public sealed class PendingRestoreRemedyTests
     public void A_lost_folder_whose_checkpoint_is_behind_the_backup_gets_all_saved_records() =>
         Play(static async incident =>
         {
-            await incident.BeginAsync(1, [1], hasBackup: true, "replica.high.watermark.checkpoint.interval.ms=25000");
+            await incident.BeginAsync(1, [1], hasBackup: true);
             await incident.StopAsync(1);
+            var earlier = new DiskCopy(incident[1].Host.Disk);
             await incident.StartAsync(1);
             await incident.Cluster.ProduceAsync(Lines.Topic, 30, 10);
             await incident.Cluster.SavedAsync();
             incident.Kill(1);
             incident.Delete(1, Folder);
+            earlier.PutBack($"{SavedCluster.Data}/replication-offset-checkpoint");
 
             await incident.StartAsync(1);
 

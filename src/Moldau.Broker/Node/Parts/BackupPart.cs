@@ -81,7 +81,7 @@ internal sealed class BackupPart(NodeContext node, BackupOptions options, Storag
         {
             History = History,
         };
-        Witness = new BackupWitness(Services, node.Files, node.Options.MetadataLogDir, node.Metadata, metadata);
+        Witness = new BackupWitness(Services, node.Files, storage.Store, node.Options.MetadataLogDir, node.Metadata, metadata);
         var writer = new RoundWriter(Services, metadata, storage.Partitions, nodeId, node.IncarnationId)
         {
             Protections = NodeProtections.Of(node.Options),
