@@ -48,7 +48,7 @@ internal static class NodeComposition
         {
             Add(new RemoteMetadataPart(node, () => parts.OfType<TopicsPart>().Single()));
             tiering = Add(new TieringPart(node, store, storage, replication!));
-            replication!.TierStarts = new TierStarts((topicId, partition) => tiering.Tier.Find(topicId, partition));
+            replication!.TierStarts = new TierStarts((topicId, partition) => tiering.Tier.Find(topicId, partition), replication.Cuts);
             if (BackupOptions.From(node.Options.Values) is { } backupOptions)
                 backup = Add(new BackupPart(node, backupOptions, storage, tiering));
         }

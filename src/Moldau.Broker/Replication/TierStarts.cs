@@ -14,7 +14,8 @@ namespace Moldau.Broker.Replication;
 /// from the leader what follows that segment: its local part, or only what is not in the tier yet (KIP-1023).
 /// </summary>
 /// <param name="find">Returns a tiered partition by its topic id and number; null if there is none.</param>
-internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
+/// <param name="cuts">Keeps the records of a log that may be of another history than the remote segments.</param>
+internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find, CutRecords cuts)
 {
     /// <summary>Chooses the segment, and begins the restart. The fetcher does not wait for the store: it has other partitions.</summary>
     /// <exception cref="Client.KafkaException">The leader cannot be reached, or the connection was lost.</exception>
@@ -85,7 +86,7 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
         return new TieredStart(logStart, segment.EndOffset + 1, epochs, producers);
     }
 
-    private static async Task StartAsync(
+    private async Task StartAsync(
         TieredPartition partition,
         FollowedPartition followed,
         RemoteSegment segment,
@@ -101,8 +102,13 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find)
                 cancellation
             );
             ErrorCode error = await partition.OnDiskAsync(() =>
-                followed.IsRemoved ? ErrorCode.FencedLeaderEpoch : followed.Partition.RestartAsFollower(start, followed.Epoch)
-            );
+            {
+                if (followed.IsRemoved)
+                    return ErrorCode.FencedLeaderEpoch;
+                if (followed.Partition.IsHistoryUnknown)
+                    cuts.KeepFrom(followed, logStart);
+                return followed.Partition.RestartAsFollower(start, followed.Epoch);
+            });
             if (error != ErrorCode.None)
                 return;
             followed.Partition.CopyBegins(followed.Epoch);

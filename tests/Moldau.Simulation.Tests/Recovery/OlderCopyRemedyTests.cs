@@ -6,6 +6,7 @@ using Moldau.Insight;
 using Moldau.Protocol.Batches;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Rewinds;
+using Moldau.Storage.Files;
 using static Moldau.Simulation.Tests.Recovery.Incident;
 
 namespace Moldau.Simulation.Tests.Recovery;
@@ -152,6 +153,51 @@ public sealed partial class OlderCopyRemedyTests
             // The two tombstones have had the offsets 30 and 31.
             int[] kept = [.. Numbers(0, next).Except([0, 29]).Where(number => number < 30 || number + 2 < from || number + 2 >= to)];
             await incident.AssertGoesOnAsync(kept, next + 2);
+        });
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    public void A_follower_that_restarts_from_tiered_storage_keeps_a_log_of_unknown_history(bool hasLostMetadata, bool hasSpace) =>
+        Play(async incident =>
+        {
+            incident.Cluster = await SavedCluster.StartAsync(incident.World, incident.Store, 5, "moldau.backup.enable=false");
+            await incident.Cluster.CreateOnAsync(
+                Lines.Topic,
+                [4, 5],
+                [.. SavedCluster.Tiered.Where(static each => !each.StartsWith("local", StringComparison.Ordinal)), "min.insync.replicas=1"]
+            );
+            await incident.Cluster.ProduceAsync(Lines.Topic, 0, 30);
+            await StopAsync(incident, [5]);
+            await incident.Cluster.Client.Admin.Configs.AlterAsync(
+                new ConfigResource(ConfigResourceType.Topic, Lines.Topic),
+                [new("local.retention.bytes", ConfigOperation.Set, "1")]
+            );
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 60);
+            await incident.Cluster.UntilAsync(() => incident.LogOf(4).LocalStartOffset >= 60);
+            if (hasLostMetadata)
+                incident.Delete(5, Metadata);
+            if (!hasSpace)
+            {
+                incident[5].Host.Disk.Faults.Rule = static each =>
+                    each.Path.Contains("-stray/", StringComparison.Ordinal) ? DiskFailure.Full : null;
+                await incident.StartAsync(5);
+                await incident.Cluster.PauseAsync(10 * SavedCluster.Age);
+                Assert.Equal(30, incident.LogOf(5).LogEndOffset.Value);
+                await incident.StopAsync(5);
+                incident.Delete(5, Folder);
+            }
+
+            await incident.StartAsync(5);
+            await incident.UntilInSyncAsync();
+
+            Assert.Equal(hasLostMetadata && hasSpace ? Numbers(0, 30) : [], VolumeScenario.StrayNumbers(incident[5]));
+            foreach (string name in incident[5].Host.Disk.ListDirectories(SavedCluster.Data))
+                if (name.EndsWith("-stray", StringComparison.Ordinal))
+                    incident.Delete(5, $"{SavedCluster.Data}/{name}");
+            await StopAsync(incident, [4]);
+            await incident.AssertGoesOnAsync(Numbers(0, 90), 90);
         });
 
     [Fact]

@@ -20,6 +20,9 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
     /// <summary>Gets or sets what starts replicas from the tier; null without one. Set before the start.</summary>
     public TierStarts? TierStarts { get; set; }
 
+    public CutRecords Cuts { get; } =
+        new(topic => new TopicSettings(node.DynamicConfig).AllowsUncleanElection(node.Metadata.Image, topic), node.Logger);
+
     /// <summary>Gets the fetchers. Set by the start.</summary>
     public ReplicaFetcherPool Fetchers => fetchers!;
 
@@ -36,12 +39,10 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
     public override Task StartAsync(CancellationToken cancellation)
     {
         ReplicaFetcherOptions options = Options;
-        var settings = new TopicSettings(node.DynamicConfig);
-        var cuts = new CutRecords(topic => settings.AllowsUncleanElection(node.Metadata.Image, topic), node.Logger);
         var services = new FollowerServices(
             options,
             Throttles.Follower,
-            new FetchedDataApplier(cuts, node.Scheduler, node.Logger),
+            new FetchedDataApplier(Cuts, node.Scheduler, node.Logger),
             metrics,
             node.Scheduler,
             node.Logger
