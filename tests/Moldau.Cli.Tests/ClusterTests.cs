@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests;
@@ -44,18 +45,29 @@ public sealed class ClusterTests : IDisposable
         Start(4, $"{addresses},127.0.0.1:{FreePorts.NextForCluster()}");
         await ReadyAsync(4);
         (await RunAsync("topic", "create", "moved", "--assignment", "4,1")).Succeeded();
-        (
-            await ChildProcess.RunAsync(
-                MoldauCli.Executable,
-                ["produce", "moved"],
-                "hello\n",
-                Environment,
-                TimeSpan.FromMinutes(1),
-                Cancellation
-            )
-        ).Succeeded();
+        await ProduceAsync("moved", "hello");
         Assert.Equal(["hello"], (await RunAsync("consume", "moved", "--from", "beginning", "--exit-at-end")).Succeeded().Lines);
         Assert.EndsWith(": healthy", (await RunAsync("cluster", "status")).Succeeded().Lines[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_survivor_of_a_lost_quorum_goes_on_as_the_only_voter()
+    {
+        await StartThreeAsync();
+        (await RunAsync("topic", "create", "kept", "--config", "min.insync.replicas=1")).Succeeded();
+        await ProduceAsync("kept", "before");
+        for (int node = 1; node <= 3; node++)
+            await KillAsync(node);
+        int port = IPEndPoint.Parse(addresses.Split(',')[0]).Port + FreePorts.ControllerPortOffset;
+        string voters = $"controller.quorum.voters=1@127.0.0.1:{port}";
+
+        Finished plan = await RunAsync(Arguments(1, addresses, voters, "moldau.metadata.recover=plan"));
+        Start(1, addresses, voters, plan.Errors.Split("once with ")[1].Split(". ")[0]);
+        await ReadyAsync(1);
+        (await RunAsync("topic", "elect", "--unclean")).Succeeded();
+
+        await ProduceAsync("kept", "after");
+        Assert.Equal(["before", "after"], (await RunAsync("consume", "kept", "--from", "beginning", "--exit-at-end")).Succeeded().Lines);
     }
 
     public void Dispose()
@@ -79,25 +91,18 @@ public sealed class ClusterTests : IDisposable
             await ReadyAsync(node);
     }
 
-    private void Start(int node, string cluster) =>
-        nodes[node - 1] = Process.Start(
-            ChildProcess.Describe(
-                MoldauCli.Executable,
-                [
-                    "start",
-                    "--node",
-                    $"{node}",
-                    "--cluster",
-                    cluster,
-                    "--data",
-                    Path.Combine(folder, $"{node}"),
-                    "--set",
-                    "broker.session.timeout.ms=3000",
-                    "--set",
-                    "broker.heartbeat.interval.ms=500",
-                ]
-            )
-        );
+    private void Start(int node, string cluster, params string[] settings)
+    {
+        nodes[node - 1]?.Dispose();
+        nodes[node - 1] = Process.Start(ChildProcess.Describe(MoldauCli.Executable, Arguments(node, cluster, settings)));
+    }
+
+    private string[] Arguments(int node, string cluster, params string[] settings)
+    {
+        string[] all = ["broker.session.timeout.ms=3000", "broker.heartbeat.interval.ms=500", .. settings],
+            start = ["start", "--node", $"{node}", "--cluster", cluster, "--data", Path.Combine(folder, $"{node}")];
+        return [.. start, .. all.SelectMany(static setting => (string[])["--set", setting])];
+    }
 
     private async Task ReadyAsync(int node)
     {
@@ -116,6 +121,18 @@ public sealed class ClusterTests : IDisposable
         nodes[node - 1]!.Kill();
         await nodes[node - 1]!.WaitForExitAsync(Cancellation);
     }
+
+    private async Task ProduceAsync(string topic, string line) =>
+        (
+            await ChildProcess.RunAsync(
+                MoldauCli.Executable,
+                ["produce", topic],
+                $"{line}\n",
+                Environment,
+                TimeSpan.FromMinutes(1),
+                Cancellation
+            )
+        ).Succeeded();
 
     private Task<Finished> RunAsync(params string[] arguments) =>
         ChildProcess.RunAsync(MoldauCli.Executable, arguments, null, Environment, TimeSpan.FromMinutes(1), Cancellation);

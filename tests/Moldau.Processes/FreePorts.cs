@@ -15,7 +15,9 @@ public static class FreePorts
 
     // The distances from the port for clients to those that the program derives from it: between secured brokers, and of the quorum.
     private const int BrokerPortOffset = 5_000;
-    private const int ControllerPortOffset = 10_000;
+
+    /// <summary>The distance from the port of a node's clients to that of its controller.</summary>
+    public const int ControllerPortOffset = 10_000;
     private static readonly Random Random = new();
     private static readonly HashSet<int> Given = [];
 

@@ -10,7 +10,8 @@ internal static class BlockedCoordinators
 {
     private const string ConsumerOffsets = "__consumer_offsets",
         TransactionState = "__transaction_state",
-        ShareGroupState = "__share_group_state";
+        ShareGroupState = "__share_group_state",
+        RemoteLogMetadata = "__remote_log_metadata";
 
     /// <summary>Returns what damage in a topic blocks, as a sentence; null unless it is the topic of a coordinator.</summary>
     public static string? EffectIn(string topic) =>
@@ -22,13 +23,14 @@ internal static class BlockedCoordinators
             _ => null,
         };
 
-    /// <summary>Returns what accepting a gap in a topic costs, as a sentence; null unless it is the topic of a coordinator.</summary>
+    /// <summary>Returns what accepting a gap in a topic costs, as a sentence; null unless the brokers keep their own state in it.</summary>
     public static string? CostIn(string topic) =>
         topic switch
         {
             ConsumerOffsets => "A group whose latest commit is lost continues from its previous one, or by auto.offset.reset.",
             TransactionState => "A transaction whose latest state is lost may be aborted, or stay open until you abort it.",
             ShareGroupState => "Records whose acknowledgement is lost are delivered again.",
+            RemoteLogMetadata => "A remote segment whose metadata is lost can no longer be read.",
             _ => null,
         };
 

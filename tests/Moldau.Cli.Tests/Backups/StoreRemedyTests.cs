@@ -67,6 +67,89 @@ public sealed class StoreRemedyTests : IAsyncDisposable
         Assert.Equal(["a", "b", "c"], await WriteAsync(await StartAsync("drill", []), "c"));
     }
 
+    [Theory]
+    [InlineData("unmounted")]
+    [InlineData("marker deleted")]
+    [InlineData("objects lost")]
+    public async Task A_node_whose_store_lacks_its_marker_starts_and_saves_again_after_the_advised_step(string loss)
+    {
+        NodeProcess old = await StartAsync("old", BackupIn(Store));
+        await WriteAsync(old, "a");
+        await old.StopAsync();
+        string marker = Path.Join(Store, "moldau", "owner"),
+            volume = Path.Join(folder, "volume"),
+            id = (await File.ReadAllTextAsync(marker, Cancellation)).Trim();
+        if (loss == "marker deleted")
+            File.Delete(marker);
+        else
+            Directory.Move(Store, volume);
+        string store = Directory.CreateDirectory(Store).FullName;
+        old.Start();
+        Assert.Equal(3, await old.EndedAsync(Cancellation));
+        Assert.Contains("Mount its volume", old.Log, StringComparison.Ordinal);
+
+        if (loss == "unmounted")
+        {
+            Directory.Delete(store, recursive: true);
+            Directory.Move(volume, store);
+        }
+        else if (loss == "marker deleted")
+        {
+            await RunAsync(old, "store", "take-back", store, $"--cluster-id={id}", "--yes");
+        }
+        else
+        {
+            File.Delete(Path.Join(DataOf("old"), ".moldau_store"));
+        }
+
+        old.Start();
+        await old.ServingAsync(Cancellation);
+        Assert.Equal(["a", "b"], await WriteAsync(old, "b"));
+        await old.StopAsync();
+        await RunAsync(old, "restore", "--from", store, "--data", DataOf("drill"));
+        Assert.Equal(["a", "b", "c"], await WriteAsync(await StartAsync("drill", []), "c"));
+    }
+
+    [Fact]
+    public async Task A_cluster_that_was_formatted_with_its_old_id_begins_without_its_data_in_another_store()
+    {
+        NodeProcess old = await StartAsync("old", BackupIn(Store));
+        await WriteAsync(old, "a");
+        await old.StopAsync();
+        string id = (await File.ReadAllTextAsync(Path.Join(Store, "moldau", "owner"), Cancellation)).Trim(),
+            other = Directory.CreateDirectory(Path.Join(folder, "other")).FullName;
+        NodeProcess refused = await StartBlankAsync(Store);
+        await refused.EndedAsync(Cancellation);
+        Assert.Contains("use another object store or prefix, and delete any .moldau_store", refused.Log, StringComparison.Ordinal);
+
+        File.Delete(Path.Join(DataOf("blank"), ".moldau_store"));
+        NodeProcess blank = await StartBlankAsync(other);
+        await blank.ServingAsync(Cancellation);
+
+        Assert.Equal(["b"], await WriteAsync(blank, "b"));
+        await blank.StopAsync();
+        await RunAsync(blank, "restore", "--from", other, "--data", DataOf("drill"));
+        Assert.Equal(["b", "c"], await WriteAsync(await StartAsync("drill", []), "c"));
+
+        async Task<NodeProcess> StartBlankAsync(string store)
+        {
+            NodeSetup setup = old.Setup with
+            {
+                Folder = Path.Join(folder, "blank"),
+                ByPropertiesFile = true,
+                FormatId = id,
+                Settings = BackupIn(store)
+                    .Select(static each => each.Split('=', 2))
+                    .ToDictionary(static pair => pair[0], static pair => pair[1]),
+            };
+            await old.Program.PrepareAsync(setup, Cancellation);
+            var node = new NodeProcess(old.Program, setup);
+            started.Add(node);
+            node.Start();
+            return node;
+        }
+    }
+
     [Fact]
     public async Task A_drill_is_kept_for_good_without_its_mark_and_its_origin()
     {

@@ -192,6 +192,46 @@ public sealed class BackupMishapTests
             }
         );
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_backup_that_is_ahead_of_the_metadata_log_is_restored_or_given_up(bool isRestored) =>
+        Play(
+            async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 10);
+                await cluster.SavedAsync();
+                SavedMetadata later = cluster.Backup.State.Metadata! with { Offset = 1_000_000 };
+                await store.Inner.PutAsync(BackupKeys.Metadata(later.Offset, cluster.NowMs, 1), BackupCodec.Encode(later), default);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                await cluster.CreateAsync("unsaved", 1);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                Assert.Contains("Only to give it up and begin a new one", cluster.Backup.Report().Failure, StringComparison.Ordinal);
+
+                if (isRestored)
+                {
+                    await cluster.LoseAsync();
+                    cluster = await SavedCluster.RestoreAsync(world, store, "new", 1, TakeOver, acceptsLoss: true);
+                }
+                else
+                {
+                    await store.Inner.DeleteAsync(
+                        [.. store.Memory.Keys.Where(static key => key.StartsWith(BackupKeys.Root, StringComparison.Ordinal))],
+                        default
+                    );
+                }
+
+                await BackupChecks.AssertWritableAsync(cluster, Enumerable.Range(0, 10));
+                await cluster.SavedAsync();
+                int[] all = [.. Enumerable.Range(0, 10), 1000, 1001];
+                Assert.Equal(all, await BackupChecks.NumbersAsync(await SavedCluster.RestoreAsync(world, store, "drill", 1)));
+
+                static RestoreOptions TakeOver(RestoreOptions options) => options with { TakesOver = true };
+            }
+        );
+
     [Fact]
     public void A_damaged_list_of_garbage_does_not_end_the_sweeps() =>
         Play(

@@ -265,8 +265,9 @@ public sealed class TruthfulBackupTests
                 foreach (string? wrong in (string?[])[null, (plan with { ClusterId = "staging" }).Id])
                     await Assert.ThrowsAsync<BackupException>(() => giving.RunAsync(plan, wrong, null, default));
                 await giving.RunAsync(plan, plan.Id, null, default);
+                await AssertWritableAsync(cluster, Enumerable.Range(0, 5));
                 await cluster.SavedAsync();
-                Assert.Equal(5, (await NumbersAsync(await SavedCluster.RestoreAsync(world, store, "new", 1))).Count());
+                Assert.Equal(7, (await NumbersAsync(await SavedCluster.RestoreAsync(world, store, "new", 1))).Count());
             }
         );
 
@@ -275,7 +276,8 @@ public sealed class TruthfulBackupTests
         Play(
             static async (world, store) =>
             {
-                (string id, SavedCluster mistake) = await TakeOverAsync(world, store, await SavedLinesAsync(world, store, 5));
+                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                (string id, SavedCluster mistake) = await TakeOverAsync(world, store, cluster);
                 await mistake.Nodes[0].StopForGoodAsync();
                 var giving = new StoreReturn(store, world.Driver.Scheduler);
                 string[] before = [.. store.Memory.Keys];
@@ -292,6 +294,9 @@ public sealed class TruthfulBackupTests
                 ReturnPlan expired = await giving.PlanAsync(id, default);
                 await giving.RunAsync(expired, expired.FindObjection(null)!.Split("--accept-loss ")[1], null, default);
                 Assert.Equal(id, await StoreClaim.ReadOwnerAsync(store, default));
+                await cluster.StartAgainAsync(cluster.Nodes[0]);
+                await AssertWritableAsync(cluster, Enumerable.Range(0, 5));
+                await cluster.SavedAsync();
             }
         );
 

@@ -1,3 +1,4 @@
+using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Recovery;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
@@ -65,6 +66,30 @@ public sealed class AcceptedGapRemedyTests
             await AssertWritableAsync(cluster, [1, 2, 3]);
         });
 
+    // Each segment has two records, for the start and the end of its copy. Offset 3 ends that of the second one.
+    [Fact]
+    public void A_tiered_topic_goes_on_after_the_metadata_of_a_segment_is_given_up_and_the_topic_trimmed() =>
+        Run(static async cluster =>
+        {
+            var tiered = new TopicPartition("tiered", 0);
+            await cluster.CreateAsync(tiered.Topic, 1, SavedCluster.Tiered);
+            await cluster.ProduceAsync(tiered.Topic, 0, 60);
+            await UntilTieredAsync(40);
+
+            await LoseAndAcceptAsync(cluster, new TopicPartition("__remote_log_metadata", 0), 3);
+            await cluster.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [tiered] = 30 });
+
+            await cluster.ProduceAsync(tiered.Topic, 60, 60);
+            await UntilTieredAsync(100);
+            Assert.Equal(
+                Enumerable.Range(30, 90).Select(static each => $"{each}"),
+                (await cluster.ReadAsync(tiered.Topic)).Select(static each => each.Value)
+            );
+
+            Task UntilTieredAsync(long offset) =>
+                cluster.UntilAsync(() => cluster.Nodes[0].Running!.Part<StoragePart>().Store!.Find(tiered)!.LocalStartOffset >= offset);
+        });
+
     private static void Run(Func<SavedCluster, Task> test) =>
         Play(
             async (world, store) =>
@@ -74,7 +99,8 @@ public sealed class AcceptedGapRemedyTests
                     store,
                     1,
                     "moldau.backup.enable=false",
-                    "offsets.topic.num.partitions=1"
+                    "offsets.topic.num.partitions=1",
+                    "rlmm.config.remote.log.metadata.topic.num.partitions=1"
                 );
                 await cluster.CreateAsync("lines", 1);
                 await test(cluster);

@@ -1,11 +1,13 @@
 using Moldau.Broker.Quorum.Formatting;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
+using Moldau.Restore;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Rewinds;
 using Moldau.Storage;
+using Moldau.Tiering.Backups;
 using static Moldau.Simulation.Tests.Recovery.Incident;
 
 namespace Moldau.Simulation.Tests.Recovery;
@@ -280,6 +282,24 @@ public sealed class LostDiskRemedyTests
             await incident.Cluster.LoseAsync();
 
             await TakeOverAsync(incident);
+
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+        });
+
+    [Fact]
+    public void The_copy_of_another_node_is_detached_if_the_first_has_lost_its_metadata() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(3, [1, 2, 3]);
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
+            var other = new DiskCopy(incident[2].Host.Disk);
+            await incident.StopAsync(1);
+            incident.Delete(1, OperatedCluster.MetadataFolder);
+            var detachment = new CopyDetachment(incident[1].Host.Disk, [incident[1].Directories], incident.World.Driver.Scheduler);
+            BackupException refusal = Assert.Throws<BackupException>(() => detachment.Run(cluster: null, origin: null));
+            Assert.EndsWith("or another node", refusal.Message, StringComparison.Ordinal);
+
+            incident.Cluster = await SavedCluster.DetachAsync(incident.World, other);
 
             await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
         });

@@ -117,6 +117,35 @@ public sealed class MetadataRemedyTests
             $"cordoned.log.dirs={Data}"
         );
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_only_voter_continues_once_its_offline_directory_is_repaired_or_replaced(bool isReplaced) =>
+        Play(
+            One,
+            isDynamic: true,
+            async (cluster, business) =>
+            {
+                await business.WorkAsync();
+                await cluster.StopAsync(1);
+                Flip(cluster, 1);
+                cluster[1].Host.Disk.Faults.FailReads(SimulatedCluster.Removable);
+                Assert.Contains("is offline: repair or replace that directory", await cluster.RefusalAsync(1), StringComparison.Ordinal);
+
+                cluster[1].Host.Disk.Faults.Clear();
+                if (isReplaced)
+                {
+                    DiskCopy.Remove(cluster[1].Host.Disk, SimulatedCluster.Removable);
+                    await cluster.FormatAsync(1);
+                }
+
+                cluster.Agree(1, await cluster.RefusalAsync(1));
+                await cluster.StartAsync(1);
+                await cluster.ResumeAsync();
+            },
+            $"cordoned.log.dirs={(isReplaced ? SimulatedCluster.Removable : Data)}"
+        );
+
     [Fact]
     public void The_only_controller_takes_the_folder_of_a_broker() =>
         Play(

@@ -1,5 +1,8 @@
 using Moldau.Protocol;
+using Moldau.Protocol.Batches;
+using Moldau.Protocol.Messages;
 using Moldau.Storage.Checkpoints;
+using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Verification;
 
@@ -26,6 +29,41 @@ public sealed class LogDirectoryVerifierTests
         Assert.DoesNotContain(report.Findings, static finding => finding.IsDamage);
         Assert.Equal((1, store.Segments.Length, clean ? 0 : 1), (report.Partitions, report.Segments, report.Findings.Count));
         Assert.Empty(report.Losses);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_missing_log_is_damage_unless_its_topic_was_created_again(bool isCreatedAgain)
+    {
+        DamagedStore store = await DamagedStore.Create(clean: true);
+        await using (TestStore opened = await TestStore.Open(store.Disk, DamagedStore.Directory, DamagedStore.Config))
+        {
+            PartitionLog log = opened["t", 0],
+                metadata = opened.Logs.Create(WellKnown.ClusterMetadata, Uuid.ClusterMetadata, LogConfig.Metadata);
+            log.SetHighWatermark(log.LogEndOffset);
+            byte[] batch = BatchOf(new TopicRecord { Name = "t", TopicId = isCreatedAgain ? new Uuid(2, 2) : log.TopicId });
+            Assert.Equal(ErrorCode.None, metadata.AppendAsFollower(batch).Error);
+            await opened.Close();
+        }
+
+        store.Disk.DeleteDirectory("/data/t-0");
+
+        VerifyReport report = await store.Verify();
+
+        Assert.Equal(
+            isCreatedAgain ? 0 : 1,
+            report.Findings.Count(static finding => finding is { IsDamage: true, Damage.Path: "/data/t-0" })
+        );
+
+        static byte[] BatchOf(IMessage record)
+        {
+            using var builder = new RecordBatchBuilder(new RecordBatchOptions { BaseOffset = Offset.Zero, LeaderEpoch = (LeaderEpoch)1 });
+            using var writer = new WireWriter();
+            RecordFraming.WriteMetadata(writer, record, 0);
+            builder.Append(1, NullableBytes.Null, writer.ToArray());
+            return builder.BuildArray();
+        }
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Text;
 using Moldau.Protocol;
 using Moldau.Simulation.Disk;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
@@ -434,6 +435,34 @@ public sealed class LogMoveTests
                 Assert.Equal(20, LogReading.Consume(log, log.LogEndOffset).Count);
                 return Task.CompletedTask;
             }
+        );
+
+    [Fact]
+    public void After_a_move_the_next_high_watermark_checkpoint_of_the_source_does_not_name_the_log() =>
+        SimulatedStore.Run(
+            static async store =>
+            {
+                PartitionLog log = store.Create("t");
+                log.AppendAsLeader(TestBatch.Of(store.NowMs, "a"), Client);
+                log.RequestFlush();
+                while (log.FlushedOffset < log.LogEndOffset)
+                    await store.Pass(TimeSpan.FromMilliseconds(10));
+                store.Logs.Start();
+                log.SetHighWatermark(log.LogEndOffset);
+                await store.Pass(TimeSpan.FromSeconds(7));
+                LogDirectory source = log.Directory,
+                    target = store.Logs.Directories.Single(directory => directory != source);
+                Assert.Equal((true, false), (Names(source), Names(target)));
+
+                await target.RunBlocking(() => Finish(store.Logs.BeginMove(log, target)));
+                await store.Pass(TimeSpan.FromSeconds(7));
+
+                Assert.Equal((false, true), (Names(source), Names(target)));
+
+                bool Names(LogDirectory directory) =>
+                    OffsetCheckpointFile.Read(store.Files, directory.Path, OffsetCheckpointFile.HighWatermark).ContainsKey(log.Partition);
+            },
+            with: static options => options with { Directories = ["/one", "/two"] }
         );
 
     private static async Task InterruptAsync(SimulatedDisk disk)

@@ -82,7 +82,7 @@ internal static class DamageRules
                 .. damage.Select(static each => each.Entry.IsInTier).Distinct().Select(PutBack),
                 new Remedy(
                     BlockedCoordinators.CostIn(partition.Topic) is { } cost
-                        ? $"Otherwise give up these records, so that the coordinator loads the others. {cost} The command asks first."
+                        ? $"Otherwise give up these records, so that the broker loads the others. {cost} The command asks first."
                         : "Otherwise give up these records, so that consumers go on after them. The command shows them, and asks first.",
                     ShellCommand.Of("topic accept-gap", $"{partition.Topic}:{partition.Partition}")
                 ),
