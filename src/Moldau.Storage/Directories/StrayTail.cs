@@ -46,7 +46,7 @@ public static class StrayTail
 
     private static TailPart[] Locate(LogState log, long offset) =>
         [
-            .. log.Segments[LogState.Floor(log.Segments, offset)..]
+            .. log.SegmentsFrom(offset)
                 .Select(
                     (each, index) => new TailPart(each.Log.Path, index == 0 ? each.CutPosition(offset) : 0, each.Size, each.BaseOffset)
                 ),
