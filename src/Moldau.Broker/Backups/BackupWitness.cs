@@ -13,8 +13,8 @@ namespace Moldau.Broker.Backups;
 
 /// <summary>
 /// Keeps a broker from going on with an older copy of its directories when only the backup knows better (docs/adr/0042). The broker notes
-/// the time of each round before it writes it, so a later round of its own shows the copy. Those of other brokers show less, and so do
-/// those before which it could not checkpoint its high watermarks.
+/// the time of each round before it writes it, so a later round of its own shows the copy. A round of another broker shows
+/// only missing records and settings. So does one of its own, if the high watermarks could not be checkpointed before it.
 /// </summary>
 internal sealed class BackupWitness(
     BackupServices services,
@@ -31,7 +31,7 @@ internal sealed class BackupWitness(
     // A disk may begin to hang, and the last round of a stop has little time.
     private static readonly TimeSpan CheckpointTime = TimeSpan.FromSeconds(1);
 
-    // The last round whose records the checkpoints of the high watermarks cover. They show a start that a log has lost saved records.
+    // The time of the last round before which the high watermarks were checkpointed. A start notices by them that saved records are lost.
     private long? coveredMs;
 
     /// <summary>Notes a round. If that fails, the next start only compares in vain.</summary>

@@ -34,7 +34,7 @@ internal sealed class BatchScanner(IFile file, long next, long due, long end) : 
     private int windowLength;
     private (uint Crc, long TimestampMs) previous = (0, long.MinValue);
 
-    /// <summary>Gets what is recorded about the other files and the end of the log. No successor confirms the offset of the last batch.</summary>
+    /// <summary>Gets the base offsets of all segments, and the end of the log if it is known. The last batch is checked against them.</summary>
     public (long[] BaseOffsets, long? End) Log { get; init; } = ([], null);
 
     /// <summary>Gets the current batch, with a correct header apart from its epoch. Valid until the next call.</summary>
