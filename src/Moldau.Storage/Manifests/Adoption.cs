@@ -70,7 +70,7 @@ internal static class Adoption
 
     /// <summary>Returns what a gap at the end of a segment is; null if it is compaction. Blocking.</summary>
     public static DamageKind? JudgeGap(LogState log, LogSegment segment, long from, long to) =>
-        IsIndexed(segment, from, to) ? DamageKind.Missing
+        IsIndexed(segment, from, to) || WasEmptied(log, segment) ? DamageKind.Missing
         // The configuration of a log that is being opened is not known yet.
         : log.Damage.Opening is not null || segment == log.Active || MayBeCompacted(log, from) ? null
         : DamageKind.Gap;
@@ -132,6 +132,10 @@ internal static class Adoption
     // Such a segment stands in for one that retention may have removed, so that the segments after it are no torn tail.
     private static bool IsBeforeFirstFile(LogState log, LogSegment segment) =>
         log.Damage.Opening is { DoubtfulStart: >= 0 } && log.Segments.TakeWhile(each => each != segment).All(static each => each.Size == 0);
+
+    // The time index of a segment without records has no bytes, so even a part of an entry shows that there were some.
+    private static bool WasEmptied(LogState log, LogSegment segment) =>
+        segment.Size == 0 && !segment.Times.File.IsConsistent && log.Files.FileExists(segment.Times.File.Path);
 
     // Returns whether the last entry of an index names an offset in a range.
     private static bool IsIndexed(LogSegment segment, long from, long to)

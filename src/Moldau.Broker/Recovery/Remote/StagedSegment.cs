@@ -3,7 +3,6 @@ using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
 using Moldau.ObjectStores;
-using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
@@ -59,10 +58,6 @@ internal sealed class StagedSegment(RemoteSegment segment, SegmentObjects object
 
     /// <summary>Returns an index, which is empty if the segment has none; null if it cannot be read.</summary>
     public byte[]? IndexOf(SegmentIndexKind kind) => indexes.GetValueOrDefault(kind);
-
-    /// <summary>Returns the leader epoch of an offset; <see cref="LeaderEpoch.None"/> if it has none.</summary>
-    public LeaderEpoch EpochAt(long offset) =>
-        (LeaderEpoch)segment.Epochs.LastOrDefault(each => each.StartOffset <= offset, new SegmentEpoch(-1, 0)).Epoch;
 
     /// <summary>Downloads and validates the objects.</summary>
     /// <exception cref="TierException">The store has failed. Damage is no failure.</exception>

@@ -4,6 +4,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Storage.Extracts;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;
+using Moldau.Tiering;
 
 namespace Moldau.Broker.Recovery.Remote;
 
@@ -30,7 +31,7 @@ internal sealed class StagedTarget(StagedSegment staged, IReadOnlyList<long> bou
     /// <summary>Collects the batches. Returns the fetch, whose missing records are the gaps.</summary>
     public async Task<RangeFetch> CollectAsync(IReadOnlyList<RangeSource> sources, bool isForced, CancellationToken cancellation)
     {
-        var fetch = new RangeFetch(this, sources, isForced);
+        var fetch = new RangeFetch(this, sources, _ => isForced);
         int position = 0;
         foreach (DamagedRange range in staged.Damage)
         {
@@ -49,7 +50,8 @@ internal sealed class StagedTarget(StagedSegment staged, IReadOnlyList<long> bou
     public Task<BatchRun> JoinAsync() => OnDiskAsync(() => BatchRun.Join(regions, staged.Bounds));
 
     /// <inheritdoc/>
-    public LeaderEpoch EpochAt(long offset) => staged.EpochAt(offset);
+    public LeaderEpoch EpochAt(long offset) =>
+        (LeaderEpoch)staged.Segment.Epochs.LastOrDefault(each => each.StartOffset <= offset, new SegmentEpoch(-1, 0)).Epoch;
 
     /// <inheritdoc/>
     public async Task<RepairRead> OfferAsync(long offset, RepairRead read)

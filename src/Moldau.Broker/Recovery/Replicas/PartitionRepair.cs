@@ -37,7 +37,6 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     private long foundMs;
     private long? unprovenAtMs;
     private int attempts;
-    private CompactedCopy? compacted;
 
     // The gap that the running attempt may give up.
     private AcceptedGap? accepted;
@@ -49,7 +48,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
 
     private PartitionLog Log => partition.Log;
 
-    private CompactedCopy Compacted => compacted ??= new(partition, account, Answered, CommitAsync, services.Scheduler);
+    private CompactedCopy Compacted => field ??= new(partition, account, Answered, CommitAsync, services.Scheduler);
 
     private long NowMs => services.Scheduler.Time.MonotonicMs;
 
@@ -101,7 +100,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             return;
         bool hadUnproven = NowMs - unprovenAtMs < UnprovenMs;
         var target = new ReplicaTarget(partition, repair, Answered, services.Scheduler) { Accepted = accepted, HadUnproven = hadUnproven };
-        var fetch = new RangeFetch(target, sources, accepted is { IsForced: true });
+        var fetch = new RangeFetch(target, sources, offset => accepted is { IsForced: true } gap && gap.From <= offset && offset < gap.To);
         RangeSource? origin = null;
         long wholeEnd;
         try

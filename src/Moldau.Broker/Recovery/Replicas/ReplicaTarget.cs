@@ -71,8 +71,7 @@ internal sealed class ReplicaTarget(
     public async Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals, bool isCertain)
     {
         Refusal[] offers = [.. refusals.Where(static each => !FirstBatchOf(each.Read).IsEmpty)];
-        bool mayTake = IsLeader && (isCertain || (Accepted?.From <= repair.NextOffset && repair.NextOffset < Accepted.To));
-        if (mayTake && BatchIdentity.Agree([.. offers.Select(static each => each.Read.Batches)]))
+        if (IsLeader && BatchIdentity.Agree([.. offers.Select(static each => each.Read.Batches)]))
             foreach (Refusal offer in offers.OrderBy(static each => BatchIdentity.RankOf(each.Read.Batches.Span)))
                 if (await OnDiskAsync(() => repair.Add(FirstBatchOf(offer.Read), 0, CopyStanding.Unanimous)))
                     return offer;
