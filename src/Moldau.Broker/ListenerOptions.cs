@@ -106,16 +106,10 @@ public sealed record ListenerOptions(
         Address advertised,
         ImmutableArray<string> controllers,
         Dictionary<string, string> protocols
-    )
-    {
-        if (!protocols.TryGetValue(address.Name, out string? protocol))
-        {
-            throw WithoutProtocol(address.Name);
-        }
-
-        return new ListenerOptions(
+    ) =>
+        new(
             address.Name,
-            protocol,
+            protocols.GetValueOrDefault(address.Name) ?? throw WithoutProtocol(address.Name),
             address.Host,
             address.Port,
             advertised.Host,
@@ -123,7 +117,6 @@ public sealed record ListenerOptions(
             ServesBroker: !controllers.Contains(address.Name),
             ServesController: controllers.IsEmpty || controllers.Contains(address.Name)
         );
-    }
 
     private static Dictionary<string, string> ProtocolsOf(ConfigValues values, ImmutableArray<string> controllers)
     {

@@ -16,6 +16,8 @@ public sealed class ReplicaOpeningTests
         from backup in Enum.GetValues<BackupCopy>()
         from isGone in Both
         from hasReturned in Both
+        // Only the records of a marked log are compared with the backup.
+        where backup != BackupCopy.HasLostEnd || (log == LocalLog.Records && hasReturned)
         from isEndUnknown in log == LocalLog.Vanished ? Both : [false]
         from leads in Both
         from isUnclean in Both
@@ -106,7 +108,7 @@ public sealed class ReplicaOpeningTests
             wasServed = facts.Refill == RefillStage.None,
             // The controller learns of a lost directory, and elects its replica only if there is no other.
             willLead = facts.Candidacy == Candidacy.Only || facts is { Candidacy: Candidacy.Last, IsDirectoryGone: false },
-            mayLackSaved = facts.Backup is BackupCopy.Unread or BackupCopy.Ahead,
+            mayLackSaved = facts.Backup is BackupCopy.Unread or BackupCopy.Ahead or BackupCopy.HasLostEnd,
             isReplaced = refills || Does(OpeningAction.PutAside) || Does(OpeningAction.Create);
         return facts switch
         {
@@ -115,6 +117,8 @@ public sealed class ReplicaOpeningTests
             { Log: LocalLog.Offline or LocalLog.PerhapsOffline } when !Does(OpeningAction.Refuse) => "an offline log is replaced",
             { Log: LocalLog.Records } when isReplaced && !(facts.Backup == BackupCopy.Ahead && refills && isReported) =>
                 "records give way to less than a later history",
+            _ when Does(OpeningAction.Continue) && !(facts is { Backup: BackupCopy.HasLostEnd, Leads: true } && isReported) =>
+                "a log is continued with what may be another history, or unreported",
             { Log: LocalLog.Unidentified } when Does(OpeningAction.Adopt) => "records of an unknown topic are served",
             { Log: LocalLog.Unidentified, Candidacy: > Candidacy.None }
                 when wasServed && isReplaced && !(facts.Backup >= BackupCopy.Level && refills && isReported) =>

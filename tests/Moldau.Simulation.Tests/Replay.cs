@@ -130,6 +130,7 @@ internal static class Replay
             ["backup"] = Backups.BackupScenario.Play,
             ["cluster"] = ClusterScenario.Play,
             ["corruption"] = static (seed, lines) => CorruptionScenario.Play(seed, Lie.None, lines).Hash,
+            ["corruption-strict"] = static (seed, lines) => CorruptionScenario.Play(seed, Lie.None, lines, isStrict: true).Hash,
             ["demotion"] = static (seed, lines) => ClusterScenario.PlayWithSlowNodes(seed, lines).Hash,
             ["echo"] = EchoScenario.Play,
             ["groups"] = GroupsScenario.Play,

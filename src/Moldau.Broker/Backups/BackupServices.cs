@@ -23,8 +23,6 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     // Each holds a piece or a part of an upload in memory.
     private const int AtOnce = 4;
 
-    private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(3);
-
     private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning, burst: 5);
     private long failures,
         writtenBytes,
@@ -186,17 +184,25 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         TryAsync($"Using {Path.Join(directory, name)}", () => scheduler.RunBlockingOn(directory, work), CancellationToken.None);
 
     /// <summary>Asks the store for a node that starts. Returns null if it fails or is slow.</summary>
+    /// <exception cref="NodeStartException">It does, and the node must not start without its answer.</exception>
     public async Task<T?> AskAtStartAsync<T>(Func<CancellationToken, Task<T>> ask)
         where T : class
     {
-        using var late = new CancellationTokenSource(AnswerTime, scheduler.Time);
+        int seconds = options.IsNeededAtStart ? 30 : 3;
+        using var late = new CancellationTokenSource(TimeSpan.FromSeconds(seconds), scheduler.Time);
         try
         {
             return await ask(late.Token);
         }
-        catch (Exception failure) when (failure is ObjectStoreException or OperationCanceledException)
+        catch (Exception failure) when (IsFailure(failure) || failure is OperationCanceledException)
         {
-            Logger.BackupNotAsked(late.IsCancellationRequested ? $"no answer within {AnswerTime.Seconds} s" : failure.Message);
+            string cause = late.IsCancellationRequested ? $"no answer within {seconds} s" : failure.Message;
+            if (options.IsNeededAtStart)
+                throw new NodeStartException(
+                    $"the backup in {store.Address} may have later records than this broker, and cannot be read: {cause}. "
+                        + "Bring the object store back, or start the broker once with moldau.recovery.strict.enable=false"
+                );
+            Logger.BackupNotAsked(cause);
             return null;
         }
     }
@@ -239,14 +245,8 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     {
         Interlocked.Increment(ref failures);
         lastFailure = new BackupFailure($"{what} failed: {failure.Message}", MonotonicMs);
-        int times;
-        lock (warnings)
-        {
-            if (!warnings.ShouldLog(out times))
-                return;
-        }
-
-        logger.BackupFailed(what, failure.Message, times);
+        if (warnings.ShouldLog(out int times))
+            logger.BackupFailed(what, failure.Message, times);
     }
 }
 

@@ -66,9 +66,8 @@ internal sealed class BackupWitness(
             return;
         bool isCopy = rounds.Exists(key => BackupKeys.IsLaterRound(key, notedMs, services.NodeId));
         BackupState state = BackupState.Empty;
-        Task<BackupState> RefreshAsync(CancellationToken token) => services.RefreshAsync(BackupState.Empty, token);
         async Task ReadAsync() => state = isCopy ? await RefreshAsync(cancellation) : await services.AskAtStartAsync(RefreshAsync) ?? state;
-        if (!await services.TryAsync("Comparing the directories with the backup", ReadAsync, CancellationToken.None) && isCopy)
+        if (!await services.TryAsync("Comparing the directories with the backup", ReadAsync, CancellationToken.None))
             throw Refusal($"rounds of this broker. {services.LastFailure!.Message}");
         if (state.Metadata is not { } saved || services.IsForeign(state))
             return;
@@ -90,6 +89,30 @@ internal sealed class BackupWitness(
         if (!await metadata.HoldsWithinAsync(HasAll, HistoryGuard.LagTime, services.Scheduler))
             throw Refusal("metadata");
     }
+
+    /// <summary>
+    /// Marks the logs that lack the end of what is saved, for a broker that may have lost records. None of them leads before it has got that.
+    /// </summary>
+    /// <exception cref="NodeStartException">A mark cannot be written.</exception>
+    public async Task MarkShortenedAsync(IEnumerable<PartitionLog> logs)
+    {
+        if (await services.AskAtStartAsync(RefreshAsync) is not { } state || services.IsForeign(state))
+            return;
+        foreach (PartitionLog log in logs)
+        {
+            if (
+                state.Find(log.TopicId, log.Partition.Partition)?.Log is { Status: not SavedLogStatus.Final } saved
+                && services.Inheritance.Find(saved) is null
+                && saved.EndOffset > log.LogEndOffset
+                && SavePlan.LacksRecords(saved, TierView.LeaderLogOf(log))
+                && !await services.TryAsync($"Marking {log.Partition}", () => store.Returned.MarkAsync(log), CancellationToken.None)
+                && !log.Directory.IsOffline
+            )
+                throw Refusal($"records of {log.Partition}. {services.LastFailure!.Message}");
+        }
+    }
+
+    private Task<BackupState> RefreshAsync(CancellationToken cancellation) => services.RefreshAsync(BackupState.Empty, cancellation);
 
     // A hash of topics, settings, ACLs and producer ids. The defaults depend on the file of the broker that has saved them.
     private static string SettingsOf(SavedMetadata saved, bool withDefaults = true)

@@ -25,6 +25,9 @@ internal sealed record BackupOptions(int AgeMs, int SegmentBytes, long DeleteDel
     /// <summary>Gets how fast records are read back; 0 if they are not.</summary>
     public long VerifyBytesPerSecond { get; init; }
 
+    /// <summary>Gets whether a broker refuses to start without an answer of the store.</summary>
+    public bool IsNeededAtStart { get; init; }
+
     /// <summary>Gets the time between two rounds. One of three may fail.</summary>
     public int IntervalMs => AgeMs / 3;
 
@@ -60,6 +63,7 @@ internal sealed record BackupOptions(int AgeMs, int SegmentBytes, long DeleteDel
         )
         {
             WindowMs = Math.Min(values.Get(BackupConfigKeys.WindowMs), LongestMs),
+            IsNeededAtStart = values.Get(MoldauKeys.StrictRecoveryEnable),
             VerifyIntervalMs = values.Get(BackupConfigKeys.VerifyIntervalMs),
             VerifyBytesPerSecond = values.Get(BackupConfigKeys.VerifyBytesPerSecond),
         };

@@ -19,7 +19,7 @@ internal sealed class FailureLog(TimeProvider time)
         new("The controller", [13, 14]),
         new("Opening a log", [21, 37, 9232]),
         new("A replica", [9231]) { IsLoss = true },
-        new("Recovery", [107, 804, 805, 806, 808, 809, 810, 909]),
+        new("Recovery", [107, 804, 805, 806, 808, 809, 810, 811, 812, 909]),
         new("Writing metadata snapshots", [36]),
         new("Applying the configuration", [8, 9, 40, 42, 44, 83, 91, 9104]),
         new("A coordinator", [63, 64, 65]),

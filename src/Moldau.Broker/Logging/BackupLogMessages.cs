@@ -103,7 +103,7 @@ internal static partial class BackupLogMessages
     [LoggerMessage(
         9207,
         LogLevel.Warning,
-        "The log of {Partition} is from a directory that the cluster had given up, and the partition has gone on without it. "
+        "The log of {Partition} has lost its end, or is from a directory that the cluster had given up, and the backup is ahead of it. "
             + "The log is put aside, and the partition is filled from the backup"
     )]
     public static partial void ReturnedLogOutdated(this ILogger logger, RemotePartition partition);

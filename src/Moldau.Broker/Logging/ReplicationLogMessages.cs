@@ -97,6 +97,14 @@ internal static partial class ReplicationLogMessages
     public static partial void TailsNotCompared(this ILogger logger, int logs, string brokers);
 
     [LoggerMessage(
+        811,
+        LogLevel.Warning,
+        "The broker does not start until the ends of {Logs} logs have been compared with all their replicas ({Brokers}). To give up what "
+            + "only they may have, unregister these brokers, or start this one once with moldau.recovery.strict.enable=false"
+    )]
+    public static partial void TailsAwaitedStrictly(this ILogger logger, int logs, string brokers);
+
+    [LoggerMessage(
         803,
         LogLevel.Warning,
         "{Logs} logs lack records of another replica, such as {Example}: {Reason}. The broker registers as one that may have lost records, and copies them as a follower"
@@ -118,6 +126,14 @@ internal static partial class ReplicationLogMessages
             + "if the leader has lost the end of its log or was not in sync"
     )]
     public static partial void CutRecordsKept(this ILogger logger, string partition, long from, long to, string folder);
+
+    [LoggerMessage(
+        812,
+        LogLevel.Warning,
+        "Follower of {Partition}: tiered storage has a damaged or unreadable copy of some of the offsets {From} to {To}. "
+            + "They are kept in {Folder}, which 'moldau log dump --deep --records' prints"
+    )]
+    public static partial void LastCopyKept(this ILogger logger, string partition, long from, long to, string folder);
 
     [LoggerMessage(
         806,

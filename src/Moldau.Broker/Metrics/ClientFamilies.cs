@@ -24,12 +24,12 @@ internal static class ClientFamilies
             "Pushed by clients.",
             sink =>
             {
-                foreach (ClientSeries one in same)
+                foreach (ClientPoint one in same)
                     sink.Add(one.Value, LabelsOf(one));
             }
         );
 
-    private static MetricLabel[] LabelsOf(ClientSeries series) =>
+    private static MetricLabel[] LabelsOf(ClientPoint series) =>
         [
             .. series
                 .Labels.Select(static label => new MetricLabel(LabelName(label.Key), label.Value))

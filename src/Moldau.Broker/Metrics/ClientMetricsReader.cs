@@ -6,9 +6,9 @@ using Moldau.Schemas.Protobuf;
 namespace Moldau.Broker.Metrics;
 
 /// <summary>Represents a value in a push of a client.</summary>
-/// <param name="Name">The name.</param>
+/// <param name="Name">The name that the client uses: <c>org.apache.kafka.producer.connection.creation.total</c>.</param>
 /// <param name="Unit">The unit; usually empty.</param>
-/// <param name="IsCounter">Whether the value only rises.</param>
+/// <param name="IsCounter">Whether the value only rises, and begins at 0 with the client.</param>
 /// <param name="IsDifference">Whether the value is the difference to the last push, and not the total.</param>
 /// <param name="Value">The value.</param>
 /// <param name="Labels">The labels of the resource and of the value.</param>

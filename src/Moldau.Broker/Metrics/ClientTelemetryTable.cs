@@ -16,8 +16,6 @@ internal sealed class ClientTelemetryTable(TimeProvider time)
     /// <summary>Gets the estimated memory of the values.</summary>
     public long Bytes => Volatile.Read(ref bytes);
 
-    private long NowMs => time.MonotonicMs;
-
     /// <summary>Replaces the values of a client by those of a push. Returns false if the table is full of the values of others.</summary>
     /// <param name="id">The client instance.</param>
     /// <param name="labels">The labels of the client.</param>
@@ -26,7 +24,7 @@ internal sealed class ClientTelemetryTable(TimeProvider time)
     public bool TryStore(Uuid id, IReadOnlyList<KeyValuePair<string, string>> labels, IReadOnlyList<ClientPoint> push, long keepMs)
     {
         long size = push.Sum(static point => point.Bytes) + (push.Count * ClientPoint.BytesOf(labels));
-        long nowMs = NowMs;
+        long nowMs = time.MonotonicMs;
         lock (gate)
         {
             if (bytes + size > BytesMax)
@@ -45,30 +43,27 @@ internal sealed class ClientTelemetryTable(TimeProvider time)
     /// Returns the latest value of each series of each client. A client's values are there until it has pushed nothing for three of its
     /// intervals. Every series has the labels of <see cref="ClientLabels"/>, followed by those that the client has given it, which differ.
     /// </summary>
-    public IReadOnlyList<ClientSeries> Latest()
+    public IReadOnlyList<ClientPoint> Latest()
     {
         lock (gate)
         {
-            RemoveExpired(NowMs);
+            RemoveExpired(time.MonotonicMs);
             return [.. clients.Values.SelectMany(static client => client.Series)];
         }
     }
 
-    private static ClientSeries[] SeriesOf(
+    private static ClientPoint[] SeriesOf(
         IReadOnlyList<ClientPoint> push,
         IReadOnlyList<KeyValuePair<string, string>> labels,
         Client? before
     )
     {
-        ClientSeries[] series =
-        [
-            .. push.Select(point => new ClientSeries(point.Name, point.Unit, point.IsCounter, point.Value, [.. labels, .. point.Labels])),
-        ];
+        ClientPoint[] series = [.. push.Select(point => point with { IsDifference = false, Labels = [.. labels, .. point.Labels] })];
         if (before is null || !push.Any(static point => point.IsDifference))
             return series;
         // Counters are asked for as totals, but a client may send differences all the same.
-        var totals = new Dictionary<ClientSeries, double>(SameLabels.Instance);
-        foreach (ClientSeries one in before.Series)
+        var totals = new Dictionary<ClientPoint, double>(SameLabels.Instance);
+        foreach (ClientPoint one in before.Series)
             totals.TryAdd(one, one.Value);
         for (int i = 0; i < series.Length; i++)
         {
@@ -90,16 +85,16 @@ internal sealed class ClientTelemetryTable(TimeProvider time)
         }
     }
 
-    private sealed record Client(ClientSeries[] Series, long Bytes, long ExpiresMs);
+    private sealed record Client(ClientPoint[] Series, long Bytes, long ExpiresMs);
 
     /// <summary>Recognizes a series by its name and labels.</summary>
-    private sealed class SameLabels : IEqualityComparer<ClientSeries>
+    private sealed class SameLabels : IEqualityComparer<ClientPoint>
     {
         public static SameLabels Instance { get; } = new();
 
-        public bool Equals(ClientSeries? x, ClientSeries? y) => x!.Name == y!.Name && x.Labels.SequenceEqual(y.Labels);
+        public bool Equals(ClientPoint x, ClientPoint y) => x.Name == y.Name && x.Labels.SequenceEqual(y.Labels);
 
-        public int GetHashCode(ClientSeries obj) =>
+        public int GetHashCode(ClientPoint obj) =>
             obj.Labels.Aggregate(HashCode.Combine(obj.Name), static (hash, label) => HashCode.Combine(hash, label.Key, label.Value));
     }
 }

@@ -32,11 +32,6 @@ internal abstract class MetricSink
         ("0.999", 0.999),
     ];
 
-    private readonly List<object> kept = [];
-
-    /// <summary>Keeps an object in memory as long as the sink.</summary>
-    public void Keep(object value) => kept.Add(value);
-
     /// <summary>Adds the value of a series.</summary>
     /// <param name="value">The value.</param>
     /// <param name="labels">The labels, whose names are the same for all series of a metric.</param>

@@ -6,7 +6,7 @@ namespace Moldau.Broker.Metrics;
 /// Sums up requests for scrapes. Each thread counts in one of a few stripes, so that threads do not wait for each other. Of an API with
 /// many requests a part is timed, and stands for the others: reading the clock costs more than counting. Thread-safe.
 /// </summary>
-internal sealed class RequestStatistics
+internal sealed class RequestStatistics(TimeProvider time)
 {
     /// <summary>Requests of an API that are timed each second. Of more requests, each timed one stands for several.</summary>
     private const int TimedRequestsPerSecond = 1000;
@@ -30,19 +30,12 @@ internal sealed class RequestStatistics
     [ThreadStatic]
     private static uint turn;
 
-    private readonly TimeProvider time;
     private readonly Stripe[] stripes = [.. Enumerable.Range(0, Environment.ProcessorCount).Select(static _ => new Stripe())];
     private readonly uint[] timedMasks = new uint[Slots];
     private readonly long[] requestsBefore = new long[Slots];
     private readonly Lock reading = new();
-    private long readAt,
-        agedAt;
-
-    public RequestStatistics(TimeProvider time)
-    {
-        this.time = time;
-        readAt = agedAt = time.GetTimestamp();
-    }
+    private long readAt = time.GetTimestamp(),
+        agedAt = time.GetTimestamp();
 
     /// <summary>Returns for how many requests the next one of an API stands, if it is to be timed; 0 if not.</summary>
     public int WeightOfNext(ApiKey api)

@@ -137,12 +137,7 @@ internal sealed class DirectoryAssignments(
     private AssignReplicasToDirsRequest NewRequest(KeyValuePair<(Uuid TopicId, int Partition), Assignment>[] batch)
     {
         var request = new AssignReplicasToDirsRequest { BrokerId = nodeId, BrokerEpoch = brokerEpoch() };
-        foreach (
-            IGrouping<Uuid, (Uuid TopicId, int Partition)> inDirectory in batch.GroupBy(
-                static entry => entry.Value.Next,
-                static entry => entry.Key
-            )
-        )
+        foreach (var inDirectory in batch.GroupBy(static entry => entry.Value.Next, static entry => entry.Key))
         {
             AssignReplicasToDirsRequest.DirectoryData directory = request.Directories.Add();
             directory.Id = inDirectory.Key;

@@ -24,7 +24,6 @@ internal sealed class HostedPartition : IPartition
     private readonly ReplicationServices replication;
     private readonly BrokerId self;
     private long highWatermark;
-    private volatile IRemotePart? remote;
     private PartitionRegistration? applied;
 
     // The epoch in which this node leads; -1 if it does not.
@@ -69,8 +68,8 @@ internal sealed class HostedPartition : IPartition
     /// <summary>Gets or sets the records in the tier; null if the topic has none, or this node has no store.</summary>
     public IRemotePart? Remote
     {
-        get => remote;
-        set => remote = value;
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     public PartitionTraffic Traffic { get; } = new();
@@ -385,7 +384,7 @@ internal sealed class HostedPartition : IPartition
     public PartitionRead ReadBlocking(in ReadRange range) => LocalReads.ReadBlocking(Log, range);
 
     public ValueTask<PartitionRead> ReadTierAsync(ReadRange range, CancellationToken cancellation) =>
-        TierAccess.ReadAsync(Log, remote, range, cancellation);
+        TierAccess.ReadAsync(Log, Remote, range, cancellation);
 
     public long BytesBetween(long from, long to) =>
         from < to && Log.IsOnlyInTier(from) ? int.MaxValue : Log.BytesBetween((Offset)from, (Offset)to);
@@ -396,15 +395,13 @@ internal sealed class HostedPartition : IPartition
 
     public bool AwaitsEpochAt(long offset) => Damage.AwaitsEpochAt(offset);
 
-    public bool AwaitsRepairAt(long offset) => Damage.AwaitsRepairAt(offset);
-
     public LeaderEpoch EpochBefore(long offset) =>
         offset == 0 ? LeaderEpoch.None : Log.EpochForOffset((Offset)Math.Max(offset - 1, LogStartOffset));
 
     public EpochStart? EndOffsetForEpoch(LeaderEpoch epoch) => Log.EndOffsetForEpoch(epoch);
 
     public ValueTask<FoundOffset> FindOffsetAsync(long timestamp, DirectoryThreads threads, CancellationToken cancellation) =>
-        OffsetLookups.FindAsync(Log, remote, timestamp, threads, cancellation);
+        OffsetLookups.FindAsync(Log, Remote, timestamp, threads, cancellation);
 
     public ErrorCode DeleteRecords(long before)
     {

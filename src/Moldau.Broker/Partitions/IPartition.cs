@@ -152,12 +152,6 @@ internal interface IPartition
     /// <inheritdoc cref="PartitionState.HasCommittedEpochStart"/>
     bool HasCommittedEpochStart { get; }
 
-    /// <summary>Returns whether the epoch of the record at an offset is not known until the record is repaired.</summary>
-    bool AwaitsEpochAt(long offset);
-
-    /// <summary>Returns whether the record at an offset is damaged, and a copy of it may still be found.</summary>
-    bool AwaitsRepairAt(long offset);
-
     /// <summary>Returns the leader epoch of the record before an offset, or the first epoch if that is deleted; -1 if there never was one.</summary>
     LeaderEpoch EpochBefore(long offset);
 

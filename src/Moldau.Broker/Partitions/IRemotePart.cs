@@ -1,5 +1,4 @@
 using Moldau.Protocol;
-using Moldau.Storage;
 using Moldau.Storage.Indexes;
 
 namespace Moldau.Broker.Partitions;
@@ -30,11 +29,11 @@ internal interface IRemotePart
         CancellationToken cancellation
     );
 
-    /// <summary>Returns the first record in the tier at or after a timestamp.</summary>
-    Task<RemoteSearch> FindByTimeAsync(long timestampMs, CancellationToken cancellation);
+    /// <summary>Returns the first record in the tier at or after a timestamp, or a logged error after which clients try again.</summary>
+    Task<FoundOffset> FindByTimeAsync(long timestampMs, CancellationToken cancellation);
 
-    /// <summary>Returns the first record with the largest timestamp in the tier.</summary>
-    Task<RemoteSearch> FindLargestTimestampAsync(CancellationToken cancellation);
+    /// <summary>Returns the first record with the largest timestamp in the tier. Errors as <see cref="FindByTimeAsync"/>.</summary>
+    Task<FoundOffset> FindLargestTimestampAsync(CancellationToken cancellation);
 }
 
 /// <summary>Represents the result of a read from the tier.</summary>
@@ -44,8 +43,3 @@ internal interface IRemotePart
 /// </param>
 /// <param name="Aborted">The aborted transactions, if they were wanted.</param>
 internal readonly record struct RemoteRead(ErrorCode Error, RecordBytes Records, IReadOnlyList<AbortedTransaction> Aborted);
-
-/// <summary>Represents the result of a search in the tier.</summary>
-/// <param name="Error">NONE, or an error after which clients try again. Its cause has been logged.</param>
-/// <param name="Found">The record; null if there is none.</param>
-internal readonly record struct RemoteSearch(ErrorCode Error, TimestampedOffset? Found);

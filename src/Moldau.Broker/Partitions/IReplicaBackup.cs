@@ -19,7 +19,7 @@ internal interface IReplicaBackup
     /// <summary>Returns whether this run is filling a log, or has filled it.</summary>
     RefillStage StageOf(PartitionLog log);
 
-    /// <summary>Begins to fill a new log that has no topic id, and gives it the id at the end.</summary>
+    /// <summary>Begins to fill a log. One with a topic id is continued, and a new one gets the id at the end.</summary>
     /// <param name="log">The log.</param>
     /// <param name="partition">Its partition.</param>
     /// <param name="isWanted">Returns whether the node still has the log.</param>

@@ -100,10 +100,7 @@ internal sealed class IsrChangeSender(
         bool isComplete = true;
         foreach ((HostedPartition partition, IsrChange change) in batch)
         {
-            bool isAnswered =
-                answers.TryGetValue((partition.TopicId, partition.Name.Partition), out AlterPartitionResponse.PartitionData? answer)
-                && Handle(partition, change, answer);
-            if (isAnswered)
+            if (answers.TryGetValue((partition.TopicId, partition.Name.Partition), out var answer) && Handle(partition, change, answer))
                 Complete(partition, change);
             else
                 isComplete = false;
@@ -162,9 +159,7 @@ internal sealed class IsrChangeSender(
     {
         long epoch = brokerEpoch();
         var request = new AlterPartitionRequest { BrokerId = nodeId, BrokerEpoch = epoch };
-        foreach (
-            IGrouping<Uuid, (HostedPartition Partition, IsrChange Change)> ofTopic in batch.GroupBy(static entry => entry.Partition.TopicId)
-        )
+        foreach (var ofTopic in batch.GroupBy(static entry => entry.Partition.TopicId))
         {
             AlterPartitionRequest.TopicData topic = request.Topics.Add();
             topic.TopicId = ofTopic.Key;

@@ -99,11 +99,9 @@ internal static class OffsetLookups
     {
         try
         {
-            RemoteSearch search =
-                timestamp == SpecialOffsets.MaxTimestamp
-                    ? await remote.FindLargestTimestampAsync(cancellation)
-                    : await remote.FindByTimeAsync(timestamp, cancellation);
-            return new FoundOffset(search.Error, search.Found);
+            return timestamp == SpecialOffsets.MaxTimestamp
+                ? await remote.FindLargestTimestampAsync(cancellation)
+                : await remote.FindByTimeAsync(timestamp, cancellation);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {

@@ -77,9 +77,7 @@ internal sealed class PartitionApplier(
         ConfigResource[] configs = [.. delta.ChangedConfigs()];
         foreach (ConfigResource resource in configs)
             Reconfigure(resource, next, mayLowerMinInSync: false);
-        foreach (PartitionChange change in changes.Leaders)
-            Host(change, next);
-        foreach (PartitionChange change in changes.Followers)
+        foreach (PartitionChange change in changes.Leaders.Concat(changes.Followers))
             Host(change, next);
         if (isStarted)
         {
@@ -323,7 +321,7 @@ internal sealed class PartitionApplier(
     private bool MayLead(PartitionChange change, HostedPartition hosted)
     {
         Verdict verdict = opener.Judge(change, hosted.Config);
-        if (verdict.Action == OpeningAction.Refill)
+        if (verdict.Fills)
             StopServing(change);
         opener.CarryOut(verdict, change, hosted.Config);
         return IsServed(change, verdict);
@@ -332,7 +330,7 @@ internal sealed class PartitionApplier(
     private bool IsServed(PartitionChange change, Verdict verdict)
     {
         PartitionRegistration known = change.After!;
-        if (verdict.Action is OpeningAction.Wait or OpeningAction.Refill)
+        if (verdict.Action == OpeningAction.Wait || verdict.Fills)
             postponed.Add((change.TopicId, change.Partition));
         // If other replicas are in sync, the controller learns that this one is not available: it elects another leader, and this replica
         // can be copied again. Of an offline directory it knows already.

@@ -9,23 +9,21 @@ namespace Moldau.Broker.Partitions;
 /// <summary>Contains what requests and the suspension of replicas need to know about damage in a replica. Thread-safe.</summary>
 internal sealed class ReplicaDamage(PartitionLog log)
 {
-    private volatile DamagedRange[] lost = [];
     private volatile SentRecords[] sent = [];
-    private volatile bool wantsOtherLeader;
     private volatile (long From, long To, LeaderEpoch Epoch)[] givenUp = [];
 
     /// <summary>Gets or sets the ranges of which no copy is left.</summary>
     public DamagedRange[] Lost
     {
-        get => lost;
-        set => lost = value;
-    }
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = [];
 
     /// <summary>Gets or sets whether this node should hand the leadership to a replica that has an intact copy.</summary>
     public bool WantsOtherLeader
     {
-        get => wantsOtherLeader;
-        set => wantsOtherLeader = value;
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>
@@ -36,7 +34,7 @@ internal sealed class ReplicaDamage(PartitionLog log)
     {
         // A read_committed reader may be held before the damage, by a transaction whose marker is in it.
         DamagedRange? next = log.Damage.FirstOrDefault(range => range.To > offset);
-        return next is not null && Array.Exists(lost, range => range.Overlaps(next.From, next.To))
+        return next is not null && Array.Exists(Lost, range => range.Overlaps(next.From, next.To))
             ? ErrorCode.CorruptMessage
             : ErrorCode.KafkaStorageError;
     }
@@ -47,16 +45,16 @@ internal sealed class ReplicaDamage(PartitionLog log)
     /// </summary>
     public bool MustWait(ReadOnlySpan<byte> records)
     {
-        if (!log.HasIncompleteProducers || lost.Length > 0)
+        if (!log.HasIncompleteProducers || Lost.Length > 0)
             return false;
         var batches = new RecordBatchEnumerator(records);
         return batches.MoveNext() && batches.Current.HasProducerId;
     }
 
-    /// <inheritdoc cref="IPartition.AwaitsEpochAt"/>
+    /// <summary>Returns whether the epoch of the record at an offset is not known until the record is repaired.</summary>
     public bool AwaitsEpochAt(long offset) => log.MayLackEpochAt(offset) && AwaitsRepairAt(offset);
 
-    /// <inheritdoc cref="IPartition.AwaitsRepairAt"/>
+    /// <summary>Returns whether the record at an offset is damaged, and a copy of it may still be found.</summary>
     public bool AwaitsRepairAt(long offset) => IsDamaged(offset) && ErrorAt(offset) == ErrorCode.KafkaStorageError;
 
     /// <summary>Called before a leader replaces records that are not committed by a gap. Their producers may still be waiting.</summary>

@@ -5,6 +5,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Replication.Opening;
 using Moldau.Storage;
+using Moldau.Storage.Files;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Repairs;
 
@@ -92,7 +93,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
         {
             Verdict verdict = ReplicaOpening.Decide(FactsOf(change, config));
             CarryOut(verdict, change, config);
-            if (verdict.Action is OpeningAction.Serve or OpeningAction.Wait or OpeningAction.Refuse or OpeningAction.Refill)
+            if (verdict.Fills || verdict.Action is OpeningAction.Serve or OpeningAction.Wait or OpeningAction.Refuse)
                 return verdict;
         }
     }
@@ -117,6 +118,12 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
                 break;
             case OpeningAction.Refill:
                 Refill(change, config);
+                break;
+            case OpeningAction.Continue:
+                // Fences the fetcher, which may still follow a former leader.
+                if (!store.Find(name)!.TryBeginEpoch((LeaderEpoch)change.After!.LeaderEpoch, out _))
+                    throw new DiskException(DiskFailure.InUse, store.Find(name)!.FolderPath, $"{name}: its disk hangs");
+                Fill(store.Find(name)!, change);
                 break;
             case OpeningAction.Create:
                 creations.Create((change.TopicId, change.Partition), () => Create(change, config));
@@ -220,10 +227,15 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
         Invariant.That(change.After!.Leader == nodeId || CandidacyOf(change.After) >= Candidacy.Last);
         PutAside(name);
         PartitionLog created = store.Create(name, Uuid.Zero, config, Assigned(change.After!));
-        created.IsFollower = true;
         store.Refills.Mark(change.TopicId, created);
         ForgetVanished(change, config, "the log is filled from the backup");
-        backup!.Fill(created, change, () => store.Find(name) == created);
+        Fill(created, change);
+    }
+
+    private void Fill(PartitionLog log, PartitionChange change)
+    {
+        log.IsFollower = true;
+        backup!.Fill(log, change, () => store.Find(log.Partition) == log);
     }
 
     private void PutAside(TopicPartition name)

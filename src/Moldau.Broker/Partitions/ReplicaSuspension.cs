@@ -92,9 +92,8 @@ internal sealed class ReplicaSuspension(
         int count = 0;
         foreach ((HostedPartition partition, PartitionRegistration registration) in Suspended(image))
         {
-            if (!partition.Log.CanStoreRecords && registration.HasLeader)
-                continue;
-            count += Report(partition, registration, partition.Log.Directory.Id);
+            if (partition.Log.CanStoreRecords || !registration.HasLeader)
+                count += Report(partition, registration, partition.Log.Directory.Id);
         }
 
         if (count > 0)
@@ -169,14 +168,11 @@ internal sealed class ReplicaSuspension(
     {
         (int Broker, Task<IReadOnlySet<TopicPartition>> Found)[] asked =
         [
-            .. stuck
-                .SelectMany(
-                    static replica => replica.Registration.Isr,
-                    static (replica, broker) => (Broker: broker, replica.Partition.Name)
-                )
-                .Where(entry => entry.Broker != nodeId)
-                .GroupBy(static entry => entry.Broker, static entry => entry.Name)
-                .Select(broker => (broker.Key, peers.FindRoomAsync(new BrokerId(broker.Key), broker))),
+            .. from replica in stuck
+            from id in replica.Registration.Isr
+            where id != nodeId
+            group replica.Partition.Name by id into names
+            select (names.Key, peers.FindRoomAsync(new BrokerId(names.Key), names)),
         ];
         Dictionary<int, IReadOnlySet<TopicPartition>> room = [];
         foreach ((int broker, Task<IReadOnlySet<TopicPartition>> found) in asked)

@@ -142,12 +142,7 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
     private ReplicaRecords Result(PartitionLog log, ErrorCode error)
     {
         var result = new ReplicaRecords(error, log.LogStartOffset, log.HighWatermark);
-        return hosted.Find(log.TopicId, log.Partition.Partition)?.Leading is { } leading
-            ? result with
-            {
-                LeadsIn = leading.Epoch,
-                InSyncSince = leading.InSyncSince,
-            }
-            : result;
+        (LeaderEpoch Epoch, int InSyncSince)? leading = hosted.Find(log.TopicId, log.Partition.Partition)?.Leading;
+        return result with { LeadsIn = leading?.Epoch, InSyncSince = leading?.InSyncSince };
     }
 }

@@ -121,10 +121,8 @@ internal abstract class RequestBatcher<TItem, TAnswer>
         public Queue<Asked> Waiting { get; } = new();
     }
 
-    private sealed class Asked(TItem item)
+    private sealed record Asked(TItem Item)
     {
-        public TItem Item { get; } = item;
-
         public TaskCompletionSource<TAnswer> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -66,14 +66,6 @@ internal sealed class QuotaEnforcer : IMetadataObserver
             )
         );
 
-    private static string? NameIn(ClientQuotaEntity entity, string type)
-    {
-        foreach ((string key, string? name) in entity.Parts)
-        {
-            if (key == type)
-                return name ?? QuotaLimits.Default;
-        }
-
-        return null;
-    }
+    private static string? NameIn(ClientQuotaEntity entity, string type) =>
+        entity.Parts.Where(part => part.Key == type).Select(static part => part.Value ?? QuotaLimits.Default).FirstOrDefault();
 }

@@ -18,18 +18,23 @@ internal sealed class CutRecords(Func<string, bool> allowsUncleanElection, ILogg
     public static bool IsMarked(HostedPartition partition) => partition.ReturnMark is not null || partition.IsHistoryUnknown;
 
     /// <summary>Called before a log is truncated to an offset, or begins again there. Blocking.</summary>
+    /// <param name="followed">The replica.</param>
+    /// <param name="offset">The offset.</param>
+    /// <param name="isLastCopy">Whether tiered storage is known to lack some of the records from there on.</param>
     /// <exception cref="IOException">The directory is offline or lacks the space. The log must not be changed.</exception>
-    public void KeepFrom(FollowedPartition followed, long offset)
+    public void KeepFrom(FollowedPartition followed, long offset, bool isLastCopy = false)
     {
         HostedPartition partition = followed.Partition;
         // A log that begins again also drops the records before the offset. Retention or a trim has passed those on the leader.
         long from = Math.Max(offset, partition.Log.LocalStartOffset),
             end = Math.Min(partition.KeptFrom, partition.Log.LogEndOffset);
-        if (followed.IsAccepted || from >= end || !(IsMarked(partition) || MayBeAcknowledged(followed, from)))
+        if (from >= end || !(isLastCopy || (!followed.IsAccepted && (IsMarked(partition) || MayBeAcknowledged(followed, from)))))
             return;
         string folder = StrayTail.Keep(partition.Log, from);
         partition.KeptFrom = from;
-        if (partition.ReturnMark is not null)
+        if (isLastCopy)
+            logger.LastCopyKept(partition.Name.ToString(), from, end - 1, folder);
+        else if (partition.ReturnMark is not null)
             logger.ReturnedRecordsKept(partition.Name.ToString(), from, end - 1, folder);
         else if (partition.IsHistoryUnknown)
             logger.OtherHistoryKept(partition.Name.ToString(), from, end - 1, folder);

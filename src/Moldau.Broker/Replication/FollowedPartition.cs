@@ -14,11 +14,7 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
 {
     private const long Unknown = -1;
 
-    private volatile bool isSavingStart,
-        isStartingFromTier,
-        isRemoved;
     private int isUnflushed;
-    private long lag = Unknown;
     private long waitBeganMs,
         flushMs;
     private int bytesAhead;
@@ -69,9 +65,9 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     /// <summary>Gets or sets the number of committed records that this node does not have; -1 before the first response.</summary>
     public long Lag
     {
-        get => Volatile.Read(ref lag);
-        set => Volatile.Write(ref lag, value);
-    }
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = Unknown;
 
     /// <summary>
     /// Gets or sets the high watermark that the leader has reported on this connection; -1 if there is none. A leader never lowers it.
@@ -91,22 +87,22 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     /// <summary>Gets or sets whether a new start of the log is being made durable. The partition waits for that as for a flush.</summary>
     public bool IsSavingStart
     {
-        get => isSavingStart;
-        set => isSavingStart = value;
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>Gets or sets whether the log is being replaced by the state in the tier. Responses are dropped meanwhile.</summary>
     public bool IsStartingFromTier
     {
-        get => isStartingFromTier;
-        set => isStartingFromTier = value;
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>Gets or sets whether the fetcher no longer follows the partition. It may still be applying a response.</summary>
     public bool IsRemoved
     {
-        get => isRemoved;
-        set => isRemoved = value;
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>Gets or sets the fetcher that copies the partition, and is told when a new start is durable.</summary>
@@ -115,7 +111,7 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     /// <summary>Gets whether all records are durable.</summary>
     public bool IsFlushed => partition.Log.FlushedOffset >= partition.Log.LogEndOffset;
 
-    private bool IsDurable => !isSavingStart && IsFlushed;
+    private bool IsDurable => !IsSavingStart && IsFlushed;
 
     /// <summary>
     /// Called after a change of the log. Returns whether the partition begins to wait for a flush: it is not durable, and did not wait
@@ -159,7 +155,7 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     /// records that a power cut can take, which is harmless below its high watermark: those are committed without this replica, which
     /// cannot join the ISR before it tells a higher offset.
     /// </summary>
-    public bool MayFetchAhead(Offset logEnd) => !isSavingStart && logEnd < LeaderHighWatermark;
+    public bool MayFetchAhead(Offset logEnd) => !IsSavingStart && logEnd < LeaderHighWatermark;
 
     public override string ToString() => partition.Name.ToString();
 }

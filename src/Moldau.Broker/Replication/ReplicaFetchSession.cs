@@ -19,7 +19,6 @@ internal sealed class ReplicaFetchSession(int partitionMaxBytes, int responseMax
         FirstEpoch = 0;
 
     private readonly Dictionary<ReplicaKey, Entry> known = [];
-    private readonly List<ReplicaKey> forgotten = [];
     private int id = NoSession;
     private int epoch = FirstEpoch;
     private int round;
@@ -100,16 +99,11 @@ internal sealed class ReplicaFetchSession(int partitionMaxBytes, int responseMax
 
     private void Forget(FetchRequest request)
     {
-        forgotten.Clear();
+        FetchRequest.ForgottenTopic? topic = null;
         foreach ((ReplicaKey key, Entry entry) in known)
         {
-            if (entry.Round != round)
-                forgotten.Add(key);
-        }
-
-        FetchRequest.ForgottenTopic? topic = null;
-        foreach (ReplicaKey key in forgotten)
-        {
+            if (entry.Round == round)
+                continue;
             known.Remove(key);
             if (topic is null || topic.TopicId != key.TopicId)
             {

@@ -26,9 +26,7 @@ internal sealed class ReplicationThrottle(
     private const string AllReplicas = "*";
 
     // The throttled partitions by topic; an empty set stands for all.
-    private ImmutableDictionary<string, ImmutableHashSet<int>> throttled = ImmutableDictionary.Create<string, ImmutableHashSet<int>>(
-        StringComparer.Ordinal
-    );
+    private ImmutableDictionary<string, ImmutableHashSet<int>> throttled = ImmutableDictionary<string, ImmutableHashSet<int>>.Empty;
     private long limit = rateKey.Default;
 
     /// <summary>Gets for how long the throttled replicas that are not in sync must wait.</summary>

@@ -14,7 +14,7 @@ namespace Moldau.Broker.Replication;
 /// from the leader what follows that segment: its local part, or only what is not in the tier yet (KIP-1023).
 /// </summary>
 /// <param name="find">Returns a tiered partition by its topic id and number; null if there is none.</param>
-/// <param name="cuts">Keeps the records of a log that may be of another history than the remote segments.</param>
+/// <param name="cuts">Keeps the records of which the remote segments may have no copy.</param>
 internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find, CutRecords cuts)
 {
     /// <summary>Chooses the segment, and begins the restart. The fetcher does not wait for the store: it has other partitions.</summary>
@@ -101,12 +101,15 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find, CutReco
                 async () => start = await DownloadAsync(partition.Services, segment, logStart, cancellation),
                 cancellation
             );
+            // A log of unknown history proves nothing about a copy, until the leader has accepted it.
+            bool isUnknown = followed.Partition.IsHistoryUnknown && !followed.IsAccepted;
+            long? unrepaired = isUnknown ? null : await partition.ReadBack.RepairCopiesAsync(logStart, cancellation);
             ErrorCode error = await partition.OnDiskAsync(() =>
             {
                 if (followed.IsRemoved)
                     return ErrorCode.FencedLeaderEpoch;
-                if (followed.Partition.IsHistoryUnknown)
-                    cuts.KeepFrom(followed, logStart);
+                if (isUnknown || unrepaired is not null)
+                    cuts.KeepFrom(followed, unrepaired ?? logStart, isLastCopy: !isUnknown);
                 return followed.Partition.RestartAsFollower(start, followed.Epoch);
             });
             if (error != ErrorCode.None)

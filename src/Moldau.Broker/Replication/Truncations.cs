@@ -39,9 +39,13 @@ internal static class Truncations
     /// Returns whether a log is too old to be continued from one that is compacted beyond its end. What follows it is newer than its records,
     /// and no cleaner removes a tombstone or marker within <c>delete.retention.ms</c>. Half of that is a margin for clocks that differ.
     /// </summary>
-    public static async Task<bool> MayMissDeletionsAsync(PartitionLog log, IScheduler scheduler) =>
-        await scheduler.ComputeOn(log.Directory.Path, () => log.OffsetOfMaxTimestamp()) is not { TimestampMs: >= 0 } newest
-        || Math.Abs(scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds() - newest.TimestampMs) >= log.Config.DeleteRetentionMs / 2;
+    public static bool MayMissDeletions(PartitionLog log, long nowMs) =>
+        log.OffsetOfMaxTimestamp() is not { TimestampMs: >= 0 } newest
+        || Math.Abs(nowMs - newest.TimestampMs) >= log.Config.DeleteRetentionMs / 2;
+
+    /// <inheritdoc cref="MayMissDeletions"/>
+    public static Task<bool> MayMissDeletionsAsync(PartitionLog log, IScheduler scheduler) =>
+        scheduler.ComputeOn(log.Directory.Path, () => MayMissDeletions(log, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds()));
 
     /// <summary>
     /// Returns the base offset of the first batch if it begins among damaged records at the end of a log. Those were other records than the

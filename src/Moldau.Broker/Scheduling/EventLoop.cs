@@ -101,12 +101,12 @@ internal sealed class EventLoop(string name, IScheduler scheduler, Purgatory dea
             {
                 if (AreTimersNext(out long dueMs))
                     timers!.Run(dueMs, NowMs);
-                if (TakeNext(out LoopEvent next, out Waiter? wait, out bool isDone))
+                if (TakeNext(out LoopEvent next, out Waiter? wait))
                     next.Run();
-                else if (isDone)
+                else if (wait is null)
                     return;
                 else
-                    await WaitAsync(wait!);
+                    await WaitAsync(wait);
             }
             catch (OutOfMemoryException) when (Discard is not null)
             {
@@ -134,20 +134,18 @@ internal sealed class EventLoop(string name, IScheduler scheduler, Purgatory dea
         }
     }
 
-    private bool TakeNext(out LoopEvent next, out Waiter? wait, out bool isDone)
+    // Returns false without a wait if the loop has to end.
+    private bool TakeNext(out LoopEvent next, out Waiter? wait)
     {
         lock (gate)
         {
             wait = null;
-            isDone = false;
             bool isThere = events.TryDequeue(out (LoopEvent Event, long PostedMs) first);
             next = first.Event;
-            if (isThere)
-                return true;
-            isDone = isStopping;
             // Only requests lend their thread. Timers and metadata may cause long work, and must not wait for a disk that hangs.
-            idle = wait = new Waiter { Home = null };
-            return false;
+            if (!isThere && !isStopping)
+                idle = wait = new Waiter { Home = null };
+            return isThere;
         }
     }
 

@@ -90,12 +90,10 @@ internal sealed class DeadLetterOriginals
                 return;
             }
 
-            records[record.Offset] = new OriginalRecord(Copy(record.Key), Copy(record.Value), compression);
+            records[record.Offset] = new OriginalRecord(record.Key.ToArray(), record.Value.ToArray(), compression);
             size += record.Key.Memory.Length + record.Value.Memory.Length;
         }
     }
-
-    private static byte[]? Copy(NullableBytes bytes) => bytes.HasValue ? bytes.Memory.ToArray() : null;
 }
 
 /// <summary>Represents a record that a share group could not process.</summary>

@@ -59,24 +59,17 @@ internal sealed class DeadLetterQueue(
     /// <summary>Logs that the dead letters of a partition wait.</summary>
     public void ReportWaiting(HostedSharePartition source, string reason)
     {
-        long records = source.WaitingDeadLetters;
-        lock (stalls)
-        {
-            if (stalls.ShouldLog(out int times))
-                logger.DeadLettersWaiting(source.Key.GroupId, records, source.Log.Name.ToString(), reason, times);
-        }
+        if (stalls.ShouldLog(out int times))
+            logger.DeadLettersWaiting(source.Key.GroupId, source.WaitingDeadLetters, source.Log.Name.ToString(), reason, times);
     }
 
     private bool ShouldLog()
     {
-        lock (warnings)
-        {
-            if (!warnings.ShouldLog(out int times))
-                return false;
-            if (times > 1)
-                logger.DeadLetterWarningsDropped(times - 1);
-            return true;
-        }
+        if (!warnings.ShouldLog(out int times))
+            return false;
+        if (times > 1)
+            logger.DeadLetterWarningsDropped(times - 1);
+        return true;
     }
 
     private async Task<string?> CopyAllAsync(

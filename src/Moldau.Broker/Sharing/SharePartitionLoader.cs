@@ -55,12 +55,8 @@ internal sealed class SharePartitionLoader(
         }
 
         ErrorCode error = ErrorOf(answer.Error);
-        lock (warnings)
-        {
-            if (error == ErrorCode.CoordinatorNotAvailable && warnings.ShouldLog(out int times))
-                logger.ShareStateNotConfirmed(key.GroupId, log.Name.ToString(), answer.Error.KafkaName(), times);
-        }
-
+        if (error == ErrorCode.CoordinatorNotAvailable && warnings.ShouldLog(out int times))
+            logger.ShareStateNotConfirmed(key.GroupId, log.Name.ToString(), answer.Error.KafkaName(), times);
         return new ShareStateAnswer(error);
     }
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Moldau.Broker.Controllers;
-using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
 using Moldau.Coordinators.Sharing;
@@ -15,11 +14,7 @@ namespace Moldau.Broker.Sharing;
 /// </summary>
 internal sealed class SharePartitionTable(
     PartitionFinder partitions,
-    SharePartitionLoader loader,
-    ShareStateClient states,
-    ShareGroupSettings settings,
-    DeadLetterQueue deadLetters,
-    ShareLossLog losses,
+    Func<SharePartitionKey, IPartition, HostedSharePartition> create,
     IScheduler scheduler
 ) : IMetadataObserver
 {
@@ -58,7 +53,7 @@ internal sealed class SharePartitionTable(
                     return error;
             }
 
-            var added = new HostedSharePartition(key, hosted!, loader, states, settings, deadLetters, losses, scheduler);
+            HostedSharePartition added = create(key, hosted!);
             if (!shares.TryAdd(key, added))
                 continue;
             share = added;

@@ -47,7 +47,7 @@ internal sealed class ShareSessionTable(SharePartitionTable partitions, int capa
         lock (gate)
         {
             if (epoch == Initial)
-                return Begin(groupId, memberId, change, closed, out session);
+                return (session = Begin(groupId, memberId, change, closed)) is null ? ErrorCode.ShareSessionLimitReached : ErrorCode.None;
             if (!sessions.TryGetValue((groupId, memberId), out session))
                 return ErrorCode.ShareSessionNotFound;
             if (epoch == Final)
@@ -80,26 +80,18 @@ internal sealed class ShareSessionTable(SharePartitionTable partitions, int capa
             return sessions.Keys.Any(key => key.GroupId == groupId);
     }
 
-    // A member that begins again keeps its locks.
-    private ErrorCode Begin(
-        string groupId,
-        string memberId,
-        Action<ShareSession> change,
-        CancellationToken closed,
-        out ShareSession? session
-    )
+    // Returns null if the table is full. A member that begins again keeps its locks.
+    private ShareSession? Begin(string groupId, string memberId, Action<ShareSession> change, CancellationToken closed)
     {
-        session = null;
         if (sessions.Remove((groupId, memberId), out ShareSession? former))
             former.WhenClosed.Unregister();
         if (sessions.Count >= capacity)
-            return ErrorCode.ShareSessionLimitReached;
+            return null;
         // A member may begin a session for each fetch. Fibonacci hashing keeps the turns out of step with those of other members.
-        session = new ShareSession(groupId, memberId, (int)(unchecked(begunSessions++ * 2654435769u) >> 15));
+        var session = new ShareSession(groupId, memberId, (int)(unchecked(begunSessions++ * 2654435769u) >> 15));
         change(session);
         sessions.Add((groupId, memberId), session);
-        ShareSession begun = session;
-        session.WhenClosed = closed.UnsafeRegister(_ => End(begun), null);
-        return ErrorCode.None;
+        session.WhenClosed = closed.UnsafeRegister(_ => End(session), null);
+        return session;
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Moldau.Broker.Tiering.Objects;
+using Moldau.ObjectStores;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
@@ -9,7 +10,7 @@ using Moldau.Tiering;
 namespace Moldau.Broker.Tiering;
 
 /// <summary>
-/// Reads each copy from the store before local retention removes its records from a replica, whose disk may have the last intact ones. A
+/// Reads each copy from the store before its records leave a replica, whose disk may have the last intact ones. A
 /// damaged copy no longer counts: the replica keeps the records until they have been copied again. Downloads run beside the turns of the
 /// partition, one at a time. Thread-safe.
 /// </summary>
@@ -25,6 +26,9 @@ internal sealed class CopyReadBack(TieredPartition partition)
     private readonly HashSet<Uuid> intact = [];
     private readonly long firstLocalStart = partition.Log.LocalStartOffset;
     private volatile ImmutableHashSet<Uuid> damaged = [];
+
+    // What RepairCopiesAsync has found, so that a restart which is repeated does not read everything again.
+    private volatile ImmutableDictionary<Uuid, bool> usable = ImmutableDictionary<Uuid, bool>.Empty;
     private long pausedUntilMs = long.MinValue,
         foundMs;
     private int failures;
@@ -67,6 +71,25 @@ internal sealed class CopyReadBack(TieredPartition partition)
         }
     }
 
+    /// <summary>
+    /// Reads the copies of all local records from an offset on, which a follower is about to drop, and has damaged ones repaired while it
+    /// still has them. Returns from where a copy stays damaged or unreadable; null if none does.
+    /// </summary>
+    /// <exception cref="TierException">The store or the metadata topic has failed.</exception>
+    public async Task<long?> RepairCopiesAsync(long from, CancellationToken cancellation)
+    {
+        (long start, long end) = (Math.Max(from, partition.Log.LocalStartOffset), partition.Log.LogEndOffset);
+        if (start >= end)
+            return null;
+        // With the copies that are known to be damaged.
+        var all = TierView.Of((await partition.ReadLatestAsync(cancellation)).Remote, partition.Log, [], null);
+        RemoteSegment[] copies = [.. all.CopiesOf(start, end)];
+        ImmutableDictionary<Uuid, bool> known = usable = usable.RemoveRange(usable.Keys.Except(copies.Select(static each => each.Id)));
+        foreach (RemoteSegment copy in copies.Where(each => !known.ContainsKey(each.Id)))
+            usable = known = known.Add(copy.Id, await IsUsableAsync(copy, cancellation));
+        return copies.Where(each => !known[each.Id]).Min(each => (long?)Math.Max(start, each.StartOffset));
+    }
+
     // A store that is down or slow must not fill the disk with records that it has. The first copies are read all the same: the last run
     // may have found one of them damaged, and have filled the disk for that reason.
     private bool MaySkip(TierView view, long start, long copiedEnd)
@@ -104,6 +127,38 @@ internal sealed class CopyReadBack(TieredPartition partition)
 
     private async Task ReadAsync(RemoteSegment segment, CancellationToken cancellation)
     {
+        if (await FindDamageAsync(segment, cancellation) is not { } failure)
+            return;
+        // Retention may have deleted the copy meanwhile.
+        TierView latest = await partition.ReadLatestAsync(cancellation);
+        if (latest.Remote.Find(segment.Id)?.State != RemoteSegmentState.CopyFinished)
+            return;
+        Volatile.Write(ref foundMs, services.Scheduler.Time.MonotonicMs);
+        lock (gate)
+            damaged = damaged.Add(segment.Id);
+        services.Logger.CopyDamaged(partition.Name, segment.StartOffset, segment.EndOffset, failure.Message);
+        throw failure;
+    }
+
+    private async Task<bool> IsUsableAsync(RemoteSegment copy, CancellationToken cancellation)
+    {
+        TierException? damage = null;
+        try
+        {
+            await services.ReadBacks.RunAsync(async () => damage = await FindDamageAsync(copy, cancellation), cancellation);
+        }
+        catch (TierException failure)
+            when (failure.InnerException is ObjectStoreException { Failure: ObjectStoreFailure.Archived or ObjectStoreFailure.Denied })
+        {
+            services.Failed("Reading a copy back", partition.Name, failure);
+            return false;
+        }
+
+        return damage is null || await services.Repair.TryRepairAsync(partition, copy, damage, cancellation);
+    }
+
+    private async Task<TierException?> FindDamageAsync(RemoteSegment segment, CancellationToken cancellation)
+    {
         // An empty mount point must not pass for the loss of the objects.
         await services.Claim.EnsureAsync(cancellation);
         using MemoryLease memory = await services.Memory.TierCopies.TakeAsync(Math.Min(WindowBytes, segment.SizeBytes), null, cancellation);
@@ -112,18 +167,11 @@ internal sealed class CopyReadBack(TieredPartition partition)
             await new SegmentDownload(segment, services.Objects, services.Scheduler, WindowBytes).VerifyAsync(cancellation);
             lock (gate)
                 intact.Add(segment.Id);
+            return null;
         }
         catch (TierException failure) when (SegmentObjects.IsDamage(failure))
         {
-            // Retention may have deleted the copy meanwhile.
-            TierView latest = await partition.ReadLatestAsync(cancellation);
-            if (latest.Remote.Find(segment.Id)?.State != RemoteSegmentState.CopyFinished)
-                return;
-            Volatile.Write(ref foundMs, services.Scheduler.Time.MonotonicMs);
-            lock (gate)
-                damaged = damaged.Add(segment.Id);
-            services.Logger.CopyDamaged(partition.Name, segment.StartOffset, segment.EndOffset, failure.Message);
-            throw;
+            return failure;
         }
     }
 }

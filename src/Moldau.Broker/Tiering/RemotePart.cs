@@ -55,7 +55,7 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
         }
     }
 
-    public Task<RemoteSearch> FindByTimeAsync(long timestampMs, CancellationToken cancellation) =>
+    public Task<FoundOffset> FindByTimeAsync(long timestampMs, CancellationToken cancellation) =>
         SearchAsync(
             async (spans, start) =>
             {
@@ -74,7 +74,7 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
             cancellation
         );
 
-    public Task<RemoteSearch> FindLargestTimestampAsync(CancellationToken cancellation) =>
+    public Task<FoundOffset> FindLargestTimestampAsync(CancellationToken cancellation) =>
         SearchAsync(
             async (spans, start) =>
             {
@@ -195,7 +195,7 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
     }
 
     // Only what the disk lacks is searched, so that a search for recent records does not depend on the store.
-    private async Task<RemoteSearch> SearchAsync(
+    private async Task<FoundOffset> SearchAsync(
         Func<IEnumerable<RemoteSpan>, long, Task<TimestampedOffset?>> search,
         CancellationToken cancellation
     )
@@ -206,18 +206,18 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
             {
                 (long start, long localStart) = (partition.Log.LogStartOffset, partition.Log.LocalStartOffset);
                 if (start >= localStart)
-                    return new RemoteSearch(ErrorCode.None, null);
+                    return new FoundOffset(ErrorCode.None, null);
                 TimestampedOffset? found = await search(
                     (await ChainAsync(cancellation)).After(start).TakeWhile(span => span.From < localStart),
                     start
                 );
                 if (found is not null || partition.Log.LocalStartOffset == localStart)
-                    return new RemoteSearch(ErrorCode.None, found);
+                    return new FoundOffset(ErrorCode.None, found);
             }
         }
         catch (TierException failure)
         {
-            return new RemoteSearch(Failed(failure), null);
+            return new FoundOffset(Failed(failure), null);
         }
     }
 

@@ -19,7 +19,6 @@ internal sealed class TieredPartition : BackgroundLoop
     private readonly IDisposable following;
     private readonly SegmentCopier copier;
     private readonly SegmentExpiry expiry;
-    private readonly CopyReadBack readBack;
     private readonly ForgottenSegments forgotten;
     private CancellationTokenSource term = new();
     private (LeaderEpoch Epoch, bool IsCopied) role;
@@ -36,7 +35,7 @@ internal sealed class TieredPartition : BackgroundLoop
         following = services.Metadata.Follow(Name);
         copier = new SegmentCopier(this);
         expiry = new SegmentExpiry(this);
-        readBack = new CopyReadBack(this);
+        ReadBack = new CopyReadBack(this);
         forgotten = new ForgottenSegments(this);
         Origin = services.StoreWithOrigins is { } store ? new OriginCopier(this, store) : null;
     }
@@ -51,6 +50,8 @@ internal sealed class TieredPartition : BackgroundLoop
 
     public TierCounts Counts { get; } = new();
 
+    public CopyReadBack ReadBack { get; }
+
     /// <summary>
     /// Gets what copies the segments of a restored partition to the cluster's own store; null if there is no need or no store.
     /// </summary>
@@ -59,7 +60,7 @@ internal sealed class TieredPartition : BackgroundLoop
     public bool IsLeader => Hosted.Leadership.Leader == Services.NodeId;
 
     /// <summary>Gets the tier as this replica sees it now; null until its metadata has been read.</summary>
-    public TierView? View => Services.Metadata.Find(Name) is { } remote ? view = TierView.Of(remote, Log, readBack.Damaged, view) : null;
+    public TierView? View => Services.Metadata.Find(Name) is { } remote ? view = TierView.Of(remote, Log, ReadBack.Damaged, view) : null;
 
     /// <summary>Gets <see cref="View"/> if what it lacks can be taken for gone; otherwise null (<see cref="ForgottenSegments"/>).</summary>
     public TierView? WholeView => View is { } now && !MayLackSegments(now) ? now : null;
@@ -70,7 +71,7 @@ internal sealed class TieredPartition : BackgroundLoop
     /// <summary>Returns the tier with every change that was committed before the call.</summary>
     /// <exception cref="TierException">The metadata could not be read in time.</exception>
     public async Task<TierView> ReadLatestAsync(CancellationToken cancellation) =>
-        view = TierView.Of(await Services.Metadata.ReadLatestAsync(Name, cancellation), Log, readBack.Damaged, view);
+        view = TierView.Of(await Services.Metadata.ReadLatestAsync(Name, cancellation), Log, ReadBack.Damaged, view);
 
     /// <summary>Returns whether the segment with an offset may be copied now.</summary>
     public Task<bool> IsCopyDueAsync(long offset) => copier.IsDueAsync(offset);
@@ -189,7 +190,7 @@ internal sealed class TieredPartition : BackgroundLoop
     // The leader may have removed the records before their copy was damaged.
     private async Task ReplaceDamagedAsync(LeaderEpoch epoch, CancellationToken cancellation)
     {
-        if (!readBack.IsReplacementOverdue || !Log.Config.IsCopied)
+        if (!ReadBack.IsReplacementOverdue || !Log.Config.IsCopied)
             return;
         if (View?.EndsAtDamage(Log) == true)
             await copier.RunAsync(epoch, leads: false, cancellation);
@@ -205,7 +206,7 @@ internal sealed class TieredPartition : BackgroundLoop
         if (end > Log.LocalStartOffset && now.CopyEndingAt(end) is { } newest)
             await Services.Confirmations.RunAsync(() => Services.Probe.EnsureAsync(newest, cancellation), cancellation);
         if (Log.Config.IsCopied)
-            end = await readBack.ReleasedEndAsync(now, end);
+            end = await ReadBack.ReleasedEndAsync(now, end);
         if (local.BaseOffsetOf(end) == Math.Max(local.TieredEnd, local.BaseOffsetOf(0)))
             return;
         await Services.Confirmations.RunAsync(

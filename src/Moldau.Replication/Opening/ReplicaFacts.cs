@@ -84,6 +84,9 @@ public enum BackupCopy
     /// <summary>The backup has records that the replica lacks.</summary>
     Ahead,
 
+    /// <summary>The backup goes on from the end of the log in the same leader epoch, and what it has there can be appended.</summary>
+    HasLostEnd,
+
     /// <summary>The backup records that the topic is being restored, and no leader has saved the partition since.</summary>
     RestorePending,
 }
@@ -97,7 +100,10 @@ public readonly record struct ReplicaFacts
     /// <summary>Gets whether the metadata place the replica in a directory that the broker no longer has.</summary>
     public bool IsDirectoryGone { get; init; }
 
-    /// <summary>Gets whether a mark on the disk records that the log has returned, and has not been compared yet.</summary>
+    /// <summary>
+    /// Gets whether a mark on the disk records that the log has returned, or was shorter than the backup after a crash, and has neither led nor
+    /// caught up since.
+    /// </summary>
     public bool HasReturned { get; init; }
 
     /// <summary>Gets whether the log has vanished after a crash, so that it may have had later records than its checkpoint tells.</summary>

@@ -34,6 +34,7 @@ public static class ReplicaOpening
             _ when !LeadsInDoubt(facts) => Verdict.Intact,
             { Backup: BackupCopy.Unread } => Verdict.BackupUnread,
             { Backup: BackupCopy.Ahead } => Verdict.LogBehindBackup,
+            { Backup: BackupCopy.HasLostEnd } => Verdict.EndLost,
             { Backup: BackupCopy.RestorePending, Log: LocalLog.Empty } => Verdict.Restored,
             _ => Verdict.Intact,
         };

@@ -15,6 +15,9 @@ public enum OpeningAction
     /// <summary>Put any log aside, and begin to fill a new one from the backup.</summary>
     Refill,
 
+    /// <summary>Keep the log, and begin to append what the backup has beyond its end.</summary>
+    Continue,
+
     /// <summary>Create an empty log.</summary>
     Create,
 
@@ -53,6 +56,9 @@ public enum Notice
 /// <param name="Reason">Completes a sentence that begins with the name of the partition.</param>
 public sealed record Verdict(OpeningAction Action, Notice Notice, string Reason)
 {
+    /// <summary>Gets whether the log is not served until the backup has been written into it.</summary>
+    public bool Fills => Action is OpeningAction.Refill or OpeningAction.Continue;
+
     public static Verdict Intact { get; } = new(OpeningAction.Serve, Notice.None, "has its log");
 
     public static Verdict RefillRuns { get; } = new(OpeningAction.Wait, Notice.None, "is being filled from the backup");
@@ -92,6 +98,9 @@ public sealed record Verdict(OpeningAction Action, Notice Notice, string Reason)
             Notice.Loss,
             "is filled from the backup, because this replica has to lead and lacks saved records. Any later records are lost"
         );
+
+    public static Verdict EndLost { get; } =
+        new(OpeningAction.Continue, Notice.Loss, "has lost its last records, and gets those that the backup has. Any later ones are lost");
 
     public static Verdict UnidentifiedButSaved { get; } =
         new(OpeningAction.Refill, Notice.Warning, "is filled from the backup. Its log has no topic id, and is kept in a -stray folder");

@@ -190,6 +190,10 @@ public sealed record SavePlan(
             );
     }
 
+    /// <summary>Returns whether the backup has records after the end of a log, and contradicts none before it.</summary>
+    public static bool GoesOnFrom(SavedLog saved, LeaderLog log) =>
+        saved.EndOffset > log.LogEndOffset && CommonEnd(saved, log, Math.Max(saved.StartOffset, log.StartOffset)) == log.LogEndOffset;
+
     /// <summary>Returns whether the partition has gone on without a log: that lacks records, or a later leader has deleted some.</summary>
     public static bool IsOutdated(SavedLog saved, LeaderLog log) =>
         LacksRecords(saved, log)

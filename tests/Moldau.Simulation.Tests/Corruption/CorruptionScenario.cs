@@ -33,11 +33,14 @@ internal sealed class CorruptionScenario
     private readonly Healing healing;
     private readonly DoubtfulQuorum quorum;
 
-    private CorruptionScenario(SimulatedWorld world, Lie lie)
+    private CorruptionScenario(SimulatedWorld world, Lie lie, bool isStrict)
     {
         this.world = world;
         plan = new CorruptionPlan(world.Random);
-        cluster = new SimulatedCluster(world, [Both, Both, Both], plan.DrawProperties());
+        SortedDictionary<string, string> properties = plan.DrawProperties();
+        if (isStrict)
+            properties["moldau.recovery.strict.enable"] = "true";
+        cluster = new SimulatedCluster(world, [Both, Both, Both], properties);
         SimulatedCluster.PreferWholeMessages(world);
         workload = new Workload(world, cluster, plan);
         damager = new Damager(world, cluster) { IsSecret = lie.HidesDamage };
@@ -50,12 +53,12 @@ internal sealed class CorruptionScenario
             world.Network.Seam = transport => new LyingTransport(transport, messages);
     }
 
-    /// <summary>Plays a seed.</summary>
-    public static CorruptionOutcome Play(ulong seed, Lie lie, Action<string>? lines = null)
+    /// <summary>Plays a seed. With strict recovery no node leaves a replica out, so that no ambiguous tail ends it early.</summary>
+    public static CorruptionOutcome Play(ulong seed, Lie lie, Action<string>? lines = null, bool isStrict = false)
     {
         using SimulatedWorld world = new(seed);
         world.Trace.Lines = lines;
-        CorruptionScenario scenario = new(world, lie);
+        CorruptionScenario scenario = new(world, lie, isStrict);
         bool isVoid = false;
         try
         {

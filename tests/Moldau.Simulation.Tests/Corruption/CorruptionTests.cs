@@ -10,34 +10,10 @@ namespace Moldau.Simulation.Tests.Corruption;
 public sealed class CorruptionTests
 {
     [Fact]
-    public void A_cluster_repairs_damaged_files_and_loses_nothing_acknowledged()
-    {
-        ConcurrentBag<string> struck = [];
-        ConcurrentBag<ulong> voided = [],
-            forced = [];
-        (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
-            ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
-            : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
-        string summary =
-            $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail; {voided.Count} end early, {forced.Count} need --force";
-        IEnumerable<string> blows = FileKind.All.Select(kind => $"{kind.Name} {struck.Count(name => name == kind.Name)}");
-        TestContext.Current.TestOutputHelper?.WriteLine($"{summary}. Damaged files: {string.Join(", ", blows)}");
-        IEnumerable<string> lines = failures
-            .Take(20)
-            .Select(static failure => $"{failure.Value.Message}{Environment.NewLine}  {Replay.Command(failure.Key, "corruption")}");
-        Assert.True(failures.Count == 0, $"{summary}:{Environment.NewLine}{string.Join(Environment.NewLine, lines)}");
+    public void A_cluster_repairs_damaged_files_and_loses_nothing_acknowledged() => PlaySeeds(isStrict: false);
 
-        void Play(ulong seed)
-        {
-            CorruptionOutcome outcome = CorruptionScenario.Play(seed, Lie.None);
-            if (outcome.IsVoid)
-                voided.Add(seed);
-            if (outcome.WasForced)
-                forced.Add(seed);
-            foreach (string kind in outcome.Struck)
-                struck.Add(kind);
-        }
-    }
+    [Fact]
+    public void With_strict_recovery_that_holds_for_the_last_writes_too() => PlaySeeds(isStrict: true);
 
     [Fact]
     public void The_same_seed_damages_and_repairs_in_the_same_way()
@@ -86,6 +62,8 @@ public sealed class CorruptionTests
     [InlineData(1510185)] // What was cut off behind a hole was only in memory, and the node crashed before it had compared its logs.
     [InlineData(1580050)] // In a compacted log, a raised base offset overlapped a damaged batch and the intact one after that.
     [InlineData(1600704)] // The only batch of a metadata segment was that of its neighbour, whose offset differs by one bit.
+    [InlineData(1660031)] // Force for one range let the repair of another take a foreign batch from its damaged bytes.
+    [InlineData(1660435)] // An emptied segment passed for a compacted one, because its manifest was lost and its time index shortened.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => CorruptionScenario.Play(seed, Lie.None);
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
@@ -98,4 +76,34 @@ public sealed class CorruptionTests
     [InlineData("false-alarms", 1)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(CorruptionLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => CorruptionScenario.Play(seed, lie));
+
+    private static void PlaySeeds(bool isStrict)
+    {
+        string scenario = isStrict ? "corruption-strict" : "corruption";
+        ConcurrentBag<string> struck = [];
+        ConcurrentBag<ulong> voided = [],
+            forced = [];
+        (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
+            ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
+            : (NodeTests.SeedCount / 10, Seeds.PlayAll(NodeTests.FirstSeed, NodeTests.SeedCount / 10, Play));
+        string summary =
+            $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail; {voided.Count} end early, {forced.Count} need --force";
+        IEnumerable<string> blows = FileKind.All.Select(kind => $"{kind.Name} {struck.Count(name => name == kind.Name)}");
+        TestContext.Current.TestOutputHelper?.WriteLine($"{summary}. Damaged files: {string.Join(", ", blows)}");
+        IEnumerable<string> lines = failures
+            .Take(20)
+            .Select(failure => $"{failure.Value.Message}{Environment.NewLine}  {Replay.Command(failure.Key, scenario)}");
+        Assert.True(failures.Count == 0, $"{summary}:{Environment.NewLine}{string.Join(Environment.NewLine, lines)}");
+
+        void Play(ulong seed)
+        {
+            CorruptionOutcome outcome = CorruptionScenario.Play(seed, Lie.None, isStrict: isStrict);
+            if (outcome.IsVoid)
+                voided.Add(seed);
+            if (outcome.WasForced)
+                forced.Add(seed);
+            foreach (string kind in outcome.Struck)
+                struck.Add(kind);
+        }
+    }
 }

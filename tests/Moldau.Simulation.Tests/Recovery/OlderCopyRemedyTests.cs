@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Moldau.Broker.Quorum.Formatting;
+using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Insight;
@@ -162,20 +163,7 @@ public sealed partial class OlderCopyRemedyTests
     public void A_follower_that_restarts_from_tiered_storage_keeps_a_log_of_unknown_history(bool hasLostMetadata, bool hasSpace) =>
         Play(async incident =>
         {
-            incident.Cluster = await SavedCluster.StartAsync(incident.World, incident.Store, 5, "moldau.backup.enable=false");
-            await incident.Cluster.CreateOnAsync(
-                Lines.Topic,
-                [4, 5],
-                [.. SavedCluster.Tiered.Where(static each => !each.StartsWith("local", StringComparison.Ordinal)), "min.insync.replicas=1"]
-            );
-            await incident.Cluster.ProduceAsync(Lines.Topic, 0, 30);
-            await StopAsync(incident, [5]);
-            await incident.Cluster.Client.Admin.Configs.AlterAsync(
-                new ConfigResource(ConfigResourceType.Topic, Lines.Topic),
-                [new("local.retention.bytes", ConfigOperation.Set, "1")]
-            );
-            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 60);
-            await incident.Cluster.UntilAsync(() => incident.LogOf(4).LocalStartOffset >= 60);
+            await TierWithoutFollowerAsync(incident, missed: 60);
             if (hasLostMetadata)
                 incident.Delete(5, Metadata);
             if (!hasSpace)
@@ -198,6 +186,74 @@ public sealed partial class OlderCopyRemedyTests
                     incident.Delete(5, $"{SavedCluster.Data}/{name}");
             await StopAsync(incident, [4]);
             await incident.AssertGoesOnAsync(Numbers(0, 90), 90);
+        });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(29)]
+    public void A_follower_repairs_damaged_objects_from_its_records_before_it_restarts_from_tiered_storage(long offset) =>
+        Play(async incident =>
+        {
+            await TierWithoutFollowerAsync(incident, missed: 60);
+            FlipSaved(incident, offset);
+            // Local retention would find the damage too.
+            await SetLocalRetentionAsync(incident, "-2");
+
+            await incident.StartAsync(5);
+            await incident.UntilInSyncAsync();
+
+            Assert.Empty(VolumeScenario.StrayNumbers(incident[5]));
+            await incident.AssertGoesOnAsync(Numbers(0, 90), 90);
+        });
+
+    [Fact]
+    public void A_follower_keeps_its_records_of_an_object_that_it_cannot_repair() =>
+        Play(static async incident =>
+        {
+            await TierWithoutFollowerAsync(incident, missed: 60);
+            incident[4].MayBeDamaged = true;
+            // Both are in one segment, and the follower has only the first.
+            FlipSaved(incident, offset: 29);
+            FlipSaved(incident, offset: 30);
+            await SetLocalRetentionAsync(incident, "-2");
+            await incident.StartAsync(5);
+            await incident.UntilInSyncAsync();
+            Assert.True(incident.HasLogged("has a damaged or unreadable copy"));
+            Assert.Contains(29, VolumeScenario.StrayNumbers(incident[5]));
+
+            await Assert.ThrowsAsync<CorruptRecordsException>(() => incident.Cluster.ReadAsync(Lines.Topic));
+            (long from, long to) = await incident.UntilLostAsync(4);
+            await incident.AcceptGapAsync(4, from, to);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 29, 1);
+
+            await incident.AssertGoesOnAsync([.. Numbers(0, 90).Except([29, 30]), 29], 91);
+        });
+
+    [Fact]
+    public void A_tiered_object_is_repaired_from_a_copy_without_proof_once_its_replica_is_in_sync() =>
+        Play(static async incident =>
+        {
+            await TierWithoutFollowerAsync(incident, missed: 0);
+            incident[4].MayBeDamaged = true;
+            FlipSaved(incident, offset: 1);
+            await SetLocalRetentionAsync(incident, "-2");
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 2);
+            incident.Delete(5, Metadata);
+            // Without a high watermark, no batch of broker 5 proves anything. Without its mark, it does not follow.
+            incident[5].Host.Disk.Damage.Lose($"{SavedCluster.Data}/replication-offset-checkpoint");
+            incident[5].Host.Disk.Faults.Rule = static each =>
+                each.Path.Contains(ForkedTopic.Mark, StringComparison.Ordinal) ? DiskFailure.Full : null;
+            await incident.StartAsync(5);
+            Task reading = incident.Cluster.ReadAsync(Lines.Topic);
+            await incident.Cluster.UntilAsync(() =>
+                incident.Cluster.Damage.Any(static each => each.Reason.Contains("nothing proves", StringComparison.Ordinal))
+            );
+
+            incident[5].Host.Disk.Faults.Clear();
+            await incident.UntilInSyncAsync();
+
+            await reading;
+            await incident.AssertGoesOnAsync(Numbers(0, 32), 32);
         });
 
     [Fact]
@@ -401,6 +457,30 @@ public sealed partial class OlderCopyRemedyTests
         copy.PutBack(Folder);
         return next;
     }
+
+    // Leaves broker 5 stopped with the numbers 0 to 29, and its leader with only the active segment.
+    private static async Task TierWithoutFollowerAsync(Incident incident, int missed)
+    {
+        incident.Cluster = await SavedCluster.StartAsync(incident.World, incident.Store, 5, "moldau.backup.enable=false");
+        await incident.Cluster.CreateOnAsync(
+            Lines.Topic,
+            [4, 5],
+            "internal.segment.bytes=2048",
+            "remote.storage.enable=true",
+            "min.insync.replicas=1"
+        );
+        await incident.Cluster.ProduceAsync(Lines.Topic, 0, 30);
+        await StopAsync(incident, [5]);
+        await SetLocalRetentionAsync(incident, "1");
+        await incident.Cluster.ProduceAsync(Lines.Topic, 30, missed);
+        await incident.Cluster.UntilAsync(() => incident.LogOf(4).LocalStartOffset >= 19 + missed);
+    }
+
+    private static async Task SetLocalRetentionAsync(Incident incident, string bytes) =>
+        await incident.Cluster.Client.Admin.Configs.AlterAsync(
+            new ConfigResource(ConfigResourceType.Topic, Lines.Topic),
+            [new("local.retention.bytes", ConfigOperation.Set, bytes)]
+        );
 
     private static void FlipSaved(Incident incident, long offset)
     {

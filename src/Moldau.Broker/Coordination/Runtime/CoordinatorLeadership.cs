@@ -17,9 +17,7 @@ internal sealed class CoordinatorLeadership(ICoordinatorRuntime coordinator, IPa
         AdoptPartitionCount(image);
         coordinator.ClusterChanged(new PublishedCluster(image), PublishedCluster.ChangeOf(delta, image));
         LocalReplicaChanges changes = delta.Topics().LocalChanges(nodeId);
-        foreach (PartitionChange change in changes.Deletes)
-            Resign(change);
-        foreach (PartitionChange change in changes.Followers)
+        foreach (PartitionChange change in changes.Deletes.Concat(changes.Followers))
             Resign(change);
         foreach (PartitionChange change in changes.Leaders)
             BecomeLeader(change);

@@ -185,22 +185,8 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
     void IShardServices.Compute<T>(Func<T> work, Func<long, Outcome<T>, CoordinatorResult> then) =>
         _ = ContinueAsync(ComputeAsync(work), then);
 
-    private async Task<Outcome<T>> ComputeAsync<T>(Func<T> work)
-    {
-        var outcome = new Outcome<T>(ErrorCode.UnknownServerError, default);
-        await services.Scheduler.RunBlockingOn(ComputationThreads, () =>
-        {
-            try
-            {
-                outcome = new Outcome<T>(ErrorCode.None, work());
-            }
-            catch (Exception e) when (e is not InvariantViolationException)
-            {
-                Report(e);
-            }
-        });
-        return outcome;
-    }
+    private async Task<Outcome<T>> ComputeAsync<T>(Func<T> work) =>
+        new Outcome<T>(ErrorCode.None, await services.Scheduler.ComputeOn(ComputationThreads, work));
 
     private async Task ContinueAsync<T>(Task<Outcome<T>> work, Func<long, Outcome<T>, CoordinatorResult> then)
     {

@@ -53,7 +53,7 @@ internal sealed class ShardWriter(
     {
         if (IsOutOfSync)
             return ErrorCode.NotLeaderOrFollower;
-        ErrorCode error = result.End is { } end ? WriteMarker(result.NowMs, end) : Write(result);
+        ErrorCode error = result.End is { } end ? Apply(MarkerOf(end, result.NowMs), 1, null, end) : Write(result);
         // A single large write must not occupy memory for as long as the shard exists.
         if (builder.BufferBytes > options.CachedBufferBytes())
             builder.Dispose();
@@ -61,6 +61,10 @@ internal sealed class ShardWriter(
     }
 
     public void Dispose() => builder.Dispose();
+
+    /// <summary>Returns the control batch that ends a transaction.</summary>
+    public static byte[] MarkerOf(in TransactionEnd end, long nowMs) =>
+        ControlBatch.EndTxnMarker(end.Producer, end.Epoch, end.IsCommitted, end.CoordinatorEpoch, nowMs, Offset.Zero, LeaderEpoch.None);
 
     // Kafka's coordinators leave the sequence at 0, also in batches without a producer.
     private static RecordBatchOptions BatchOptions(CoordinatorOptions options, TransactionalWrite? transaction) =>
@@ -137,20 +141,6 @@ internal sealed class ShardWriter(
         if (error == ErrorCode.None)
             inBatch.ForEach(options.OnAppended);
         return error;
-    }
-
-    private ErrorCode WriteMarker(long nowMs, in TransactionEnd end)
-    {
-        byte[] marker = ControlBatch.EndTxnMarker(
-            end.Producer,
-            end.Epoch,
-            end.IsCommitted,
-            end.CoordinatorEpoch,
-            nowMs,
-            Offset.Zero,
-            LeaderEpoch.None
-        );
-        return Apply(marker, 1, null, end);
     }
 
     private ErrorCode Apply(Memory<byte> batch, int records, VerificationGuard? guard, in TransactionEnd? end = null)

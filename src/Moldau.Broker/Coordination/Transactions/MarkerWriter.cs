@@ -1,5 +1,6 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Coordination.Groups;
+using Moldau.Broker.Coordination.Runtime;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Scheduling;
 using Moldau.Coordinators.Runtime;
@@ -37,7 +38,8 @@ internal sealed class MarkerWriter(
             return await SkipAsync(hosted, end.Producer);
         if (!hosted.HasEnoughInSync(hosted.MinInSyncReplicas))
             return ErrorCode.NotEnoughReplicas;
-        AppendResult appended = await hosted.AppendAsync(MarkerOf(end), AppendOrigin.Coordinator, ProduceVersion, end.Version, threads);
+        byte[] marker = ShardWriter.MarkerOf(end, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        AppendResult appended = await hosted.AppendAsync(marker, AppendOrigin.Coordinator, ProduceVersion, end.Version, threads);
         if (appended.Error != ErrorCode.None)
             return appended.Error;
         return await hosted.WaitForCommitAsync(
@@ -55,17 +57,6 @@ internal sealed class MarkerWriter(
         !await leadership.LeadsAsync(hosted.Name, hosted.Leadership, CancellationToken.None) ? ErrorCode.NotLeaderOrFollower
         : hosted.ActiveProducers().Any(copied => copied.ProducerId == producer) ? ErrorCode.PolicyViolation
         : ErrorCode.None;
-
-    private byte[] MarkerOf(in TransactionEnd end) =>
-        ControlBatch.EndTxnMarker(
-            end.Producer,
-            end.Epoch,
-            end.IsCommitted,
-            end.CoordinatorEpoch,
-            scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-            Offset.Zero,
-            LeaderEpoch.None
-        );
 
     // Apache Kafka's transaction coordinator does not expect the errors of other coordinators, and stops sending markers.
     private static ErrorCode FromGroups(ErrorCode error) =>

@@ -11,8 +11,6 @@ namespace Moldau.Broker.Coordination.Transactions;
 /// </summary>
 internal sealed class RefusedRequests(TimeProvider time, ILogger logger)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
-
     private readonly ConcurrentDictionary<int, WarningLimiter> warnings = new();
 
     /// <summary>Reports that a broker has refused a whole request.</summary>
@@ -21,7 +19,7 @@ internal sealed class RefusedRequests(TimeProvider time, ILogger logger)
     /// <summary>Reports that a broker could not be asked.</summary>
     public void Report(BrokerId broker, string reason)
     {
-        WarningLimiter warning = warnings.GetOrAdd(broker, _ => new WarningLimiter(time, Interval));
+        WarningLimiter warning = warnings.GetOrAdd(broker, _ => new WarningLimiter(time, Limits.RepeatedWarning));
         if (warning.ShouldLog(out int times))
             logger.TransactionRequestFailed(broker, reason, times);
     }

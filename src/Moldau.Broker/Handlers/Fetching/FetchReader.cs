@@ -302,7 +302,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         // The client's epoch may have begun among damaged records, and a follower would truncate their last intact copy.
         bool diverges = end.Epoch < target.LastFetchedEpoch || end.StartOffset < target.FetchOffset;
         long common = Math.Min(end.StartOffset, target.FetchOffset);
-        if (partition.AwaitsEpochAt(common - 1) || (diverges && partition.AwaitsRepairAt(common)))
+        if (partition.Damage.AwaitsEpochAt(common - 1) || (diverges && partition.Damage.AwaitsRepairAt(common)))
         {
             target.Result = FetchResult.Empty(ErrorCode.KafkaStorageError);
             return true;

@@ -25,22 +25,14 @@ internal sealed class GetTelemetrySubscriptionsHandler(TelemetryInstanceCache in
     protected internal override ValueTask HandleAsync(Context context)
     {
         Uuid id = context.Request.ClientInstanceId == Uuid.Zero ? instances.NewId() : context.Request.ClientInstanceId;
-        instances.With(id, context, (instance, nowMs) =>
-        {
-            Answer(context.Response, instance, nowMs);
-            return true;
-        });
+        context.Response.ErrorCode = (short)instances.With(id, context, (instance, nowMs) => Answer(context.Response, instance, nowMs));
         return ValueTask.CompletedTask;
     }
 
-    private void Answer(GetTelemetrySubscriptionsResponse response, TelemetryInstance instance, long nowMs)
+    private ErrorCode Answer(GetTelemetrySubscriptionsResponse response, TelemetryInstance instance, long nowMs)
     {
         if (!instance.MayGet(nowMs))
-        {
-            response.ErrorCode = (short)ErrorCode.ThrottlingQuotaExceeded;
-            return;
-        }
-
+            return ErrorCode.ThrottlingQuotaExceeded;
         instance.LastError = ErrorCode.None;
         response.ClientInstanceId = instance.Id;
         response.SubscriptionId = instance.SubscriptionId;
@@ -50,5 +42,6 @@ internal sealed class GetTelemetrySubscriptionsHandler(TelemetryInstanceCache in
         // Totals, so that a lost push loses nothing, and another node continues with the right values.
         response.DeltaTemporality = false;
         response.RequestedMetrics.AddRange(instance.Metrics.AsSpan());
+        return ErrorCode.None;
     }
 }

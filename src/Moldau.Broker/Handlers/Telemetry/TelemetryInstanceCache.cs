@@ -62,9 +62,7 @@ internal sealed class TelemetryInstanceCache(TelemetrySubscriptions subscription
             byUse.AddLast(known);
             if (ReferenceEquals(known.Value.Subscriptions, current))
                 return known.Value;
-            TelemetryInstance old = known.Value;
             Remove(known);
-            old.WhenClosed.Unregister();
         }
 
         isNew = true;
@@ -79,10 +77,7 @@ internal sealed class TelemetryInstanceCache(TelemetrySubscriptions subscription
             byUse.First is { } first
             && (byUse.Count >= Limits.TelemetryInstances || nowMs - first.Value.LastUsedMs > MemoryMs(first.Value.IntervalMs))
         )
-        {
             Remove(first);
-            first.Value.WhenClosed.Unregister();
-        }
     }
 
     private void Remove(TelemetryInstance instance)
@@ -98,6 +93,7 @@ internal sealed class TelemetryInstanceCache(TelemetrySubscriptions subscription
     {
         byId.Remove(node.Value.Id);
         byUse.Remove(node);
+        node.Value.WhenClosed.Unregister();
     }
 
     private static Dictionary<string, string> LabelsOf(Uuid id, RequestContext context)

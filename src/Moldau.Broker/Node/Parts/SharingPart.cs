@@ -1,3 +1,4 @@
+using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Partitions;
@@ -63,20 +64,13 @@ internal sealed class SharingPart(NodeContext node, StoragePart storage, Coordin
         finder = new PartitionFinder(storage.Partitions, node.Metadata, node.Options.NodeId);
         settings = new ShareGroupSettings(node.DynamicConfig, node.Metadata);
         deadLetters = node.Channel("share-dead-letters");
+        ShareStateClient states = coordinators.Coordinators.ShareStates;
+        var loader = new SharePartitionLoader(states, settings, statistics, node.Scheduler, node.Logger);
+        var topics = new DeadLetterTopics(node.DynamicConfig, node.Metadata, node.Controller, node.Scheduler);
+        var queue = new DeadLetterQueue(topics, node.Metadata, deadLetters, statistics, node.Scheduler, node.Logger);
         shares = new SharePartitionTable(
             finder,
-            new SharePartitionLoader(coordinators.Coordinators.ShareStates, settings, statistics, node.Scheduler, node.Logger),
-            coordinators.Coordinators.ShareStates,
-            settings,
-            new DeadLetterQueue(
-                new DeadLetterTopics(node.DynamicConfig, node.Metadata, node.Controller, node.Scheduler),
-                node.Metadata,
-                deadLetters,
-                statistics,
-                node.Scheduler,
-                node.Logger
-            ),
-            losses,
+            (key, log) => new HostedSharePartition(key, log, loader, states, settings, queue, losses, node.Scheduler),
             node.Scheduler
         );
         return Task.CompletedTask;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Moldau.Broker.Backups;
 using Moldau.Broker.Partitions;
+using Moldau.Broker.Replication;
 using Moldau.Broker.Tiering;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -34,7 +35,10 @@ internal sealed class ReplicaBackup(BackupServices services, NodeBackup backup, 
         if (!questions.TryGetValue(partition.After!, out Question? asked) || asked.Answer is not var (saved, isOrdered))
             return BackupCopy.Unread;
         if (returned is not null)
-            return saved is not null && HasGoneOnWithout(returned, saved) ? BackupCopy.Ahead : BackupCopy.Behind;
+            return saved is null || services.Inheritance.Find(saved) is not null ? BackupCopy.Behind
+                : MayAppend(returned, saved) ? BackupCopy.HasLostEnd
+                : HasGoneOnWithout(returned, saved) ? BackupCopy.Ahead
+                : BackupCopy.Behind;
         return saved switch
         {
             null => isOrdered ? BackupCopy.RestorePending : BackupCopy.Behind,
@@ -59,7 +63,12 @@ internal sealed class ReplicaBackup(BackupServices services, NodeBackup backup, 
     public RefillStage StageOf(PartitionLog log) => refill.StageOf(log);
 
     /// <inheritdoc/>
-    public void Fill(PartitionLog log, PartitionChange partition, Func<bool> isWanted) => refill.Begin(log, partition, isWanted);
+    public void Fill(PartitionLog log, PartitionChange partition, Func<bool> isWanted)
+    {
+        // If the backup has changed since the answer, the refill ends, and the next verdict needs a new one.
+        questions.Remove(partition.After!);
+        refill.Begin(log, partition, isWanted);
+    }
 
     /// <inheritdoc/>
     public void Deleting(HostedPartition partition) => backup.Deleting(partition);
@@ -89,10 +98,18 @@ internal sealed class ReplicaBackup(BackupServices services, NodeBackup backup, 
             : NextTurn.After(Retry);
     }
 
+    // What tiered storage has may not fit on the disk, and a supplement needs all records.
+    private bool MayAppend(PartitionLog log, SavedLog saved) =>
+        saved.Version.LeaderEpoch == log.LatestEpoch.Value
+        && (log.Config.IsTiered ? saved.Tail.FirstOrDefault()?.StartOffset : saved.StartOffset) <= log.LogEndOffset.Value
+        && SavePlan.GoesOnFrom(saved, TierView.LeaderLogOf(log))
+        && refill.SupplementOf?.Invoke(log.Partition.Topic) is null
+        && !(log.Config.Compact && Truncations.MayMissDeletions(log, services.NowMs));
+
     private bool HasGoneOnWithout(PartitionLog log, SavedLog saved)
     {
         LeaderLog own = TierView.LeaderLogOf(log);
-        if (services.Inheritance.Find(saved) is not null || !SavePlan.IsOutdated(saved, own))
+        if (!SavePlan.IsOutdated(saved, own))
             return false;
         services.Logger.ReturnedLogOutdated(saved.Partition);
         long start = Math.Max(saved.StartOffset, own.StartOffset),

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
@@ -15,8 +16,8 @@ using Moldau.Tiering.Backups;
 namespace Moldau.Broker.Recovery.Refills;
 
 /// <summary>
-/// Fills the logs of a restored topic, and those of leaders that have lost all records, on the leaders; the followers copy them from there.
-/// A log gets the id of its topic when it is complete and durable. Thread-safe.
+/// Fills the logs of a restored topic, and those that have lost saved records, on the leaders; the followers copy them from there.
+/// A new log gets the id of its topic when it is complete and durable. Thread-safe.
 /// </summary>
 internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, Func<BackupState> known)
 {
@@ -96,8 +97,15 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
             gaps.Enqueue(gap);
         }
 
-        SavedLogWriter filler = null!;
+        SavedLogWriter? filler = null;
         await slots.RunAsync(async () => filler = await DownloadAsync(refill, Lacks, cancellation), cancellation);
+        if (filler is null)
+        {
+            // The replica is judged again.
+            begun.Remove(log);
+            return;
+        }
+
         await filler.FinishAsync(services.NowMs, await FindOwedAsync(refill, filler, cancellation));
         await FlushAsync(log, refill.IsWanted, cancellation);
         await services.Scheduler.RunBlockingOn(log.Directory.Path, () =>
@@ -111,9 +119,13 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         refill.Progress = new(name.Partition, RefillState.Done, gaps.IsEmpty ? null : string.Join(' ', gaps.Take(ReportedGapsMax)));
     }
 
-    private async Task<SavedLogWriter> DownloadAsync(Refill refill, Action<string> lacks, CancellationToken cancellation)
+    private async Task<SavedLogWriter?> DownloadAsync(Refill refill, Action<string> lacks, CancellationToken cancellation)
     {
-        LogSource source = await PlanAsync(refill.Name, refill.Log.Config.IsTiered, lacks, cancellation);
+        LogSource? source = refill.ContinuedEpoch is null
+            ? await PlanAsync(refill.Name, refill.Log.Config.IsTiered, lacks, cancellation)
+            : await PlanEndAsync(refill, lacks, cancellation);
+        if (source is null)
+            return null;
         // The markers of open transactions get the epoch in which the partition returns.
         source = source with
         {
@@ -123,6 +135,7 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         {
             Damaged = damage => lacks((damage with { Partition = refill.Name }).ToString()),
             Supplement = SupplementOf?.Invoke(refill.Name.Topic),
+            ResumeOffset = refill.ContinuedEpoch is null ? 0 : refill.Log.LogEndOffset,
         };
         await filler.DownloadAsync(services.Reader, services.Objects, cancellation);
         await services.Claim.ConfirmAsync(cancellation);
@@ -182,6 +195,25 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         return isCopied || !isTiered ? source.Downloaded() : source;
     }
 
+    // Returns null if the backup or the log has gone on with another leader since the verdict.
+    private async Task<LogSource?> PlanEndAsync(Refill refill, Action<string> lacks, CancellationToken cancellation)
+    {
+        BackupState state = await services.Reader.RefreshAsync(known(), cancellation);
+        var planner = new LogPlanner(state, services.Reader, services.Objects, found => lacks($"{found}")) { NowMs = services.NowMs };
+        (SavedLog saved, ImmutableArray<SavedSegment> catalog) = await planner.ReadAsync(refill.Name, cancellation);
+        int latest = refill.Log.LatestEpoch.Value;
+        // An earlier attempt may have written markers. The start stays that of the description, also if the catalog lacks segments.
+        return
+            saved.EndOffset > 0
+            && saved.Version.LeaderEpoch == refill.ContinuedEpoch
+            && (latest == refill.ContinuedEpoch || latest == refill.Change.After!.LeaderEpoch)
+            ? LogSource.Of(saved, catalog, downloads: true).Downloaded() with
+            {
+                Log = saved,
+            }
+            : null;
+    }
+
     private async Task<(RestorePoint? Copy, string? Damage)> ReadCopyAsync(Uuid topicId, CancellationToken cancellation)
     {
         try
@@ -214,6 +246,9 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
         public PartitionChange Change => change;
 
         public Func<bool> IsWanted => isWanted;
+
+        /// <summary>Gets the leader epoch in which the log has lost its end; null for a new log.</summary>
+        public int? ContinuedEpoch { get; } = log.TopicId == Uuid.Zero ? null : log.LatestEpoch.Value;
 
         public RemotePartition Name => new(change.TopicId, change.Topic, change.Partition);
 

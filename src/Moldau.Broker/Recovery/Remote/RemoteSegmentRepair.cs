@@ -53,6 +53,10 @@ internal sealed class RemoteSegmentRepair(
     /// <summary>Gets the time of the next attempt on the monotonic clock.</summary>
     public long DueMs { get; private set; } = long.MinValue;
 
+    public bool IsTried => DueMs > long.MinValue;
+
+    public bool HasEnded => DueMs == long.MaxValue;
+
     private long NowMs => services.Scheduler.Time.MonotonicMs;
 
     /// <summary>Ends the damage if its records are no longer read from this segment. Returns whether the repair is over.</summary>
@@ -168,8 +172,10 @@ internal sealed class RemoteSegmentRepair(
         [
             .. fetch.Missing.Where(each => each.To > start).Select(each => each with { From = Math.Max(each.From, start) }),
         ];
+        // The objects may be intact below another prefix.
+        string absence = staged is { HasLog: false, DamagedObject: var (_, problem) } ? $". {problem}" : "";
         if (!missing.All(each => Covers(accepted, each.From, each.To, needsForce: !each.IsCertain)))
-            damage.List(missing.Select(each => damage.EntryOf(each)));
+            damage.List(missing.Select(each => damage.EntryOf(each with { Reason = each.Reason + absence })));
         else if (await ReplaceAsync(staged, await target.JoinAsync(), accepted, cancellation))
         {
             if (missing.Length > 0)

@@ -25,20 +25,21 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
     private readonly HashSet<RemoteSegmentRepair> rechecked = [];
 
     /// <inheritdoc/>
-    public bool Suspect(TieredPartition partition, RemoteSegment segment, TierException cause, long from, long to)
-    {
-        lock (gate)
-        {
-            if (repairs.Find(each => each.Segment.Id == segment.Id) is { } known)
-                return known.Damage.IsLost(from, to);
-            if (IsStopped || repairs.Count == SegmentsMax)
-                return false;
-            var damage = new RemoteDamage(partition, segment, changes => Publish(partition.Hosted.Name, changes));
-            repairs.Add(new RemoteSegmentRepair(partition, segment, cause, damage, table));
-        }
+    public bool Suspect(TieredPartition partition, RemoteSegment segment, TierException cause, long from, long to) =>
+        RepairOf(partition, segment, cause)?.Damage.IsLost(from, to) == true;
 
-        Wake();
-        return false;
+    /// <inheritdoc/>
+    public async Task<bool> TryRepairAsync(
+        TieredPartition partition,
+        RemoteSegment segment,
+        TierException cause,
+        CancellationToken cancellation
+    )
+    {
+        RemoteSegmentRepair? repair = RepairOf(partition, segment, cause);
+        while (repair is { IsTried: false })
+            await Scheduler.Delay(TimeSpan.FromMilliseconds(ReviewMs), cancellation);
+        return repair is { HasEnded: true };
     }
 
     /// <summary>Examines all damaged segments again, since an object may have been put back. They are listed as repairing until then.</summary>
@@ -65,6 +66,22 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
             return Review() ? NextTurn.WithinMs(ReviewMs) : NextTurn.WhenWoken;
         await AttemptAsync(repair, []);
         return NextTurn.Now;
+    }
+
+    private RemoteSegmentRepair? RepairOf(TieredPartition partition, RemoteSegment segment, TierException cause)
+    {
+        RemoteSegmentRepair? repair;
+        lock (gate)
+        {
+            repair = repairs.Find(each => each.Segment.Id == segment.Id);
+            if (repair is not null || IsStopped || repairs.Count == SegmentsMax)
+                return repair;
+            var damage = new RemoteDamage(partition, segment, changes => Publish(partition.Hosted.Name, changes));
+            repairs.Add(repair = new RemoteSegmentRepair(partition, segment, cause, damage, table));
+        }
+
+        Wake();
+        return repair;
     }
 
     // Returns whether any repair is left.

@@ -74,6 +74,9 @@ internal sealed class LogTail
     /// <summary>Gets whether a replica that continues the log has committed records which it still lacks.</summary>
     public bool LacksCommitted => Log.LogEndOffset < committedEnd;
 
+    /// <summary>Gets or sets whether the limits have ended the comparison with a replica that may continue the log.</summary>
+    public bool IsUncompared { get; set; }
+
     /// <summary>Gets the epoch with which the log is compared. Not its latest one, which may have no record.</summary>
     public LeaderEpoch LastEpoch =>
         Log.LogEndOffset > Log.LogStartOffset && askedWithoutEpoch < 0

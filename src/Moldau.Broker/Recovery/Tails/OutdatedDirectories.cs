@@ -38,12 +38,16 @@ internal sealed partial class OutdatedDirectories
 
     /// <summary>Returns the logs with which the broker could be elected, and against which the cluster knows nothing.</summary>
     public IEnumerable<PartitionLog> Trusted(LogStore store) =>
-        from log in store.Logs.Except(lacking)
+        Electable(store).Except(lacking).Where(static log => !log.Directory.IsOutdated);
+
+    /// <summary>Returns the logs with which the broker could be elected, and which are not marked for a comparison with the backup.</summary>
+    public IEnumerable<PartitionLog> Electable(LogStore store) =>
+        from log in store.Logs
         let partition = TailRecovery.RegistrationOf(node.Metadata.Image, log)
         where partition is not null && partition.IsCandidate(node.Options.NodeId)
         let id = partition.DirectoryOf(node.Options.NodeId)
         where id == log.Directory.Id || id == Uuid.MigratingDirectory || id == Uuid.UnassignedDirectory
-        where !log.Directory.IsOutdated && store.Returned.Find(log.TopicId, log.Partition.Partition) is null
+        where store.Returned.Find(log.TopicId, log.Partition.Partition) is null
         select log;
 
     /// <summary>Adds logs that lack committed records of another replica. Only that shows a copy from within the last run.</summary>

@@ -100,8 +100,9 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
         List<(LogTail Tail, BrokerProblem Problem)> left = [];
         while (leftOut.TryDequeue(out (LogTail, BrokerProblem) each))
             left.Add(each);
+        Action<int, string> log = node.IsStrict ? node.Logger.TailsAwaitedStrictly : node.Logger.TailsNotCompared;
         if (left.DistinctBy(static each => each.Tail).Count() is > 0 and var tails)
-            node.Logger.TailsNotCompared(tails, Describe(left.Select(static each => each.Problem)));
+            log(tails, Describe(left.Select(static each => each.Problem)));
         if (hasReportedWait || limits.Elapsed < SilentWait || limits.WaitLeft <= TimeSpan.Zero)
             return;
         if (awaited.Select(static each => each.Problem).OfType<BrokerProblem>().ToArray() is [_, ..] late)

@@ -3,6 +3,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Quorum;
 using Moldau.Broker.Replication;
 using Moldau.Metadata;
+using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Storage;
@@ -73,12 +74,24 @@ internal sealed class TailRecovery(
         // Recovered metadata does not know which replicas are in sync.
         bool isComplete = store.WasClosedComplete && TopicSettings.RewindOf(node.Metadata.Image) is null;
         LogTail[] tails = isComplete ? [] : await CompareAsync(cancellation);
+        // The pause ends the last session, so that other replicas can lead meanwhile. Such a leader answers for all of them.
+        while (node.IsStrict && Array.Exists(tails, static tail => tail.IsUncompared))
+        {
+            await node.Scheduler.Delay(TimeSpan.FromMilliseconds(node.Options.Values.Get(NodeKeys.BrokerSessionTimeoutMs)), cancellation);
+            tails = await CompareAsync(cancellation);
+        }
+
         // Without flushes, a crash may take committed records.
-        if (IsDurable)
+        if (IsDurable || node.IsStrict)
             outdated.AddLacking(tails.Where(static tail => tail.LacksCommitted).Select(static tail => tail.Log));
         outdated.RefuseToLead();
-        if (backup is not null && !outdated.IsLossAccepted)
-            await backup.CheckAsync(() => outdated.Trusted(store), isWhole: store.PreviousBrokerEpoch >= 0, cancellation);
+        if (backup is null || (outdated.IsLossAccepted && !node.IsStrict))
+            return;
+        bool isWhole = store.PreviousBrokerEpoch >= 0;
+        await backup.CheckAsync(() => outdated.Trusted(store), isWhole, cancellation);
+        // A strict broker must not learn that the store is down when it leads already.
+        if (!isWhole || node.IsStrict)
+            await backup.MarkShortenedAsync(outdated.Electable(store));
     }
 
     private async Task<LogTail[]> CompareAsync(CancellationToken cancellation)

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
+using Moldau.Metadata.Configuration;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Directories;
 
@@ -16,4 +17,8 @@ internal sealed record TailServices(
     MarkedReplicas Uncompared,
     IScheduler Scheduler,
     ILogger Logger
-);
+)
+{
+    /// <summary>Gets whether the broker goes on only when no replica was left out.</summary>
+    public bool IsStrict => Options.Values.Get(MoldauKeys.StrictRecoveryEnable);
+}

@@ -57,7 +57,11 @@ internal sealed class TailTarget(
         if (read.Outcome != RepairOutcome.Read)
             return read;
         if (!limits.TryCopy(read.Batches.Length))
+        {
+            tail.IsUncompared = true;
             return GiveUp($"broker {offeredBy} has more records than are copied at a start");
+        }
+
         HasGrown = true;
         if (await AppendAsync(read.Batches) is { } failure)
             return GiveUp($"the records of broker {offeredBy} cannot be appended: {failure}");
@@ -169,6 +173,7 @@ internal sealed class TailTarget(
         if (limits.IsWaitOver)
         {
             leftOut(problem);
+            tail.IsUncompared = true;
             tail.Close(problem.Broker);
         }
 

@@ -7,18 +7,9 @@ namespace Moldau.Broker.Requests.Authentication;
 /// Represents a login with SCRAM. Remembers the credential, so that it can be checked again if this node had not caught up with the
 /// metadata.
 /// </summary>
-internal sealed class ScramExchange : ISaslServer
+internal sealed class ScramExchange(ScramAccountFinder accounts, ScramMechanism mechanism, string nonce) : ISaslServer
 {
-    private readonly ScramAccountFinder accounts;
-    private readonly ScramMechanism mechanism;
-    private readonly ScramServer server;
     private (string Name, bool IsToken, ScramCredential Credential)? used;
-
-    public ScramExchange(ScramAccountFinder accounts, ScramMechanism mechanism, string nonce)
-    {
-        (this.accounts, this.mechanism) = (accounts, mechanism);
-        server = new ScramServer(mechanism, Find, nonce);
-    }
 
     /// <summary>Gets whether the credential comes from metadata that has everything that was committed before the node started.</summary>
     public bool IsCertain { get; private set; }
@@ -26,7 +17,9 @@ internal sealed class ScramExchange : ISaslServer
     /// <summary>Gets whether the node has caught up with the metadata.</summary>
     public bool CanCheck => accounts.AreCertain;
 
-    public SaslReply Evaluate(ReadOnlySpan<byte> token) => server.Evaluate(token);
+    private ScramServer Server => field ??= new ScramServer(mechanism, Find, nonce);
+
+    public SaslReply Evaluate(ReadOnlySpan<byte> token) => Server.Evaluate(token);
 
     /// <summary>Returns whether the client could log in again with the same credential.</summary>
     public bool IsStillValid() =>

@@ -262,14 +262,7 @@ internal sealed class ClientConnection : IResponseOwner
     }
 
     /// <summary>Closes the connection at once; responses that were not sent are dropped.</summary>
-    public void Close()
-    {
-        if (Interlocked.Exchange(ref isClosed, 1) != 0)
-            return;
-        connection.Abort();
-        closed.Cancel();
-        responses.Close();
-    }
+    public void Close() => End(aborts: true);
 
     /// <summary>Records that the client claims to be a node. Only its first claim counts.</summary>
     internal void Claim(NodeClaim claim) => node ??= parts.VerifyNode?.Invoke(claim, Listener);
@@ -328,12 +321,15 @@ internal sealed class ClientConnection : IResponseOwner
         End();
     }
 
-    // Not aborted, so that what was answered before still arrives.
-    private void End()
+    // Unless the connection is aborted, what was answered before still arrives.
+    private void End(bool aborts = false)
     {
         if (Interlocked.Exchange(ref isClosed, 1) != 0)
             return;
-        _ = connection.DisposeAsync().AsTask();
+        if (aborts)
+            connection.Abort();
+        else
+            _ = connection.DisposeAsync().AsTask();
         closed.Cancel();
         responses.Close();
     }

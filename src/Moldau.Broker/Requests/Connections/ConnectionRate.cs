@@ -11,14 +11,12 @@ internal sealed class ConnectionRate(QuotaWindows windows, TimeProvider time)
 {
     private readonly SampledRate rate = new(windows);
 
-    private long NowMs => time.MonotonicMs;
-
     /// <summary>Counts a connection. Returns how long it has to wait, at most for one window.</summary>
     public TimeSpan Take(int perSecond)
     {
         if (perSecond == int.MaxValue)
             return TimeSpan.Zero;
-        long nowMs = NowMs;
+        long nowMs = time.MonotonicMs;
         rate.Record(1, nowMs);
         return TimeSpan.FromMilliseconds(Math.Min(rate.ThrottleMs(Math.Max(1, perSecond), nowMs), windows.SizeMs));
     }
@@ -27,6 +25,6 @@ internal sealed class ConnectionRate(QuotaWindows windows, TimeProvider time)
     public void Return(int perSecond)
     {
         if (perSecond != int.MaxValue)
-            rate.Record(-1, NowMs);
+            rate.Record(-1, time.MonotonicMs);
     }
 }

@@ -250,12 +250,8 @@ internal sealed class ConnectionTable(NetworkOptions initialLimits, TimeProvider
         return sum;
     }
 
-    private sealed class ListenerState(ListenerEndpoint listener, ConnectionRate rate)
+    private sealed record ListenerState(ListenerEndpoint Listener, ConnectionRate Rate)
     {
-        public ListenerEndpoint Listener => listener;
-
-        public ConnectionRate Rate => rate;
-
         /// <summary>Gets or sets the number of places that its connections have taken.</summary>
         public int Taken { get; set; }
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol.Transport;
 
@@ -9,31 +10,19 @@ namespace Moldau.Broker.Requests.Connections;
 /// </summary>
 internal sealed class RefusedClients(ILogger logger, TimeProvider time)
 {
-    private readonly Lock gate = new();
-    private readonly Dictionary<string, WarningLimiter> limits = [];
-    private readonly Dictionary<string, long> counts = [];
+    // There is one entry for each listener.
+    private readonly ConcurrentDictionary<string, WarningLimiter> limits = new();
+    private readonly ConcurrentDictionary<string, long> counts = new();
 
     /// <summary>Returns the number of connections of a listener that were refused.</summary>
-    public long CountOf(string listener)
-    {
-        lock (gate)
-            return counts.GetValueOrDefault(listener);
-    }
+    public long CountOf(string listener) => counts.GetValueOrDefault(listener);
 
     /// <summary>Logs a refused connection.</summary>
     public void Report(ClientConnection client, string reason)
     {
-        int times;
-        lock (gate)
-        {
-            counts[client.Listener.Name] = counts.GetValueOrDefault(client.Listener.Name) + 1;
-            // There is one entry for each listener.
-            if (!limits.TryGetValue(client.Listener.Name, out WarningLimiter? limit))
-                limits[client.Listener.Name] = limit = new WarningLimiter(time, Limits.RefusalWarning, Limits.RefusalsAtOnce);
-            if (!limit.ShouldLog(out times))
-                return;
-        }
-
-        logger.ClientRefused(client.Listener.Name, client.Remote, times, reason);
+        counts.AddOrUpdate(client.Listener.Name, 1L, static (_, count) => count + 1);
+        WarningLimiter limit = limits.GetOrAdd(client.Listener.Name, _ => new(time, Limits.RefusalWarning, Limits.RefusalsAtOnce));
+        if (limit.ShouldLog(out int times))
+            logger.ClientRefused(client.Listener.Name, client.Remote, times, reason);
     }
 }

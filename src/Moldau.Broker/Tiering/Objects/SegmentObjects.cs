@@ -251,7 +251,7 @@ internal sealed class SegmentObjects(IObjectStore store, SegmentObjectOptions op
         string? prefix = CustomMetadata.Parse(segment.CustomMetadata).ObjectPrefix;
         string advice =
             prefix is not null && BelowStore(prefix) is null
-                ? $"The segment was written with key.prefix={prefix}: copy its objects here, or set that prefix"
+                ? $"The segment was written with key.prefix={prefix}: copy its objects here and run 'moldau cluster scrub', or set that prefix"
                 : "Check the bucket and key.prefix, and that no rule of the object store deletes objects";
         return new ObjectStoreException(ObjectStoreFailure.NoSuchObject, $"{store.Address} has no object {key}. {advice}");
     }

@@ -48,6 +48,15 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<bool> StrictRecoveryEnable = Section.Bool(
+        "moldau.recovery.strict.enable",
+        false,
+        Medium(
+            ReadOnly,
+            "Whether a broker starts only when everything that may have later records has answered: after a crash, each partition's running leader or all its replicas, and always the object store of its backup. With `false` it waits for a few seconds, so that a majority serves after a power failure."
+        )
+    );
+
     public static readonly ConfigKey<long> ScrubIntervalMs = Section.Long(
         "moldau.scrub.interval.ms",
         86_400_000,
