@@ -173,6 +173,27 @@ public sealed class EndingTests
         });
 
     [Fact]
+    public void Topics_whose_definition_is_lost_are_copied_again_once_they_and_the_mirror_are_deleted() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("t");
+            await sites.Source.WriteAsync("t", 0, "a");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("t");
+            await sites.Here.Admin.Topics.DeleteAsync(["_moldau_mirrors"]);
+            await sites.UntilAsync(static each => each.Problem is not null);
+
+            await sites.Here.Admin.Topics.DeleteAsync(["t"]);
+            await sites.WaitAsync(1);
+            await sites.Here.Mirrors.DeleteAsync(TwoSites.Name, isDryRun: false, default);
+            await sites.CreateAsync();
+
+            await sites.Source.WriteAsync("t", 0, "b");
+            await sites.CopiedAsync("t");
+            Assert.Equal(["0:a", "1:b"], await sites.Here.ReadAsync("t"));
+        });
+
+    [Fact]
     public void A_promotion_waits_for_a_selected_topic_that_is_not_copied() =>
         TwoSites.Run(static async sites =>
         {

@@ -41,7 +41,9 @@ public sealed class StopTests
             Assert.Equal((TopicStep.Continue, 1), (planned.Step, Assert.Single(planned.Open).Transaction.FirstOffset));
             PartitionStatus status = await sites.CopiedAsync("t");
             Assert.Equal([new LostRange(2, 3)], status.Gaps);
-            Assert.Equal(["0:a", "3:b"], await sites.Here.ReadAsync("t"));
+            await sites.Source.WriteAsync("t", 0, "c");
+            await sites.CopiedAsync("t");
+            Assert.Equal(["0:a", "3:b", "5:c"], await sites.Here.ReadAsync("t"));
         });
 
     [Theory]
@@ -140,6 +142,11 @@ public sealed class StopTests
 
                 await sites.UntilAsync("t", 0, static each => each.Stop?.Kind == StopKind.Truncated);
                 Assert.Equal(["0:both", "1:lost"], await sites.Here.ReadAsync("t"));
+
+                await sites.OrderAsync(MirrorAction.Continue);
+                await sites.Source.WriteAsync("t", 0, "new");
+                await sites.CopiedAsync("t");
+                Assert.Equal(["0:both", "1:other", "2:more", "3:new"], await sites.Here.ReadAsync("t"));
             },
             nodesAtSource: 3
         );

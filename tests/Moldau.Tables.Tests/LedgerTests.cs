@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
+using Moldau.Security;
 using Moldau.Tables.Definitions;
 using Moldau.Testing;
 using static Moldau.Tables.Tests.ChangeProofTests;
@@ -32,6 +33,7 @@ public sealed class LedgerTests
             await scene.PassAsync(4 * IntervalSeconds);
             await AssertStillPausedAsync(scene);
             Assert.Equal(0, scene.Store.Requests);
+            await AssertWritableAsync(scene);
         });
 
     [Fact]
@@ -47,6 +49,7 @@ public sealed class LedgerTests
             worker.Resume();
             await scene.PassAsync(4 * IntervalSeconds);
             await AssertStillPausedAsync(scene);
+            await AssertWritableAsync(scene);
         });
 
     [Fact]
@@ -132,6 +135,14 @@ public sealed class LedgerTests
         Assert.Equal("User:alice", table.Definition.Owner);
         Assert.Single(await scene.Admin.ListIgnoredAsync());
         await scene.UntilAsync(static status => status is { State: TableState.Paused, Problem.Cause: TableFailure.Access });
+    }
+
+    // Only the accepted owner gets access, so rows also show that the ignored record has no effect.
+    private static async Task AssertWritableAsync(Scene scene)
+    {
+        await scene.Kafka.Client.Admin.Acls.CreateAsync([new AclEntry(ResourceType.Topic, "t", "User:alice", AclOperation.Read)]);
+        await scene.WriteAsync("{'n':2}");
+        await scene.AssertNumbersAsync(1, 2);
     }
 
     private static async Task StoreAsync(Scene scene, string key, byte[]? value) =>

@@ -68,6 +68,7 @@ public sealed class LogDirectoryTests
             await play.RestartAsync();
             Assert.Equal("a", (await play.FetchAsync(lost)).Values[0]);
             Assert.Equal(ErrorCode.None, await play.ProduceAsync(lost, "c"));
+            Assert.Equal("c", (await play.FetchAsync(lost)).Values[^1]);
         });
 
     [Fact]
@@ -108,7 +109,8 @@ public sealed class LogDirectoryTests
             await play.World.StopNodeAsync();
             play.World.Machine.Disk.Faults.Clear();
             await play.RestartAsync();
-            Assert.Equal(["a"], (await play.FetchAsync(lost)).Values);
+            Assert.Equal(ErrorCode.None, await play.ProduceAsync(lost, "c"));
+            Assert.Equal(["a", "c"], (await play.FetchAsync(lost)).Values);
         });
 
     [Fact]

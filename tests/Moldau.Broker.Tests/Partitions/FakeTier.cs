@@ -73,19 +73,19 @@ internal sealed class FakeTier(PartitionLog log, IScheduler scheduler) : IRemote
         return new RemoteRead(ErrorCode.None, new RecordBytes(region), withAborted ? Aborted : []);
     }
 
-    public async Task<RemoteSearch> FindByTimeAsync(long timestampMs, CancellationToken cancellation)
+    public async Task<FoundOffset> FindByTimeAsync(long timestampMs, CancellationToken cancellation)
     {
         await DelayAsync(cancellation);
         int index = batches.FindIndex(batch => batch.TimestampMs >= timestampMs && batch.First >= log.LogStartOffset);
         if (Error != ErrorCode.None || index < 0)
-            return new RemoteSearch(Error, null);
-        return new RemoteSearch(
+            return new FoundOffset(Error, null);
+        return new FoundOffset(
             Error,
             new TimestampedOffset(batches[index].TimestampMs, (Offset)batches[index].First, batches[index].Epoch)
         );
     }
 
-    public Task<RemoteSearch> FindLargestTimestampAsync(CancellationToken cancellation) =>
+    public Task<FoundOffset> FindLargestTimestampAsync(CancellationToken cancellation) =>
         FindByTimeAsync(batches.Max(static batch => batch.TimestampMs), cancellation);
 
     private Task DelayAsync(CancellationToken cancellation) =>

@@ -53,6 +53,26 @@ public sealed class LostRangeRemedyTests
         });
 
     [Fact]
+    public void A_follower_waits_at_a_record_that_only_the_leader_had_until_the_gap_is_accepted() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            await cluster.World.StopAsync(2);
+            await cluster.WriteAsync(2);
+            cluster.Flip(1, 40);
+            await cluster.InspectAsync(1, 40);
+            await cluster.World.StartAsync(2);
+            await cluster.World.UntilAsync(() => cluster.Open(1) is [{ State: DamageState.Lost }]);
+            Assert.Equal(40, cluster.Log(2).LogEndOffset.Value);
+
+            Assert.Empty(await cluster.AcceptAsync(1, new AcceptedGap(40, 41, IsForced: false)));
+
+            await cluster.World.UntilAsync(() => cluster.Registration.Isr.Length == 2);
+            await cluster.WriteAsync(1);
+            Assert.Equal(DamagedCluster.Values(0, 43).Where(static value => value != "040"), await cluster.ConsumeAsync());
+        });
+
+    [Fact]
     public void A_forced_gap_lets_consumers_go_on_while_the_replica_with_the_copy_is_down_and_that_one_rejoins() =>
         DamagedCluster.Run(async cluster =>
         {

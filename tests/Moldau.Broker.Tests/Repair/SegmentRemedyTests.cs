@@ -101,7 +101,12 @@ public sealed class SegmentRemedyTests
             if (remedy == "accept-gap")
                 Assert.Empty(await cluster.AcceptAsync(1, new AcceptedGap(0, cluster.Written, IsForced: false)));
             else if (remedy == "as it is")
-                await cluster.RestartAsync(1, () => Delete(cluster, Folder + "moldau."));
+                await cluster.RestartAsync(1, () =>
+                {
+                    Delete(cluster, Folder + "moldau.manifest.");
+                    foreach (string path in Copy(cluster, Folder + "moldau.damage").Keys)
+                        cluster.Disk(1).Lose(path);
+                });
             else
                 await cluster.RestartAsync(1, () => PutBack(cluster, today));
 
@@ -122,6 +127,47 @@ public sealed class SegmentRemedyTests
             await cluster.RestartAsync(1, static () => { });
 
             await AssertWritesAsync(cluster, DamagedCluster.Values(0, 40).Except(["015"]));
+        });
+
+    [Fact]
+    public void Compaction_resumes_after_a_scrub_and_an_accepted_gap() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.World.CreateTopicAsync(
+                "t",
+                [
+                    [1],
+                ],
+                ("cleanup.policy", "compact"),
+                ("min.cleanable.dirty.ratio", "0")
+            );
+            await cluster.WriteAsync(Keyed(cluster, "a", "replaced"));
+            await cluster.WriteAsync(Keyed(cluster, "b", "lost"));
+            await cluster.WriteAsync(Keyed(cluster, "a", "a"));
+            await cluster.RollAsync(1);
+            cluster.Flip(1, 1);
+            await cluster.PassAsync(40);
+            Assert.Single(cluster.World.Node(1).Part<StoragePart>().Store.Uncleanable);
+
+            await cluster.ScrubAsync(1);
+            await UntilLostAsync(cluster);
+            Assert.Empty(await cluster.AcceptAsync(1, new AcceptedGap(0, cluster.Written, IsForced: false)));
+
+            await cluster.PassAsync(40);
+            Assert.Empty(cluster.World.Node(1).Part<StoragePart>().Store.Uncleanable);
+            await AssertWritesAsync(cluster, ["a"]);
+        });
+
+    [Fact]
+    public void The_checkpoint_of_the_cleaner_is_deleted() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await CompactAsync(cluster, 1);
+
+            await cluster.RestartAsync(1, () => Delete(cluster, "/data/cleaner-offset-checkpoint"));
+
+            await cluster.PassAsync(40);
+            await AssertWritesAsync(cluster, ["b", "c", "z"]);
         });
 
     [Fact]

@@ -107,6 +107,47 @@ public sealed class TierRepairTests
             compresses: true
         );
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_abort_marker_without_its_index_waits_until_that_is_put_back_or_the_gap_is_forced(bool isForced) =>
+        Run(
+            async () =>
+            {
+                (string key, byte[] indexes) = (KeyOf(".indexes"), world.Store!.Memory.Find(KeyOf(".indexes"))!);
+                await world.Store.Memory.DeleteAsync([key], CancellationToken.None);
+                await MeetAsync(0, isCommitted: true);
+                await AcceptAsync(0, PerSegment);
+                Assert.Equal([(DamageState.Waiting, 0, PerSegment)], Open);
+
+                await (isForced ? AcceptAsync(0, PerSegment, isForced) : world.Store.Memory.PutAsync(key, indexes, CancellationToken.None));
+                await RecheckAsync();
+                Assert.Empty(Open);
+                Assert.Equal(Enumerable.Range(2, Written - 2), await ReadAsync(2, Written));
+                await AssertWritableAsync();
+            },
+            beginsWithAbort: true
+        );
+
+    [Fact]
+    public void After_a_restart_a_lost_range_is_read_again_and_then_accepted() =>
+        Run(async () =>
+        {
+            await DamageAsync("flipped");
+            await MeetAsync(20);
+            await world.StopNodeAsync();
+            await world.StartNodeAsync(settings);
+            await PassAsync();
+            Assert.Empty(Open);
+
+            await MeetAsync(20);
+            await AcceptAsync(20, 21);
+
+            Assert.Empty(Open);
+            Assert.Equal(Enumerable.Range(0, Written).Except([20]), await ReadAsync(0, Written));
+            await AssertWritableAsync();
+        });
+
     [Fact]
     public void The_batch_between_two_damaged_ones_is_kept_and_both_gaps_have_to_be_accepted() =>
         Run(async () =>
@@ -330,9 +371,9 @@ public sealed class TierRepairTests
     }
 
     // The first read that fails starts the examination, and its client tries again.
-    private async Task MeetAsync(long offset)
+    private async Task MeetAsync(long offset, bool isCommitted = false)
     {
-        Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await FetchAsync(offset)).ErrorCode);
+        Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await FetchAsync(offset, isCommitted)).ErrorCode);
         await PassAsync();
     }
 

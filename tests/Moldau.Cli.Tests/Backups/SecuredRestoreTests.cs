@@ -47,8 +47,9 @@ public sealed class SecuredRestoreTests : IAsyncDisposable
         Assert.Contains("without TLS, SASL and an authorizer", open.Errors, StringComparison.Ordinal);
 
         await Task.WhenAll(files.Select((file, i) => StartAsync("--config", file, "--data", Path.Join(data, $"node{i + 1}"))));
+        (await RunAsync(["produce", "lines", .. AsAdmin])).Succeeded();
         Assert.Equal(
-            ["a", "b"],
+            ["a", "b", "a", "b"],
             (await RunAsync(["consume", "lines", "--from", "beginning", "--exit-at-end", .. AsAdmin])).Succeeded().Lines
         );
     }

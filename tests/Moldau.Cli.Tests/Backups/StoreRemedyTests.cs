@@ -1,5 +1,9 @@
 using Moldau.Cli.Fixtures.Diagnosing;
+using Moldau.Cli.Fixtures.Tiering;
+using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Processes;
+using Moldau.Protocol;
 
 namespace Moldau.Cli.Tests.Backups;
 
@@ -30,6 +34,24 @@ public sealed class StoreRemedyTests : IAsyncDisposable
         await RunAsync(old, "topic", "copy", "lines", "lines-of-old", "--to", restored.Setup.Bootstrap);
 
         Assert.Equal(["a", "b", "c"], await WriteAsync(restored, "c", "lines-of-old"));
+    }
+
+    [Fact]
+    public async Task Restored_records_are_copied_back_once_the_topic_with_their_name_is_deleted()
+    {
+        NodeProcess node = await StartAsync("old", BackupIn(Store));
+        await WriteAsync(node, "a");
+        await RunAsync(node, "topic", "delete", "lines");
+        await WriteAsync(node, "later");
+        await RunAsync(node, "topic", "restore", "lines", "--as", "before");
+        string[] copy = ["topic", "copy", "before", "lines", "--bootstrap", node.Setup.Bootstrap];
+        Finished refused = await ChildProcess.RunAsync(MoldauCli.Executable, copy, token: Cancellation);
+        Assert.Contains("delete the topic first", refused.Errors, StringComparison.Ordinal);
+
+        await RunAsync(node, "topic", "delete", "lines");
+        await RunAsync(node, copy);
+
+        Assert.Equal(["a", "b"], await WriteAsync(node, "b"));
     }
 
     /// <summary>If <c>MOLDAU_EARLIER</c> names the executable of a release, that one runs until the store is taken back.</summary>
@@ -108,6 +130,44 @@ public sealed class StoreRemedyTests : IAsyncDisposable
         await old.StopAsync();
         await RunAsync(old, "restore", "--from", store, "--data", DataOf("drill"));
         Assert.Equal(["a", "b", "c"], await WriteAsync(await StartAsync("drill", []), "c"));
+    }
+
+    [Theory]
+    [InlineData("copy its objects")]
+    [InlineData("set that prefix")]
+    public async Task A_segment_that_was_written_with_another_key_prefix_is_read_after_the_advised_step(string remedy)
+    {
+        string[] lines = [.. "abcd".Select(static letter => new string(letter, 2000))];
+        NodeProcess node = await StartAsync("old", TierIn("prod/"));
+        await CreateTieredAsync(node);
+        await OffloadAsync(node, lines[..2], lastOffset: 1);
+        await node.StopAsync();
+        // With this file, the node refuses a prefix that lacks its marker.
+        File.Delete(Path.Join(DataOf("old"), ".moldau_store"));
+        node = await StartAsync("old", TierIn("test/"));
+        string[] consume = ["consume", "lines", "--from", "beginning", "--exit-at-end"];
+        await Visit.UntilAsync(async () => await FailsAsync([.. consume, "--timeout", "2"]) && await FailsAsync(["cluster", "scrub"]));
+
+        if (remedy == "copy its objects")
+        {
+            string written = Directory.GetDirectories(Path.Join(Store, "prod"), "lines-*").Single(),
+                wanted = Directory.CreateDirectory(Path.Join(Store, "test", Path.GetFileName(written), "0")).FullName;
+            foreach (string file in Directory.GetFiles(Path.Join(written, "0")))
+                File.Copy(file, Path.Join(wanted, Path.GetFileName(file)));
+            await RunAsync(node, "cluster", "scrub");
+        }
+        else
+        {
+            await node.StopAsync();
+            node = await StartAsync("old", TierIn("prod/"));
+        }
+
+        await OffloadAsync(node, lines[2..], lastOffset: 3);
+        Assert.Equal(lines, (await RunAsync(node, consume)).Lines);
+
+        async Task<bool> FailsAsync(string[] arguments) =>
+            await ChildProcess.RunAsync(MoldauCli.Executable, [.. arguments, "-b", node.Setup.Bootstrap], token: Cancellation)
+                is { ExitCode: 1 };
     }
 
     [Fact]
@@ -236,6 +296,44 @@ public sealed class StoreRemedyTests : IAsyncDisposable
         await SendAsync(node, line + "\n", ["produce", topic, "--compression", "none"]);
         return (await RunAsync(node, "consume", topic, "--from", "beginning", "--exit-at-end")).Lines;
     }
+
+    // A line of 2,000 bytes fills a segment, which leaves the disk when the next one begins.
+    private static async Task CreateTieredAsync(NodeProcess node)
+    {
+        var topic = new NewTopic("lines", 1)
+        {
+            Configs = new Dictionary<string, string>
+            {
+                ["remote.storage.enable"] = "true",
+                ["local.retention.bytes"] = "1",
+                ["internal.segment.bytes"] = "2800",
+            },
+        };
+        await using KafkaClient client = KafkaClient.Create(node.Setup.Bootstrap);
+        (await client.Admin.Topics.CreateAsync([topic], cancellation: Cancellation))[0].ThrowIfFailed();
+    }
+
+    // Writes lines, and waits until only the last one is on the disk.
+    private static async Task OffloadAsync(NodeProcess node, string[] lines, long lastOffset)
+    {
+        foreach (string line in lines)
+            await SendAsync(node, line + "\n", ["produce", "lines", "--compression", "none"]);
+        await using KafkaClient client = KafkaClient.Create(node.Setup.Bootstrap);
+        TopicPartition[] partitions = [new("lines", 0)];
+        await Visit.UntilAsync(async () =>
+            (await client.Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.EarliestLocal, cancellation: Cancellation))[0].Offset
+            == lastOffset
+        );
+    }
+
+    private string[] TierIn(string prefix) =>
+        [
+            $"moldau.store={Store}",
+            "moldau.backup.enable=false",
+            $"rsm.config.key.prefix={prefix}",
+            "rsm.config.custom.metadata.fields.include=OBJECT_PREFIX",
+            .. TieredWard.Hurried,
+        ];
 
     private string DataOf(string name) => Path.Join(folder, name, "data");
 

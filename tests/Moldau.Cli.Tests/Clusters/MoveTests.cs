@@ -1,11 +1,31 @@
 using System.Text.Json;
+using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Clusters;
 
-/// <summary>Moves replicas and leaderships between two brokers.</summary>
+/// <summary>Moves replicas and leaderships between brokers.</summary>
 public sealed class MoveTests(MoldauCli cli)
 {
+    [Fact]
+    public async Task A_lost_broker_is_drained_and_unregistered()
+    {
+        int[] replicas = [3, 1];
+        await using Ward ward = await Ward.StartAsync(3);
+        string[] bootstrap = ["--bootstrap", ward.Bootstrap];
+        await ward.CreateAsync("orders", [replicas], ("min.insync.replicas", "2"));
+        (await cli.RunWithInputAsync("before\n", ["produce", "orders", .. bootstrap])).Succeeded();
+        await ward.Nodes.StopAsync(3);
+        await ward.SettleAsync();
+
+        (await cli.RunAsync(["cluster", "drain", "3", "--yes", .. bootstrap])).Succeeded();
+        (await cli.RunAsync(["cluster", "unregister", "3", .. bootstrap])).Succeeded();
+
+        (await cli.RunWithInputAsync("after\n", ["produce", "orders", .. bootstrap])).Succeeded();
+        Finished read = await cli.RunAsync(["consume", "orders", "--from", "beginning", "--max", "2", .. bootstrap]);
+        Assert.Equal(["before", "after"], read.Succeeded().Lines);
+    }
+
     [Fact]
     public Task A_broker_is_drained_and_gets_its_share_back() => TwoBrokers.UseAsync(cli, async cluster =>
         {

@@ -1,4 +1,7 @@
 using System.Text.Json;
+using Confluent.Kafka;
+using Microsoft.Win32.SafeHandles;
+using Moldau.Compat.Confluent;
 using Moldau.Processes;
 
 namespace Moldau.Compat.Adoption;
@@ -98,6 +101,64 @@ public sealed class QuietReturnTests
                 folder.Files("trimmed-0", ".log").Length <= 2 && File.ReadLines(checkpoint).Contains($"trimmed 0 {logs.Start}");
             Assert.True(await Client.EventuallyAsync(() => Task.FromResult(IsStored()), static isStored => isStored, Token));
         }
+    }
+
+    [Fact]
+    public async Task A_stray_folder_is_moved_away_before_Apache_Kafka_runs_and_its_records_are_produced_again()
+    {
+        const string Topic = "lines";
+        KafkaPeer kafka = Client.RequirePeer();
+        // No checkpoint or journal shows that the hole is damage.
+        await using var folder = new AdoptedFolder(
+            ("moldau.journal.bytes", "0"),
+            ("log.initial.task.delay.ms", "3600000"),
+            ("replica.high.watermark.checkpoint.interval.ms", "3600000")
+        );
+        using var elsewhere = new TemporaryFolder();
+        string[] lines = [.. Enumerable.Range(0, 3).Select(static number => $"line {number}".PadRight(2000, '.'))];
+        string[] Strays() => Directory.GetDirectories(folder.Setup.DataFolder, "*-stray");
+        async Task ProduceAsync(params string[] values)
+        {
+            using IProducer<byte[]?, byte[]?> producer = folder.Client.Producer();
+            foreach (string value in values)
+                await ConfluentClient.ProduceAsync(producer, Topic, [value]);
+        }
+
+        async Task FillAsync()
+        {
+            await folder.Client.CreateTopicAsync(Topic);
+            await ProduceAsync(lines);
+        }
+
+        await folder.RunAsync(_moldau, kill: true, FillAsync, Token);
+        using (SafeFileHandle segment = File.OpenHandle(folder.Files($"{Topic}-0", ".log").Single(), FileMode.Open, FileAccess.Write))
+            RandomAccess.Write(segment, new byte[512], 2560);
+        await folder.RunAsync(
+            _moldau,
+            kill: false,
+            () => Client.EventuallyAsync(() => Task.FromResult(Strays()), static found => found.Length > 0, Token),
+            Token
+        );
+
+        string moved = Path.Combine(elsewhere.Path, Path.GetFileName(Strays().Single()));
+        Directory.Move(Strays().Single(), moved);
+        await folder.RunAsync(
+            kafka,
+            kill: false,
+            async () =>
+            {
+                Finished dump = await ChildProcess.RunAsync(
+                    _moldau.Executable,
+                    ["log", "dump", "--deep", "--records", moved],
+                    token: Token
+                );
+                dump.Succeeded();
+                Assert.Contains("line 2", dump.Output, StringComparison.Ordinal);
+                await ProduceAsync(lines[2], "new");
+                Assert.Equal([lines[0], lines[2], "new"], ConfluentClient.Text(folder.Client.ReadAll(Topic)));
+            },
+            Token
+        );
     }
 
     private async Task AssertNoAlarmAsync(string bootstrap)

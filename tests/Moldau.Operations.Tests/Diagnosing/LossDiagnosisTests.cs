@@ -86,6 +86,12 @@ public sealed class LossDiagnosisTests(MoldauCli cli) : IAsyncLifetime
         Assert.Equal(JsonValueKind.Null, partition.GetProperty("lag").ValueKind);
         Assert.Contains("beyond its end 30", warnings, StringComparison.Ordinal);
         Assert.Equal(0, await kafka.LagAsync(Group));
+
+        (await cli.RunAsync([.. finding.Remedies[0].Command!.Arguments, "--bootstrap", Bootstrap])).Succeeded();
+        await kafka.ProduceAsync(new ProducerRecord(Topic, Bytes("new")));
+        Assert.Equal(31, await kafka.LagAsync(Group));
+        Finished read = await cli.RunAsync("consume", Topic, "--group", Group, "--exit-at-end", "--bootstrap", Bootstrap);
+        Assert.Equal("new", read.Succeeded().Lines[^1]);
     }
 
     [Fact]

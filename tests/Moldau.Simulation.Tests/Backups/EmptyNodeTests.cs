@@ -5,6 +5,7 @@ using Moldau.Client.Admin;
 using Moldau.Insight;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Tiering.Backups;
 using static Moldau.Simulation.Tests.Backups.BackupChecks;
@@ -215,7 +216,7 @@ public sealed class EmptyNodeTests
         );
 
     [Fact]
-    public void Empty_replicas_are_not_elected_if_the_backup_has_never_caught_up() =>
+    public void Only_the_operator_elects_empty_replicas_if_the_backup_has_never_caught_up() =>
         Play(
             static async (world, store) =>
             {
@@ -242,6 +243,10 @@ public sealed class EmptyNodeTests
                 Assert.All(cluster.Nodes.Skip(3), static node =>
                     Assert.Equal(new LeaderlessReplica(new("lines", 0), 0, 0, 30, 0), Leaderless(node))
                 );
+
+                await ManagedClient.AskAsync(world.Driver, () => cluster.Client.Admin.Replicas.ElectLeadersAsync(ElectionType.Unclean));
+
+                await AssertWritableAsync(cluster, Enumerable.Range(0, 30));
             }
         );
 
@@ -290,7 +295,7 @@ public sealed class EmptyNodeTests
         );
 
     [Fact]
-    public void A_broker_without_the_secret_carries_the_encrypted_users_on() =>
+    public void A_broker_without_the_secret_carries_the_encrypted_users_on_until_it_has_it_again() =>
         Play(
             static async (world, store) =>
             {
@@ -311,6 +316,21 @@ public sealed class EmptyNodeTests
                 );
                 Assert.Equal("carol", (await restored.Client.Admin.ScramUsers.ListAsync()).Single().User);
                 Assert.Contains("had 2 in the end", restored.Report.Warnings.Single(), StringComparison.Ordinal);
+
+                cluster.Nodes[0].Properties["moldau.backup.secret"] = SavedCluster.Secret;
+                await cluster.Nodes[0].RestartAsync();
+                await cluster.CreateAsync("lines", 1);
+                await cluster.SavedAsync();
+
+                Assert.False(cluster.Backup.Report().CarriesSecrets);
+                SavedCluster again = await SavedCluster.RestoreAsync(world, store, "again", 1, static options =>
+                    options with
+                    {
+                        Secret = SavedCluster.Secret,
+                    }
+                );
+                Assert.Equal(["carol", "dave"], (await again.Client.Admin.ScramUsers.ListAsync()).Select(static each => each.User).Order());
+                await AssertWritableAsync(again, []);
             }
         );
 
@@ -342,6 +362,8 @@ public sealed class EmptyNodeTests
                 );
                 Assert.Equal(["carol", "dave"], (await third.Client.Admin.ScramUsers.ListAsync()).Select(static each => each.User).Order());
                 Assert.Contains("before a take-over", third.Report.Warnings.Single(), StringComparison.Ordinal);
+                await third.CreateAsync("lines", 1);
+                await AssertWritableAsync(third, []);
             }
         );
 

@@ -454,6 +454,11 @@ public sealed class RestorePlanTests
 
                 (await cluster.RestoreTopicAsync("lines", id)).ThrowIfFailed();
                 await AssertWritableAsync(cluster, Enumerable.Range(0, 20));
+                await cluster.ProduceAsync("beside", 20, 2);
+                Assert.Equal(
+                    Enumerable.Range(0, 22).Select(static each => $"{each}"),
+                    (await cluster.ReadAsync("beside")).Select(static each => each.Value)
+                );
             }
         );
 

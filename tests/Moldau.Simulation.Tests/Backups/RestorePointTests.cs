@@ -43,7 +43,8 @@ public sealed class RestorePointTests
                 );
                 await cluster.PauseAsync(TwoSweeps + SavedCluster.Age);
 
-                Assert.Equal(Enumerable.Range(0, 60), await NumbersAsync(await RestoreAtAsync(world, store, "new", beforeMs)));
+                SavedCluster restored = await RestoreAtAsync(world, store, "new", beforeMs);
+                Assert.Equal(Enumerable.Range(0, 60), await NumbersAsync(restored));
                 Assert.Equal(ErrorCode.InvalidRequest, (await CopyAsync(cluster, 1)).Error);
                 (await CopyAsync(cluster, beforeMs)).ThrowIfFailed();
                 Assert.Equal(
@@ -53,6 +54,8 @@ public sealed class RestorePointTests
                 await cluster.PauseAsync(TwoSweeps / 2);
                 Assert.DoesNotContain(store.Memory.Keys, static key => key.StartsWith(BackupKeys.Copies, StringComparison.Ordinal));
                 Assert.Empty((await AuditAsync(world, store)).Problems);
+                await AssertGoesOnAsync(restored, "lines", 60);
+                await AssertGoesOnAsync(cluster, "before", 60);
             }
         );
 
@@ -180,7 +183,7 @@ public sealed class RestorePointTests
         );
 
     [Fact]
-    public void Deleted_permissions_and_users_return() =>
+    public void Earlier_permissions_users_and_committed_offsets_return() =>
         Play(
             static async (world, store) =>
             {
@@ -194,7 +197,11 @@ public sealed class RestorePointTests
                 SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, settings);
                 await cluster.Client.Admin.ScramUsers.SetAsync("carol", "her password");
                 await cluster.Client.Admin.Acls.CreateAsync([new AclEntry(ResourceType.Topic, "lines", "User:carol", AclOperation.Read)]);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 10);
+                await cluster.Client.Admin.Groups.AlterOffsetsAsync("group", [new CommittedOffset(new TopicPartition("lines", 0), 5)]);
                 long beforeMs = await cluster.PointAsync();
+                await cluster.Client.Admin.Groups.AlterOffsetsAsync("group", [new CommittedOffset(new TopicPartition("lines", 0), 10)]);
                 await cluster.Client.Admin.Acls.DeleteAsync(new AclFilter());
                 await cluster.Client.Admin.ScramUsers.SetAsync("dave", "his password");
                 await cluster.PauseAsync(TwoSweeps);
@@ -208,6 +215,8 @@ public sealed class RestorePointTests
                 );
                 Assert.Single(await restored.Client.Admin.Acls.DescribeAsync(new AclFilter()));
                 Assert.Equal("carol", (await restored.Client.Admin.ScramUsers.ListAsync()).Single().User);
+                Assert.Equal(5, (await restored.Client.Admin.Groups.OffsetsAsync("group"))[0].Offset);
+                await AssertGoesOnAsync(restored, "lines", 10);
             }
         );
 
@@ -279,6 +288,7 @@ public sealed class RestorePointTests
                 (await CopyAsync(owner, advisedMs, allowsInconsistent: true)).ThrowIfFailed();
                 Assert.Equal((10, 20), ((await owner.ReadAsync("lines")).Count, (await owner.ReadAsync("before")).Count));
                 await AssertGoesOnAsync(owner, "before", 20);
+                await AssertGoesOnAsync(owner, "lines", 10);
             }
         );
 

@@ -44,7 +44,7 @@ public sealed class RestoreSafetyTests
                     }
                 );
                 Assert.DoesNotContain(RestoreStep.Watching, steps);
-                Assert.Equal(Enumerable.Range(0, 10), await NumbersAsync(restored));
+                await AssertWritableAsync(restored, Enumerable.Range(0, 10));
             }
         );
 
@@ -102,7 +102,7 @@ public sealed class RestoreSafetyTests
                     await cluster.ProduceAsync("lines", 125, 30);
                     await cluster.SavedAsync();
                 });
-                Assert.Equal(Enumerable.Range(0, 155), await NumbersAsync(restored));
+                await AssertWritableAsync(restored, Enumerable.Range(0, 155));
                 long downloaded = segments[..^1].Sum(static each => (long)each.Segment.SizeBytes);
                 Assert.InRange(restored.Report.ResumedBytes, losesPower ? 0 : downloaded, downloaded);
             }

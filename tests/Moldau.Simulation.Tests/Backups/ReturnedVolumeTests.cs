@@ -82,7 +82,7 @@ public sealed class ReturnedVolumeTests
                 store.IsDown = false;
 
                 Assert.Equal(40, await end);
-                Assert.Equal([.. Saved, .. Unsaved], await NumbersAsync(volumes.Cluster));
+                await AssertWritableAsync(volumes.Cluster, [.. Saved, .. Unsaved]);
                 Assert.Empty(StrayNumbers(volumes.Replicas[0]));
             }
         );

@@ -90,6 +90,10 @@ internal sealed class SavedCluster
     public static Task<SavedCluster> StartAsync(SimulatedWorld world, IObjectStore store, int nodes, params string[] settings) =>
         new SavedCluster(world, "old", nodes).StartAsync(store, ["moldau.backup.enable=true", .. settings]);
 
+    /// <summary>Starts another cluster with one node, and without a store.</summary>
+    public static Task<SavedCluster> StartWithoutStoreAsync(SimulatedWorld world, string name) =>
+        new SavedCluster(world, name, 1).StartAsync(store: null, []);
+
     /// <summary>Formats a new node with the id of a cluster, and lets it try to start with the backup of that one.</summary>
     public static async Task<SavedCluster> FormatAsync(SimulatedWorld world, IObjectStore store, string clusterId)
     {

@@ -74,6 +74,13 @@ public sealed class TruthfulBackupTests
 
                 Assert.Equal(isSetBack, await HasPointAsync());
                 Assert.Null(cluster.Backup.Report().ShorterWindow);
+                if (isSetBack)
+                {
+                    SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, Before);
+                    await AssertWritableAsync(restored, Enumerable.Range(0, 5));
+                }
+
+                RestoreOptions Before(RestoreOptions options) => options with { AtMs = beforeMs };
             }
         );
 
@@ -105,6 +112,23 @@ public sealed class TruthfulBackupTests
                 await cluster.PauseAsync(4 * SavedCluster.Age);
 
                 Assert.DoesNotContain((await VerifyAsync()).Problems, static each => each.IsInNewest);
+                await AssertWritableAsync(await SavedCluster.RestoreAsync(world, archive, "new", 1), Enumerable.Range(0, 45));
+            }
+        );
+
+    [Fact]
+    public void A_lost_cluster_is_restored_once_its_objects_are_back_from_the_archive() =>
+        Play(
+            static async (world, store) =>
+            {
+                await (await SavedLinesAsync(world, store, 45)).LoseAsync();
+                var archive = new ArchivingStore(store.Inner);
+                archive.Archived.Add(KeyOf((await SavedLogAsync(store)).Segments[0], SegmentKey.LogSuffix));
+                Exception refusal = await Assert.ThrowsAnyAsync<Exception>(() => SavedCluster.RestoreAsync(world, archive, "no", 1));
+                Assert.Contains("is archived", refusal.Message, StringComparison.Ordinal);
+
+                archive.Archived.Clear();
+
                 await AssertWritableAsync(await SavedCluster.RestoreAsync(world, archive, "new", 1), Enumerable.Range(0, 45));
             }
         );

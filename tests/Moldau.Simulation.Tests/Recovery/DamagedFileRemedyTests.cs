@@ -161,6 +161,27 @@ public sealed class DamagedFileRemedyTests
         });
 
     [Fact]
+    public void A_scrub_repairs_the_remaining_replica_before_the_replication_factor_is_lowered() =>
+        Play(static async incident =>
+        {
+            const string Segment = Folder + "/00000000000000000000.log";
+            await incident.BeginAsync(3, [1, 2]);
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
+            incident[1].MayBeDamaged = true;
+            incident[1].Host.Disk.Damage.FlipBit(Segment, 100, 0);
+            incident[1].Host.Disk.Damage.Evict(Segment);
+
+            await incident.Cluster.OrderAsync(new() { Scrub = new() { BytesPerSecond = 0 } });
+            await incident.Cluster.PauseAsync(5 * SavedCluster.Age);
+            await incident.Cluster.Client.Admin.Replicas.ReassignAsync(
+                new Dictionary<TopicPartition, IReadOnlyList<int>?> { [Lines] = [1] }
+            );
+            await incident.Cluster.UntilAsync(() => incident.Partition.Replicas is [1]);
+
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+        });
+
+    [Fact]
     public void The_only_voter_is_restored_from_its_backup_after_damage_to_its_metadata() =>
         Play(static async incident =>
         {

@@ -269,6 +269,54 @@ public sealed class EmptyReplicaRemedyTests
         });
 
     [Fact]
+    public void A_disk_with_unsaved_records_is_kept_until_they_are_saved_and_the_volume_is_mounted_then() =>
+        Play(static async incident =>
+        {
+            var volumes = new VolumeScenario(incident.World, incident.Store);
+            await volumes.StartAsync(1);
+            await volumes.UnmountAsync();
+            incident.Cluster = volumes.Cluster;
+            incident.Store.IsDown = true;
+            await incident.Cluster.ProduceAsync(Lines.Topic, 100, 5);
+            await incident.StopAsync(4);
+            Assert.True(incident.HasLogged("Keep its disks until a leader has saved them"));
+
+            incident.Store.IsDown = false;
+            await incident.StartAsync(4);
+            await incident.Cluster.SavedAsync();
+            await incident.StopAsync(4);
+            VolumeScenario.Mount(incident[4]);
+            await incident.StartAsync(4);
+
+            await incident.AssertGoesOnAsync([.. VolumeScenario.Saved, .. Numbers(100, 5)], 35);
+        });
+
+    [Fact]
+    public void After_the_volumes_of_the_transaction_log_have_returned_it_is_elected_and_the_producers_restarted() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(5, [1], hasBackup: true);
+            SimulatedNode[] replicas = [incident[4], incident[5]];
+            await incident.Cluster.CreateOnAsync(TopicNames.TransactionState, [4, 5], "min.insync.replicas=1", "cleanup.policy=compact");
+            await CommitAsync(incident, 30);
+            await incident.StopAsync(4, 5);
+            Array.ForEach(replicas, VolumeScenario.Unmount);
+            await incident.StartAsync(4, 5);
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
+            await incident.ElectUncleanlyAsync();
+            await CommitAsync(incident, 31);
+
+            await incident.StopAsync(4, 5);
+            Array.ForEach(replicas, VolumeScenario.Mount);
+            await incident.StartAsync(4, 5);
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
+            await incident.ElectUncleanlyAsync();
+            await CommitAsync(incident, 32);
+
+            await incident.AssertGoesOnAsync(Numbers(0, 33), 36);
+        });
+
+    [Fact]
     public void Of_a_partition_in_two_directories_the_folder_on_the_returned_disk_is_renamed() =>
         Play(static async incident =>
         {

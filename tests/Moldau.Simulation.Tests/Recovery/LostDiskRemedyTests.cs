@@ -90,6 +90,39 @@ public sealed class LostDiskRemedyTests
         });
 
     [Fact]
+    public void A_broker_takes_the_place_of_a_lost_voter_in_a_dynamic_quorum() =>
+        Play(static async incident =>
+        {
+            const string Servers = "controller.quorum.bootstrap.servers";
+            await incident.BeginAsync(4, [1]);
+            string clusterId = incident.ClusterIdOf(1);
+            incident.Kill(4);
+            incident.Delete(4);
+            await MakeDynamicAsync(incident, clusterId);
+            incident[4].Properties.Remove("controller.quorum.voters");
+            incident[4].Properties[Servers] = incident[1].Properties[Servers];
+            await incident.FormatAsync(4, clusterId, static options => options with { IsController = false });
+            await incident.StartAsync(4);
+            await incident.Cluster.CreateOnAsync(Lines.Topic, [3, 1]);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 0, 30);
+            await LoseAndDrainAsync(incident, 3);
+            QuorumAdmin quorum = incident.Cluster.Client.Admin.Quorum;
+            await quorum.RemoveVoterAsync(3, new Uuid(3, 3));
+            await UnregisterThirdVoterAsync(incident);
+
+            await incident.StopAsync(4);
+            incident[4].Properties["process.roles"] = SimulatedCluster.Both;
+            incident[4].Properties["listeners"] += $",CONTROLLER://{incident[4].Host.Name}:{SimulatedCluster.ControllerPort}";
+            await incident.StartAsync(4);
+            Uuid directory = MetaProperties.Read(incident[4].Host.Disk, SavedCluster.Data)!.DirectoryId!.Value;
+            await quorum.AddVoterAsync(4, directory, [new("CONTROLLER", incident[4].Host.Name, SimulatedCluster.ControllerPort)]);
+
+            await incident.UntilInSyncAsync();
+            incident.Kill(2);
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+        });
+
+    [Fact]
     public void A_lost_voter_is_removed_from_a_static_quorum_and_a_broker_takes_its_place() =>
         Play(static async incident =>
         {
@@ -332,7 +365,7 @@ public sealed class LostDiskRemedyTests
             await incident.AcceptGapAsync(1, 100, 150);
 
             await incident.AssertGoesOnAsync(Numbers(0, 100), 150);
-            Assert.False(incident.HasLogged("has gone on without it") || incident.HasLogged("come back with a volume"));
+            Assert.False(incident.HasLogged("the backup is ahead of it") || incident.HasLogged("come back with a volume"));
         });
 
     [Fact]
@@ -463,7 +496,7 @@ public sealed class LostDiskRemedyTests
             incident[id].Properties.Remove("controller.quorum.voters");
             incident[id].Properties["controller.quorum.bootstrap.servers"] = string.Join(
                 ',',
-                incident.Cluster.Nodes.Select(static node => $"{node.Host.Name}:{SimulatedCluster.ControllerPort}")
+                incident.Cluster.Nodes.Take(3).Select(static node => $"{node.Host.Name}:{SimulatedCluster.ControllerPort}")
             );
             await incident.FormatAsync(id, clusterId, options =>
                 options with

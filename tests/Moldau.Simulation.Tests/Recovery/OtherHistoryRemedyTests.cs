@@ -144,6 +144,48 @@ public sealed class OtherHistoryRemedyTests
         });
 
     [Fact]
+    public void A_copy_that_is_older_than_the_backup_refuses_until_the_latest_directory_is_back() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            var older = new DiskCopy(incident[1].Host.Disk);
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 20);
+            await incident.Cluster.SavedAsync();
+            await incident.StopAsync(1);
+            var latest = new DiskCopy(incident[1].Host.Disk);
+            incident.Delete(1);
+            older.PutBack(SavedCluster.Data);
+            Task starting = incident.StartAsync(1);
+            await incident.UntilLoggedAsync("Put the latest directories back");
+            await incident.Cluster.UntilAsync(() => incident[1].Running is null);
+
+            latest.PutBack(SavedCluster.Data);
+            await starting;
+
+            await incident.AssertGoesOnAndIsSavedAsync(50);
+        });
+
+    [Fact]
+    public void A_copy_that_is_older_than_the_backup_is_replaced_by_a_restored_cluster() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            await PutBackAsync(incident, 1);
+            _ = incident.StartAsync(1);
+            await incident.UntilLoggedAsync("Or restore the cluster with");
+            await incident.Cluster.LoseAsync();
+
+            incident.Cluster = await SavedCluster.RestoreAsync(incident.World, incident.Store, "new", 1, static options =>
+                options with
+                {
+                    TakesOver = true,
+                }
+            );
+
+            await incident.AssertGoesOnAndIsSavedAsync(50);
+        });
+
+    [Fact]
     public void A_copy_does_not_start_because_its_later_round_is_damaged() =>
         Play(static async incident =>
         {

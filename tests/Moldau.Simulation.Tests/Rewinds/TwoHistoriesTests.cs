@@ -38,6 +38,15 @@ public sealed class TwoHistoriesTests
 
             Assert.Equal(2, winners.Count);
             Assert.False(HasMark(cluster, Mark));
+
+            await WriteAsync(cluster, "later");
+            await cluster.PauseAsync(TimeSpan.FromSeconds(3));
+            for (int partition = 0; partition < Partitions; partition++)
+            {
+                string[] later = ValuesOf("later", partition);
+                foreach (int broker in cluster.Ids)
+                    Assert.Equal(later, (await business.ValuesAsync(broker, new Partition(Topic, partition))).TakeLast(later.Length));
+            }
         });
 
     [Theory]

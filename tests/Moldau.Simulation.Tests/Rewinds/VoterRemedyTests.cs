@@ -129,11 +129,13 @@ public sealed class VoterRemedyTests
             }
         );
 
-    [Fact]
-    public void A_voter_whose_first_format_is_repeated_does_not_elect_one_that_lags() =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_voter_whose_first_format_is_repeated_does_not_elect_one_that_lags(bool isDynamic) =>
         Play(
             [SimulatedCluster.Controller, SimulatedCluster.Controller, SimulatedCluster.Controller, SimulatedCluster.Broker],
-            isDynamic: true,
+            isDynamic,
             static async (cluster, business) =>
             {
                 await cluster.KillAsync(3);

@@ -35,7 +35,7 @@ public sealed class TelemetryTests
                 compressed
             );
             Assert.Equal(ErrorCode.None, await PushAsync(client, subscription, compressed.Span.ToArray(), codec));
-            IReadOnlyList<ClientSeries> series = world.Node.Context.ClientTelemetry.Latest();
+            IReadOnlyList<ClientPoint> series = world.Node.Context.ClientTelemetry.Latest();
             Assert.Equal([("a.rate", false, 2.5), ("a.total", true, 7)], series.Select(static one => (one.Name, one.IsCounter, one.Value)));
             Assert.Equal(
                 $"client_instance_id={subscription.ClientInstanceId} client_id=test client_software_name=unknown client_software_version=unknown group_id=g topic=t",
