@@ -141,6 +141,9 @@ internal sealed class ReplacementPart(DamagedRange range)
     /// <summary>Gets or sets whether any of the batches ends a transaction.</summary>
     public bool HasMarkers { get; set; }
 
+    /// <summary>Gets or sets whether the damaged bytes state the checksum of each batch, at its position.</summary>
+    public bool IsAsStored { get; set; } = true;
+
     public bool IsComplete => NextOffset >= range.To;
 
     public bool HasProgress => Bytes > 0 || hasPassed || range.From == range.To;

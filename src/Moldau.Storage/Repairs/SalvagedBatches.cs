@@ -75,6 +75,10 @@ public sealed class SalvagedBatches(IRegionFile file, DamagedRange range, Leader
     /// <summary>Returns whether an intact batch ends at or after an offset.</summary>
     public bool HasIntact(long offset) => Find(offset) is not null;
 
+    /// <summary>Returns whether the header at a position of the range has a checksum.</summary>
+    public bool StatesChecksumAt(int at, uint crc) =>
+        Read(range.Position + at, RecordBatchLayout.HeaderBytes) is { } head && new RecordBatchHeader(head).Crc == crc;
+
     /// <summary>Returns the header of the first batch as it is stored; null if the range is shorter.</summary>
     public byte[]? ReadFirstHeader() => Read(range.Position, RecordBatchLayout.HeaderBytes);
 

@@ -197,9 +197,20 @@ public sealed class SegmentRepair : IDisposable
             return false;
         part.IsCompacted |= (header.Count <= header.LastOffsetDelta && !GapBatch.Is(header)) || header.DeleteHorizonMs is not null;
         part.HasMarkers |= header.IsControl;
+        part.IsAsStored = part.IsAsStored && HasAllBytes(part.Range) && Salvaged.StatesChecksumAt(part.Bytes, header.Crc);
         replacement.Write(part, batch);
+        // If the damaged bytes had nothing else, the other offsets are a gap of compaction. No copy may be able to show that.
+        if (
+            part is { IsAsStored: true, IsComplete: false, HasFillers: false }
+            && part.Bytes == part.Range.EndPosition - part.Range.Position
+        )
+            PassGap(part, part.Range.To, isLegacy: false);
         return true;
     }
+
+    private bool HasAllBytes(DamagedRange range) =>
+        range.Kind is DamageKind.Checksum or DamageKind.Header or DamageKind.Offsets
+        && (range.EndPosition < replacement.Segment.Size || replacement.Segment.Size == replacement.Segment.RecordedSize);
 
     // The same epoch at an offset means the same records. Where this log does not know the epoch, only committed records are its own.
     private bool HasOwnEpoch(ReplacementPart part, in RecordBatchHeader batch, long committedEnd, CopyStanding standing)

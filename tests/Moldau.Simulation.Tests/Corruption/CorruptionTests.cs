@@ -64,6 +64,7 @@ public sealed class CorruptionTests
     [InlineData(1600704)] // The only batch of a metadata segment was that of its neighbour, whose offset differs by one bit.
     [InlineData(1660031)] // Force for one range let the repair of another take a foreign batch from its damaged bytes.
     [InlineData(1660435)] // An emptied segment passed for a compacted one, because its manifest was lost and its time index shortened.
+    [InlineData(1670120)] // A gap of compaction counted as lost, because each replica had a damaged batch beside it.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => CorruptionScenario.Play(seed, Lie.None);
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
