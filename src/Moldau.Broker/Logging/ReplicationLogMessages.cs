@@ -100,7 +100,7 @@ internal static partial class ReplicationLogMessages
         811,
         LogLevel.Warning,
         "The broker does not start until the ends of {Logs} logs have been compared with all their replicas ({Brokers}). To give up what "
-            + "only they may have, unregister these brokers, or start this one once with moldau.recovery.strict.enable=false"
+            + "only they may have, start each waiting broker once with moldau.recovery.strict.enable=false, or unregister them through one that serves"
     )]
     public static partial void TailsAwaitedStrictly(this ILogger logger, int logs, string brokers);
 

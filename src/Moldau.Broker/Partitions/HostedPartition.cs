@@ -393,8 +393,6 @@ internal sealed class HostedPartition : IPartition
 
     public Task RunBlockingAsync(DirectoryThreads threads, Action work) => threads.RunAsync(Log.Directory.Path, work);
 
-    public bool AwaitsEpochAt(long offset) => Damage.AwaitsEpochAt(offset);
-
     public LeaderEpoch EpochBefore(long offset) =>
         offset == 0 ? LeaderEpoch.None : Log.EpochForOffset((Offset)Math.Max(offset - 1, LogStartOffset));
 

@@ -173,7 +173,7 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
     private static bool AwaitsRepair(FollowedPartition followed, long divergence) =>
         divergence < followed.Partition.HighWatermark
         && followed.Errors < ErrorsOfOutdatedLeader
-        && followed.Partition.AwaitsEpochAt(divergence);
+        && followed.Partition.Damage.AwaitsEpochAt(divergence);
 
     // A leader validates the batches that a follower fetches again. If the same ones come a second time, they are what its log has.
     private static ReadOnlyMemory<byte> Plausible(FollowedPartition followed, ReadOnlyMemory<byte> records)

@@ -208,9 +208,11 @@ public sealed class SegmentRepair : IDisposable
         return true;
     }
 
+    // A segment that has had a hole has no checksum, and the range may have absorbed the hole.
     private bool HasAllBytes(DamagedRange range) =>
         range.Kind is DamageKind.Checksum or DamageKind.Header or DamageKind.Offsets
-        && (range.EndPosition < replacement.Segment.Size || replacement.Segment.Size == replacement.Segment.RecordedSize);
+        && replacement.Segment is { Checksum: not null } segment
+        && segment.Size == (segment.RecordedSize ?? segment.Size);
 
     // The same epoch at an offset means the same records. Where this log does not know the epoch, only committed records are its own.
     private bool HasOwnEpoch(ReplacementPart part, in RecordBatchHeader batch, long committedEnd, CopyStanding standing)

@@ -166,7 +166,7 @@ public sealed class LostEndTests
             await incident.StopAsync(5);
             Crash(incident[4], kept);
             Task starting = incident.StartAsync(4);
-            await incident.UntilLoggedAsync($"start this one once with {Strict}=false");
+            await incident.UntilLoggedAsync($"start each waiting broker once with {Strict}=false");
             await incident.Cluster.PauseAsync(TimeSpan.FromMinutes(1));
             Assert.False(starting.IsCompleted);
 
@@ -183,6 +183,25 @@ public sealed class LostEndTests
             await starting;
             int records = remedy == "start the replica" ? 40 : 30;
             await incident.AssertGoesOnAsync(Numbers(0, records), records);
+        });
+
+    [Fact]
+    public void After_a_power_failure_of_all_strict_brokers_a_majority_starts_once_each_has_it_turned_off() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(3, [1, 2, 3], hasBackup: false, $"{Strict}=true");
+            await incident.Cluster.LoseAsync();
+            Task starting = incident.StartAsync(1, 2);
+            await incident.UntilLoggedAsync("start each waiting broker once");
+
+            foreach (SimulatedNode node in incident.Cluster.Nodes.Take(2))
+            {
+                node.Properties[Strict] = "false";
+                node.Host.Kill();
+            }
+
+            await starting;
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
         });
 
     [Fact]

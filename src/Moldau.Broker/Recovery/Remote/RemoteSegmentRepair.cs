@@ -50,12 +50,8 @@ internal sealed class RemoteSegmentRepair(
 
     public RemoteDamage Damage => damage;
 
-    /// <summary>Gets the time of the next attempt on the monotonic clock.</summary>
+    /// <summary>Gets the time of the next attempt on the monotonic clock: the lowest before the first, and the highest after the last.</summary>
     public long DueMs { get; private set; } = long.MinValue;
-
-    public bool IsTried => DueMs > long.MinValue;
-
-    public bool HasEnded => DueMs == long.MaxValue;
 
     private long NowMs => services.Scheduler.Time.MonotonicMs;
 

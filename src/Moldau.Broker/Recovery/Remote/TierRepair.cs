@@ -37,9 +37,9 @@ internal sealed class TierRepair(DamageTable table, RepairSources sources, ISche
     )
     {
         RemoteSegmentRepair? repair = RepairOf(partition, segment, cause);
-        while (repair is { IsTried: false })
+        while (repair is { DueMs: long.MinValue })
             await Scheduler.Delay(TimeSpan.FromMilliseconds(ReviewMs), cancellation);
-        return repair is { HasEnded: true };
+        return repair is { DueMs: long.MaxValue };
     }
 
     /// <summary>Examines all damaged segments again, since an object may have been put back. They are listed as repairing until then.</summary>

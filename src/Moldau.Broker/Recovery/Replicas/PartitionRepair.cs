@@ -100,7 +100,9 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             return;
         bool hadUnproven = NowMs - unprovenAtMs < UnprovenMs;
         var target = new ReplicaTarget(partition, repair, Answered, services.Scheduler) { Accepted = accepted, HadUnproven = hadUnproven };
-        var fetch = new RangeFetch(target, sources, offset => accepted is { IsForced: true } gap && gap.From <= offset && offset < gap.To);
+        bool isForced =
+            accepted is { IsForced: true } gap && Log.Damage.Any(each => each.SegmentBase == segment && each.Overlaps(gap.From, gap.To));
+        var fetch = new RangeFetch(target, sources, isForced);
         RangeSource? origin = null;
         long wholeEnd;
         try

@@ -85,12 +85,11 @@ internal sealed class TailRecovery(
         if (IsDurable || node.IsStrict)
             outdated.AddLacking(tails.Where(static tail => tail.LacksCommitted).Select(static tail => tail.Log));
         outdated.RefuseToLead();
-        if (backup is null || (outdated.IsLossAccepted && !node.IsStrict))
-            return;
         bool isWhole = store.PreviousBrokerEpoch >= 0;
-        await backup.CheckAsync(() => outdated.Trusted(store), isWhole, cancellation);
+        if (backup is not null && !outdated.IsLossAccepted)
+            await backup.CheckAsync(() => outdated.Trusted(store), isWhole, cancellation);
         // A strict broker must not learn that the store is down when it leads already.
-        if (!isWhole || node.IsStrict)
+        if (backup is not null && (node.IsStrict || !(isWhole || outdated.IsLossAccepted)))
             await backup.MarkShortenedAsync(outdated.Electable(store));
     }
 
