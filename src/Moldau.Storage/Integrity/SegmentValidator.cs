@@ -208,7 +208,7 @@ public sealed class SegmentValidator : IDisposable
     private void Skip(DamageKind kind, in PlacedBatch batch)
     {
         PlacedBatch? next = FindResumption(kind, batch);
-        if (next is { } last && last.End >= bounds.Size && IsMisplaced(last, kind, batch))
+        if (next is { } last && last.End >= bounds.Size && IsMisplaced(last, kind))
             next = null;
         if (kind == DamageKind.Missing && next is not null)
             kind = DamageKind.Header;
@@ -218,17 +218,18 @@ public sealed class SegmentValidator : IDisposable
     }
 
     // The last batch of a file has no neighbour if it follows damage. The end of the segment or the damaged header may still refute it.
-    private bool IsMisplaced(in PlacedBatch last, DamageKind kind, in PlacedBatch damaged)
+    private bool IsMisplaced(in PlacedBatch last, DamageKind kind)
     {
         if (hasGaps || last.IsLegacy || last.BaseOffset < bounds.CleanedTo)
             return false;
         if (bounds.NextOffset != long.MaxValue)
             return last.LastOffset + 1 != bounds.NextOffset;
-        return kind is DamageKind.Checksum or DamageKind.Epoch
-            && last.Position == damaged.End
-            && new RecordBatchHeader(header) is { IsLegacy: false } before
+        return kind != DamageKind.Offsets
+            && reader.Window(Position, RecordBatchLayout.HeaderBytes) is { Length: >= RecordBatchLayout.HeaderBytes } stored
+            && new RecordBatchHeader(stored) is { IsLegacy: false } before
+            && last.Position - Position == before.SizeInBytes
             && before.Count == before.LastOffsetDelta + 1
-            && last.BaseOffset != damaged.LastOffset + 1
+            && last.BaseOffset != before.LastOffset + 1
             && last.LastOffset + 1 != bounds.GapsEnd;
     }
 

@@ -98,10 +98,10 @@ public sealed class SalvagedBatches(IRegionFile file, DamagedRange range, Leader
         RestoreFraming(batch);
         if (!RecordBatch.IsValid(batch))
             return null;
-        // Damage to the length or the magic may reach into the base offset.
-        if (range.Kind is DamageKind.Offsets or DamageKind.Header && BelongsAtStart(new RecordBatchHeader(batch)))
+        // The base offset may be damaged too. One beyond the range would pass for a gap of compaction.
+        if (range.Kind is DamageKind.Offsets or DamageKind.Header or DamageKind.Checksum && BelongsAtStart(new RecordBatchHeader(batch)))
             RecordBatch.SetBaseOffset(batch, (Offset)range.From);
-        else if (range.Kind == DamageKind.Offsets)
+        else if (range.Kind == DamageKind.Offsets || new RecordBatchHeader(batch).LastOffset >= range.To)
             return null;
         if (epoch.Value >= 0)
             RecordBatch.SetLeaderEpoch(batch, epoch);

@@ -65,6 +65,8 @@ public sealed class CorruptionTests
     [InlineData(1660031)] // Force for one range let the repair of another take a foreign batch from its damaged bytes.
     [InlineData(1660435)] // An emptied segment passed for a compacted one, because its manifest was lost and its time index shortened.
     [InlineData(1670120)] // A gap of compaction counted as lost, because each replica had a damaged batch beside it.
+    [InlineData(1690124)] // A batch with a wrong length and a raised base offset was salvaged as a gap of compaction.
+    [InlineData(1700108)] // The raised base offset of the last batch was believed, because the one before it had a wrong magic.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => CorruptionScenario.Play(seed, Lie.None);
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
