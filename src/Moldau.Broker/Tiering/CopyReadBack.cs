@@ -81,7 +81,7 @@ internal sealed class CopyReadBack(TieredPartition partition)
         (long start, long end) = (Math.Max(from, partition.Log.LocalStartOffset), partition.Log.LogEndOffset);
         if (start >= end)
             return null;
-        // With the copies that are known to be damaged.
+        // The partition's own view would hide the copies that are known to be damaged.
         var all = TierView.Of((await partition.ReadLatestAsync(cancellation)).Remote, partition.Log, [], null);
         RemoteSegment[] copies = [.. all.CopiesOf(start, end)];
         ImmutableDictionary<Uuid, bool> known = usable = usable.RemoveRange(usable.Keys.Except(copies.Select(static each => each.Id)));

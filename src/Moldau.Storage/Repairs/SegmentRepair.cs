@@ -208,7 +208,7 @@ public sealed class SegmentRepair : IDisposable
         return true;
     }
 
-    // A segment that has had a hole has no checksum, and the range may have absorbed the hole.
+    // A range may include offsets whose bytes are gone. Its segment then has no checksum, or is shorter than recorded.
     private bool HasAllBytes(DamagedRange range) =>
         range.Kind is DamageKind.Checksum or DamageKind.Header or DamageKind.Offsets
         && replacement.Segment is { Checksum: not null } segment

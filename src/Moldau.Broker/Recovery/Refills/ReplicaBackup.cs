@@ -98,7 +98,7 @@ internal sealed class ReplicaBackup(BackupServices services, NodeBackup backup, 
             : NextTurn.After(Retry);
     }
 
-    // What tiered storage has may not fit on the disk, and a supplement needs all records.
+    // A tiered log takes only the tail, because the segments may not fit on the disk. A supplement has to see all records of the log.
     private bool MayAppend(PartitionLog log, SavedLog saved) =>
         saved.Version.LeaderEpoch == log.LatestEpoch.Value
         && (log.Config.IsTiered ? saved.Tail.FirstOrDefault()?.StartOffset : saved.StartOffset) <= log.LogEndOffset.Value

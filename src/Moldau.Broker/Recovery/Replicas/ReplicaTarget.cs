@@ -72,7 +72,7 @@ internal sealed class ReplicaTarget(
     {
         Refusal[] offers = [.. refusals.Where(static each => !FirstBatchOf(each.Read).IsEmpty)];
         bool isAccepted = Accepted?.From <= repair.NextOffset && repair.NextOffset < Accepted.To;
-        // A forced segment would otherwise get the doubtful batches of its other ranges.
+        // Force applies to a whole segment. Outside the gap, an unproven copy is still better than batches salvaged from damaged bytes.
         bool mayTake = IsLeader && (isCertain || isAccepted || (offers.Length > 0 && await HasDoubtfulBatchesAsync()));
         if (mayTake && BatchIdentity.Agree([.. offers.Select(static each => each.Read.Batches)]))
             foreach (Refusal offer in offers.OrderBy(static each => BatchIdentity.RankOf(each.Read.Batches.Span)))
