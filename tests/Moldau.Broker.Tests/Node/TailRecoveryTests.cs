@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Partitions;
@@ -141,8 +142,11 @@ public sealed class TailRecoveryTests : TailScenario
             ("moldau.journal.bytes", "0")
         );
 
-    [Fact]
-    public void A_log_that_has_lost_its_records_and_its_epochs_is_completed_before_the_broker_registers() =>
+    [Theory]
+    [InlineData(0, "")]
+    [InlineData(0, "0\n1\n8 0\n")]
+    [InlineData(1, "0\n2\n0 0\n1 1\n")]
+    public void A_log_that_has_lost_its_records_and_its_epochs_is_completed_before_the_broker_registers(int kept, string epochs) =>
         Run(
             async () =>
             {
@@ -150,8 +154,12 @@ public sealed class TailRecoveryTests : TailScenario
                 await PassAsync(TimeSpan.FromSeconds(10));
                 await WriteAsync(records: 3);
                 CutPower();
-                Shorten(records: 0);
-                Disk.DeleteFile("/data/t-0/leader-epoch-checkpoint");
+                Shorten(kept);
+                const string Epochs = "/data/t-0/leader-epoch-checkpoint";
+                if (epochs.Length == 0)
+                    Disk.DeleteFile(Epochs);
+                else
+                    Change(Epochs, file => file.Write(0, Encoding.ASCII.GetBytes(epochs)));
 
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
 

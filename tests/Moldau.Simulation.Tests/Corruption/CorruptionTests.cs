@@ -67,6 +67,7 @@ public sealed class CorruptionTests
     [InlineData(1670120)] // A gap of compaction counted as lost, because each replica had a damaged batch beside it.
     [InlineData(1690124)] // A batch with a wrong length and a raised base offset was salvaged as a gap of compaction.
     [InlineData(1700108)] // The raised base offset of the last batch was believed, because the one before it had a wrong magic.
+    [InlineData(1730271)] // The raised digit of the only epoch was believed, because the segment was lost.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => CorruptionScenario.Play(seed, Lie.None);
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>

@@ -78,10 +78,7 @@ internal sealed class LogTail
     public bool IsUncompared { get; set; }
 
     /// <summary>Gets the epoch with which the log is compared. Not its latest one, which may have no record.</summary>
-    public LeaderEpoch LastEpoch =>
-        Log.LogEndOffset > Log.LogStartOffset && askedWithoutEpoch < 0
-            ? Log.EpochForOffset((Offset)(Log.LogEndOffset.Value - 1))
-            : LeaderEpoch.None;
+    public LeaderEpoch LastEpoch => EpochBefore(Log.LogEndOffset);
 
     /// <summary>Returns whether a log has no intact record, or the epoch of its last one, without which its lineage is unknown.</summary>
     public static bool IsComparable(PartitionLog log) =>
@@ -91,7 +88,7 @@ internal sealed class LogTail
     public ReplicaRange NextOf(int broker) =>
         starts.TryGetValue(broker, out long start) && start > Log.LogEndOffset
             ? new(Log.Partition, Log.TopicId, start, Log.LatestEpoch, PartitionBytes)
-            : new(Log.Partition, Log.TopicId, Log.LogEndOffset, LastEpoch, PartitionBytes);
+            : new(Log.Partition, Log.TopicId, Log.LogEndOffset, EpochFor(broker), PartitionBytes);
 
     /// <summary>Returns whether it is the turn of a broker.</summary>
     public bool IsDue(int broker) =>
@@ -154,12 +151,12 @@ internal sealed class LogTail
     {
         if (answer.Error != ErrorCode.None)
             return JudgeError(answer);
-        // The epochs that began among damaged records may be lost with them. All intact records are then those of the other replica.
+        // The epochs that began among damaged records may be lost or wrong. All intact records are then those of the other replica.
         if (
             answer.Divergence is { } end
-            && end.Epoch == LastEpoch
+            && end.Epoch == EpochFor(broker)
             && end.StartOffset >= IntactEnd(Log)
-            && Log.MayLackEpochAt(end.StartOffset)
+            && (registration.IsCandidate(broker) || Log.MayLackEpochAt(end.StartOffset))
         )
         {
             askedWithoutEpoch = broker;
@@ -187,6 +184,12 @@ internal sealed class LogTail
     // Returns the offset from which all records are damaged.
     private static long IntactEnd(PartitionLog log) =>
         log.Damage.Reverse().Aggregate(log.LogEndOffset.Value, static (end, range) => range.To >= end ? Math.Min(end, range.From) : end);
+
+    // No batch confirms the epochs of a damaged end, and no checksum covers their file. An eligible replica counts for more than they do.
+    private LeaderEpoch EpochFor(int broker) => registration.IsCandidate(broker) ? EpochBefore(IntactEnd(Log)) : LastEpoch;
+
+    private LeaderEpoch EpochBefore(long end) =>
+        end > Log.LogStartOffset && askedWithoutEpoch < 0 ? Log.EpochForOffset((Offset)(end - 1)) : LeaderEpoch.None;
 
     private TailVerdict JudgeError(in ReplicaRecords answer) =>
         answer.Error switch
