@@ -14,6 +14,9 @@ internal sealed class TopicKeeper(SimulatedProcess process, SimulatedCluster clu
 {
     private const string Setting = "max.message.bytes";
 
+    // A refusal writes no record, so a deposed controller answers from what it has seen until it resigns, as Apache Kafka's does.
+    private static readonly TimeSpan DeposedTime = TimeSpan.FromSeconds(4);
+
     private readonly SortedDictionary<string, (int Partitions, string? Setting)> topics = new(StringComparer.Ordinal);
     private readonly SortedSet<string> names = new(StringComparer.Ordinal);
 
@@ -40,6 +43,12 @@ internal sealed class TopicKeeper(SimulatedProcess process, SimulatedCluster clu
         ManagedClient.AskAsync(process, async () =>
         {
             TopicCreation made = (await client.Admin.Topics.CreateAsync([topic])).Single();
+            if (made.Error == ErrorCode.TopicAlreadyExists)
+            {
+                await process.Scheduler.Delay(DeposedTime);
+                made = (await client.Admin.Topics.CreateAsync([topic])).Single();
+            }
+
             // Too few nodes are there at the moment.
             if (made.Error == ErrorCode.InvalidReplicationFactor)
                 throw new KafkaTimeoutException(made.Message!);
@@ -66,6 +75,12 @@ internal sealed class TopicKeeper(SimulatedProcess process, SimulatedCluster clu
     public static Task DeleteAsync(SimulatedProcess process, KafkaClient client, string name) => ManagedClient.AskAsync(process, async () =>
         {
             ItemResult gone = (await client.Admin.Topics.DeleteAsync([name])).Single();
+            if (gone.Error == ErrorCode.UnknownTopicOrPartition)
+            {
+                await process.Scheduler.Delay(DeposedTime);
+                gone = (await client.Admin.Topics.DeleteAsync([name])).Single();
+            }
+
             if (gone.Error is not ErrorCode.UnknownTopicOrPartition)
                 gone.ThrowIfFailed();
             return gone;

@@ -34,6 +34,7 @@ public sealed class MemoryTests
     [Theory]
     [InlineData(1538983)] // A leader began a copy to tiered storage, and forgot to delete one that another leader had given up.
     [InlineData(1539429)] // The cleaner replaced segments while the node stopped after an interrupted append.
+    [InlineData(1761047)] // A deposed controller said that a deleted topic exists, and the scenario believed it.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => Assert.NotEqual(0, MemoryScenarios.Play(seed).Failed);
 
     [Fact]
