@@ -124,12 +124,7 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
         exception is ObjectStoreException or TierException or BackupException or IOException or OutOfMemoryException;
 
     /// <summary>Returns a random number for the name of an object.</summary>
-    public long Random()
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(long)];
-        scheduler.FillRandom(bytes);
-        return BinaryPrimitives.ReadInt64BigEndian(bytes);
-    }
+    public long Random() => BinaryPrimitives.ReadInt64BigEndian(RandomIds.Bytes(scheduler, sizeof(long)));
 
     /// <summary>Returns a rank in <see cref="Tails"/> behind all earlier ones.</summary>
     public long NextTurn() => Interlocked.Increment(ref turns);

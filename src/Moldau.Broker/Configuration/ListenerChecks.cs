@@ -26,18 +26,12 @@ internal static class ListenerChecks
         complaints.Check(() => NodeSecurity.ToControllers(values));
         if (roles.IsBroker)
             complaints.Check(() => NodeSecurity.ToBrokers(values));
-        foreach (
-            ListenerOptions listener in all.Where(static listener =>
-                listener.SecurityProtocol.StartsWith("SASL_", StringComparison.Ordinal)
-            )
-        )
+        foreach (ListenerOptions listener in all.Where(static each => each.SecurityProtocol.StartsWith("SASL_", StringComparison.Ordinal)))
             complaints.Check(() => SaslListenerOptions.From(values, listener.Name));
-        foreach (
-            ListenerOptions listener in all.Where(static listener =>
-                listener.SecurityProtocol is not ("PLAINTEXT" or "SSL" or "SASL_PLAINTEXT" or "SASL_SSL")
-            )
-        )
+        foreach (ListenerOptions listener in all)
         {
+            if (listener.SecurityProtocol is "PLAINTEXT" or "SSL" or "SASL_PLAINTEXT" or "SASL_SSL")
+                continue;
             complaints.Add(
                 new ConfigException(
                     Listeners,

@@ -10,10 +10,6 @@ internal sealed class ControllerRandom(IScheduler scheduler) : IControllerRandom
 {
     public Uuid NewId() => RandomIds.Next(scheduler);
 
-    public int Next(int exclusiveMax)
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
-        scheduler.FillRandom(bytes);
-        return (int)(BinaryPrimitives.ReadUInt64LittleEndian(bytes) % (ulong)exclusiveMax);
-    }
+    public int Next(int exclusiveMax) =>
+        (int)(BinaryPrimitives.ReadUInt64LittleEndian(RandomIds.Bytes(scheduler, sizeof(ulong))) % (ulong)exclusiveMax);
 }

@@ -106,8 +106,9 @@ internal sealed class TopicAutoCreation(
                     Events?.Add(
                         EventCatalog.TopicCreated.Of(topic).By(client, client.ClientId).With(EventField.Change, "auto.create.topics.enable")
                     );
+                // The controller is ahead of this node. The time is limited: the topic may be deleted before this node has seen it.
                 if (error is ErrorCode.None or ErrorCode.TopicAlreadyExists)
-                    await WaitUntilPublishedAsync(topic);
+                    await metadata.HoldsWithinAsync(image => image.Topics.Find(topic) is not null, Limits.CreatedTopicWait, scheduler);
             }
         }
         finally
@@ -119,10 +120,6 @@ internal sealed class TopicAutoCreation(
                 waiter.TryEnd(true);
         }
     }
-
-    // The controller is ahead of this node. The time is limited, because the topic may be deleted before this node has seen it.
-    private Task WaitUntilPublishedAsync(string topic) =>
-        metadata.HoldsWithinAsync(image => image.Topics.Find(topic) is not null, Limits.CreatedTopicWait, scheduler);
 
     private void Describe(CreateTopicsRequest.CreatableTopic topic, string name)
     {

@@ -23,6 +23,7 @@ namespace Moldau.Broker.Coordination;
 internal sealed class NodeCoordinators
 {
     private readonly IReadOnlyList<ICoordinatorRuntime> runtimes;
+    private readonly IReadOnlyList<BrokerChannel> channels;
 
     public NodeCoordinators(
         NodeOptions options,
@@ -30,9 +31,8 @@ internal sealed class NodeCoordinators
         IPartitionTable partitions,
         MetadataCache metadata,
         ProducerIdAllocator producerIds,
-        TransactionChannels channels,
+        Func<string, BrokerChannel> connect,
         TopicAutoCreation topics,
-        BrokerChannel shareCoordinators,
         LeadershipCheck leadership,
         IScheduler scheduler,
         Purgatory purgatory,
@@ -42,6 +42,11 @@ internal sealed class NodeCoordinators
     )
     {
         var self = new BrokerId(options.NodeId);
+        // Separate channels: requests for markers take until these are committed, and producers wait for verifications.
+        BrokerChannel forMarkers = connect("txn-marker-sender"),
+            forVerification = connect("txn-verification"),
+            shareCoordinators = connect("share-state");
+        channels = [forMarkers, forVerification, shareCoordinators];
         var refused = new RefusedRequests(scheduler.Time, logger);
         var requestTimeout = TimeSpan.FromMilliseconds(options.Values.Get(ListenerKeys.RequestTimeoutMs));
         var sharing = ShareCoordinatorOptions.From(options.Values, () => config.Current.Values);
@@ -55,11 +60,12 @@ internal sealed class NodeCoordinators
         Groups = new GroupCoordinator(groups, scheduler, purgatory, logger, ShareStates, events);
         var finder = new PartitionFinder(partitions, metadata, options.NodeId);
         ShareOffsets = new ShareOffsetEditor(Groups, ShareStates, finder, scheduler);
+        LatestOffsets = new LatestOffsets(finder, shareCoordinators, self);
         Markers = new MarkerWriter(finder, Groups, leadership, purgatory, scheduler, requestTimeout);
         Transactions = new TransactionCoordinator(
             transactions,
             producerIds,
-            new MarkerSender(self, Markers, metadata, channels.ForMarkers, refused),
+            new MarkerSender(self, Markers, metadata, forMarkers, refused),
             scheduler,
             purgatory,
             logger,
@@ -69,7 +75,7 @@ internal sealed class NodeCoordinators
             Transactions,
             metadata,
             self,
-            channels.ForVerification,
+            forVerification,
             refused,
             scheduler,
             TimeSpan.FromMilliseconds(options.Values.Get(TransactionKeys.AddPartitionsToTxnRetryBackoffMs)),
@@ -97,6 +103,8 @@ internal sealed class NodeCoordinators
     /// <summary>Gets what changes and reads the offsets of share groups.</summary>
     public ShareOffsetEditor ShareOffsets { get; }
 
+    public LatestOffsets LatestOffsets { get; }
+
     public IReadOnlyList<InternalTopic> Topics => [.. runtimes.Select(runtime => runtime.Options.Topic)];
 
     /// <summary>Gets what loads and unloads shards as leaders change, and shows them the metadata.</summary>
@@ -105,9 +113,11 @@ internal sealed class NodeCoordinators
     /// <summary>Returns the runtime of a coordinator, or null if this release does not have it.</summary>
     public ICoordinatorRuntime? Find(CoordinatorKind kind) => runtimes.FirstOrDefault(runtime => runtime.Options.Kind == kind);
 
-    /// <summary>Unloads all shards, which answers every request that waits for them.</summary>
+    /// <summary>Closes the channels and unloads all shards, which answers every request that waits for them.</summary>
     public async Task StopAsync()
     {
+        foreach (BrokerChannel channel in channels)
+            await channel.CloseAsync();
         foreach (ICoordinatorRuntime runtime in runtimes)
             await runtime.StopAsync();
     }

@@ -28,11 +28,7 @@ internal sealed class ApiStatistics
     }
 
     /// <summary>Counts errors in a response.</summary>
-    public void Count(short error, long times)
-    {
-        errors.TryGetValue(error, out long before);
-        errors[error] = before + times;
-    }
+    public void Count(short error, long times) => errors[error] = errors.GetValueOrDefault(error) + times;
 
     /// <summary>Adds the counts of the same API on another thread.</summary>
     public void Add(ApiStatistics other)

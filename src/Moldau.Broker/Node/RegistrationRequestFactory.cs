@@ -63,7 +63,7 @@ internal sealed class RegistrationRequestFactory(
             entry.Name = listener.Name;
             entry.Host = listener.AdvertisedHost;
             entry.Port = (ushort)listener.AdvertisedPort;
-            entry.SecurityProtocol = SecurityProtocolIds.IdOf(listener.SecurityProtocol);
+            entry.SecurityProtocol = ProtocolIdOf(listener.SecurityProtocol);
         }
 
         foreach ((string name, LevelRange range) in BrokerFeatures)
@@ -90,7 +90,7 @@ internal sealed class RegistrationRequestFactory(
             entry.Name = listener.Name;
             entry.Host = listener.AdvertisedHost;
             entry.Port = (ushort)listener.AdvertisedPort;
-            entry.SecurityProtocol = SecurityProtocolIds.IdOf(listener.SecurityProtocol);
+            entry.SecurityProtocol = ProtocolIdOf(listener.SecurityProtocol);
         }
 
         foreach ((string name, LevelRange range) in Features.Append(Failover).Concat(Demotion))
@@ -103,4 +103,14 @@ internal sealed class RegistrationRequestFactory(
 
         return request;
     }
+
+    private static short ProtocolIdOf(string name) =>
+        name switch
+        {
+            "PLAINTEXT" => 0,
+            "SSL" => 1,
+            "SASL_PLAINTEXT" => 2,
+            "SASL_SSL" => 3,
+            _ => throw new NodeStartException($"security protocol {name} is unknown; expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"),
+        };
 }

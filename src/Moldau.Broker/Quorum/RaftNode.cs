@@ -487,7 +487,7 @@ public sealed class RaftNode
         if (taken == 0)
             return;
         batches.RemoveRange(taken, batches.Count - taken);
-        log.Append(batches.Count == 1 ? batches[0].Bytes : Concat(batches));
+        log.Append(batches.Count == 1 ? batches[0].Bytes : batches.SelectMany(static batch => batch.Bytes).ToArray());
         // Requests a flush. Its end is reported to LogFlushed; the step that follows raises the high watermark, and the listeners receive
         // the records.
         await effects.RunAsync();
@@ -545,23 +545,5 @@ public sealed class RaftNode
         completion.TrySetException(failure as MetadataLogFailedException ?? new MetadataLogFailedException(failure));
     }
 
-    private int Random(int bound)
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(uint)];
-        scheduler.FillRandom(bytes);
-        return (int)(BitConverter.ToUInt32(bytes) % (uint)bound);
-    }
-
-    private static byte[] Concat(List<EncodedBatch> batches)
-    {
-        byte[] all = new byte[batches.Sum(batch => batch.Bytes.Length)];
-        int position = 0;
-        foreach (EncodedBatch batch in batches)
-        {
-            batch.Bytes.CopyTo(all, position);
-            position += batch.Bytes.Length;
-        }
-
-        return all;
-    }
+    private int Random(int bound) => (int)(BitConverter.ToUInt32(RandomIds.Bytes(scheduler, sizeof(uint))) % (uint)bound);
 }

@@ -166,9 +166,7 @@ internal sealed class DeadLetterQueue(
         ProduceRequest.TopicProduceData data = request.TopicData.Add();
         data.Name = topic.Name;
         data.TopicId = topic.Id;
-        ProduceRequest.PartitionProduceData entry = data.PartitionData.Add();
-        entry.Index = partition;
-        entry.Records = new RecordBytes(records);
+        data.PartitionData.Add(new() { Index = partition, Records = new RecordBytes(records) });
         try
         {
             ProduceResponse response = await brokers.SendAsync(new BrokerId(leader), request);

@@ -52,11 +52,9 @@ internal sealed class DeadLetterTopics(DynamicConfig config, MetadataCache metad
         var request = new CreateTopicsRequest { TimeoutMs = (int)PublicationWait.TotalMilliseconds };
         CreateTopicsRequest.CreatableTopic topic = request.Topics.Add();
         (topic.Name, topic.NumPartitions, topic.ReplicationFactor) = (name, -1, -1);
-        topic.Configs.Add(new CreateTopicsRequest.CreatableTopicConfig { Name = Enable.Name, Value = "true" });
+        topic.Configs.Add(new() { Name = Enable.Name, Value = "true" });
         // The time of a record is when it was given up, by which it is retained.
-        topic.Configs.Add(
-            new CreateTopicsRequest.CreatableTopicConfig { Name = TopicKeys.MessageTimestampType.Name, Value = "CreateTime" }
-        );
+        topic.Configs.Add(new() { Name = TopicKeys.MessageTimestampType.Name, Value = "CreateTime" });
         CreateTopicsResponse? response = await controller.SendOwnAsync(request);
         if (response is not { Topics: [var created] })
             return (null, "no controller has answered");

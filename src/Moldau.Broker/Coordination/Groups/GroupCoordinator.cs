@@ -63,8 +63,7 @@ internal sealed class GroupCoordinator
     /// <summary>Returns a random UUID (version 4), which ends the id of a new member as in Kafka.</summary>
     public string NewMemberIdSuffix()
     {
-        Span<byte> bytes = stackalloc byte[16];
-        scheduler.FillRandom(bytes);
+        byte[] bytes = RandomIds.Bytes(scheduler, 16);
         bytes[6] = (byte)((bytes[6] & 0x0f) | 0x40);
         bytes[8] = (byte)((bytes[8] & 0x3f) | 0x80);
         return new Guid(bytes, bigEndian: true).ToString();

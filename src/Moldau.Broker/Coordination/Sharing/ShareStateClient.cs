@@ -45,12 +45,6 @@ internal sealed class ShareStateClient(
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2),
         LongestPause = TimeSpan.FromMilliseconds(100);
 
-    private readonly InitializeExchange initialize = new();
-    private readonly ReadExchange read = new();
-    private readonly WriteExchange write = new();
-    private readonly DeleteExchange delete = new();
-    private readonly SummaryExchange summarize = new();
-
     /// <summary>
     /// Sends a request. The task never fails. A write whose answer was lost is repeated, which changes nothing if it has been made.
     /// </summary>
@@ -121,14 +115,14 @@ internal sealed class ShareStateClient(
             answers[i] = received.GetValueOrDefault(items[i].Key) ?? new ShareStateAnswer(missing);
     }
 
-    private IStateExchange ExchangeOf(ShareStateRequest request) =>
+    private static IStateExchange ExchangeOf(ShareStateRequest request) =>
         request switch
         {
-            InitializeShareState => initialize,
-            ReadShareState => read,
-            WriteShareState => write,
-            DeleteShareState => delete,
-            _ => summarize,
+            InitializeShareState => new InitializeExchange(),
+            ReadShareState => new ReadExchange(),
+            WriteShareState => new WriteExchange(),
+            DeleteShareState => new DeleteExchange(),
+            _ => new SummaryExchange(),
         };
 
     // The coordinator may learn of a new topic later than this node.

@@ -2,7 +2,6 @@ using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Coordinators.Sharing;
-using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -22,10 +21,7 @@ internal sealed class AlterShareGroupOffsetsHandler(ShareOffsetEditor offsets, M
     protected internal override async ValueTask HandleAsync(Context context)
     {
         AlterShareGroupOffsetsRequest request = context.Request;
-        ErrorCode error =
-            metadata.Image.Features.Level(FeatureCatalog.ShareVersion) == 0 ? ErrorCode.UnsupportedVersion
-            : request.GroupId.Length == 0 ? ErrorCode.InvalidGroupId
-            : context.Check(ResourceType.Group, request.GroupId);
+        ErrorCode error = context.CheckShareGroup(metadata, request.GroupId);
         var changes = new List<(SharePartitionKey Key, long StartOffset)>();
         var answers = new List<AlterShareGroupOffsetsResponse.AlterShareGroupOffsetsResponsePartition>();
         if (error == ErrorCode.None)

@@ -1,7 +1,6 @@
 using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
-using Moldau.Metadata.Features;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -20,10 +19,7 @@ internal sealed class DeleteShareGroupOffsetsHandler(ShareOffsetEditor offsets, 
     protected internal override async ValueTask HandleAsync(Context context)
     {
         DeleteShareGroupOffsetsRequest request = context.Request;
-        ErrorCode error =
-            metadata.Image.Features.Level(FeatureCatalog.ShareVersion) == 0 ? ErrorCode.UnsupportedVersion
-            : request.GroupId.Length == 0 ? ErrorCode.InvalidGroupId
-            : context.Check(ResourceType.Group, request.GroupId);
+        ErrorCode error = context.CheckShareGroup(metadata, request.GroupId);
         if (error != ErrorCode.None)
         {
             context.Response.ErrorCode = (short)error;
@@ -45,14 +41,8 @@ internal sealed class DeleteShareGroupOffsetsHandler(ShareOffsetEditor offsets, 
                 Uuid id = group.Key == ErrorCode.None ? IdOf(name) : Uuid.Zero;
                 ErrorCode outcome =
                     group.Key != ErrorCode.None ? group.Key : deleted.GetValueOrDefault(id, ErrorCode.UnknownTopicOrPartition);
-                context.Response.Responses.Add(
-                    new()
-                    {
-                        TopicName = name,
-                        TopicId = id,
-                        ErrorCode = (short)outcome,
-                    }
-                );
+                var entry = context.Response.Responses.Add();
+                (entry.TopicName, entry.TopicId, entry.ErrorCode) = (name, id, (short)outcome);
             }
         }
     }

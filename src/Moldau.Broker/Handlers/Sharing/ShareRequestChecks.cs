@@ -7,7 +7,7 @@ using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 
-/// <summary>Checks what all requests of members of share groups have.</summary>
+/// <summary>Checks the group and the member that requests of share groups name.</summary>
 internal static class ShareRequestChecks
 {
     /// <summary>Maximum length of a member id.</summary>
@@ -25,4 +25,9 @@ internal static class ShareRequestChecks
             ? ApiError.Refused(refusal, context.Handler.Key, groupId)
         : memberId is { Length: > 0 and <= MemberIdLength } ? ApiError.None
         : new ApiError(ErrorCode.InvalidRequest, $"MemberId must have 1 to {MemberIdLength} characters.");
+
+    public static ErrorCode CheckShareGroup(this RequestContext context, MetadataCache metadata, string groupId) =>
+        metadata.Image.Features.Level(FeatureCatalog.ShareVersion) == 0 ? ErrorCode.UnsupportedVersion
+        : groupId.Length == 0 ? ErrorCode.InvalidGroupId
+        : context.Check(ResourceType.Group, groupId);
 }

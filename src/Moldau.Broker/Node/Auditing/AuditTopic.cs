@@ -138,9 +138,7 @@ internal sealed class AuditTopic(string topic, NodeContext node) : IAuditTarget
         var request = new ProduceRequest { Acks = -1, TimeoutMs = node.Options.Values.Get(ListenerKeys.RequestTimeoutMs) };
         ProduceRequest.TopicProduceData data = request.TopicData.Add();
         data.Name = topic;
-        ProduceRequest.PartitionProduceData entry = data.PartitionData.Add();
-        entry.Index = partition;
-        entry.Records = new RecordBytes(records);
+        data.PartitionData.Add(new() { Index = partition, Records = new RecordBytes(records) });
         return request;
     }
 

@@ -90,10 +90,8 @@ internal sealed class ShareMetrics(SharePartitionTable partitions, ShareStatisti
 
     private MetricFamily OfDeadLetters(string name, string unit, string help, Func<DeadLetterCounts, long> value) =>
         Counter($"{Group}DeadLetterQueue{name}", unit, help, sink =>
-        {
-            foreach ((string group, DeadLetterCounts counts) in statistics.DeadLetters)
-                sink.Add(value(counts), "group", group);
-        });
+            sink.AddEach(statistics.DeadLetters, each => value(each.Value), "group", static each => each.Key)
+        );
 
     private MetricFamily OfPartition(string name, MetricKind kind, string unit, string help, Func<HostedSharePartition, long> value) =>
         new(name, kind, unit, help, sink =>

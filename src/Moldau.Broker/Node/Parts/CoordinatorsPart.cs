@@ -2,18 +2,15 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Coordination;
 using Moldau.Broker.Coordination.Groups;
-using Moldau.Broker.Coordination.Sharing;
 using Moldau.Broker.Coordination.Sharing.Exchanges;
 using Moldau.Broker.Coordination.Transactions;
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Insight;
 using Moldau.Broker.Partitions;
-using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Requests;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
-using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Node.Parts;
@@ -22,8 +19,6 @@ namespace Moldau.Broker.Node.Parts;
 internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, TopicsPart topics) : NodePart, IMetadataObserver
 {
     private ProducerIdAllocator? producerIds;
-    private TransactionChannels? channels;
-    private BrokerChannel? shareCoordinators;
 
     /// <summary>Gets the coordinators. Set by the start.</summary>
     public NodeCoordinators Coordinators { get; private set; } = null!;
@@ -40,7 +35,6 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
             var protocols = new ServedProtocols(node.Metadata, node.Options.Values.Get(GroupKeys.GroupCoordinatorRebalanceProtocols) ?? []);
             var creation = new CoordinatorTopicCreation(topics.AutoCreation, node.Metadata, node.Purgatory);
             var finder = new PartitionFinder(storage.Partitions, node.Metadata, node.Options.NodeId);
-            var latest = new LatestOffsets(finder, shareCoordinators!, new BrokerId(node.Options.NodeId));
             var tables = new TableChangeAudit(AuthorizerOptions.From(node.Options.Values), node.Events);
             var overlaps = new CommitOverlaps(node.Events, node.Scheduler.Time);
             return
@@ -60,7 +54,7 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
                 new DeleteGroupsHandler(groups, Coordinators.ShareOffsets),
                 new ShareGroupHeartbeatHandler(groups, protocols),
                 new ShareGroupDescribeHandler(groups, node.Metadata),
-                new DescribeShareGroupOffsetsHandler(Coordinators.ShareOffsets, latest, node.Metadata),
+                new DescribeShareGroupOffsetsHandler(Coordinators.ShareOffsets, Coordinators.LatestOffsets, node.Metadata),
                 new AlterShareGroupOffsetsHandler(Coordinators.ShareOffsets, node.Metadata),
                 new DeleteShareGroupOffsetsHandler(Coordinators.ShareOffsets, node.Metadata),
                 new StreamsGroupHeartbeatHandler(groups, protocols, topics.ApplicationCreation),
@@ -105,17 +99,14 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
     public override Task StartAsync(CancellationToken cancellation)
     {
         producerIds = new ProducerIdAllocator(node.Controller, node.Options.NodeId, () => node.BrokerEpoch);
-        channels = new TransactionChannels(node.Channel("txn-marker-sender"), node.Channel("txn-verification"));
-        shareCoordinators = node.Channel("share-state");
         Coordinators = new NodeCoordinators(
             node.Options,
             node.DynamicConfig,
             storage.Partitions,
             node.Metadata,
             producerIds,
-            channels,
+            name => node.Channel(name),
             topics.AutoCreation,
-            shareCoordinators,
             node.Leadership,
             node.Scheduler,
             node.Purgatory,
@@ -127,15 +118,7 @@ internal sealed class CoordinatorsPart(NodeContext node, StoragePart storage, To
         return Task.CompletedTask;
     }
 
-    public override async Task StopAsync(bool clean)
-    {
-        if (channels is not null)
-            await channels.CloseAsync();
-        if (shareCoordinators is not null)
-            await shareCoordinators.CloseAsync();
-        if (Coordinators is not null)
-            await Coordinators.StopAsync();
-    }
+    public override Task StopAsync(bool clean) => Coordinators is null ? Task.CompletedTask : Coordinators.StopAsync();
 
     private ShareStateHandler<TRequest, TResponse> Serve<TRequest, TResponse>(StateExchange<TRequest, TResponse> exchange)
         where TRequest : class, IRequest<TResponse>, new()

@@ -59,7 +59,7 @@ internal sealed class SaslAuthenticator(SaslListenerOptions options, ScramAccoun
                     .FirstOrDefault(static password => password is not null)
             );
         await accounts.PrepareAsync();
-        return new ScramExchange(accounts, scram, Nonce());
+        return new ScramExchange(accounts, scram, Convert.ToBase64String(RandomIds.Bytes(scheduler, NonceBytes)));
     }
 
     /// <summary>
@@ -141,12 +141,5 @@ internal sealed class SaslAuthenticator(SaslListenerOptions options, ScramAccoun
         if (!ReferenceEquals(signed?.Options, rules))
             signedTokens = signed = new SignedTokens(rules, scheduler.Time, signed);
         return signed!;
-    }
-
-    private string Nonce()
-    {
-        Span<byte> random = stackalloc byte[NonceBytes];
-        scheduler.FillRandom(random);
-        return Convert.ToBase64String(random);
     }
 }

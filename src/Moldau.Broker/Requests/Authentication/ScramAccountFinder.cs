@@ -53,8 +53,7 @@ internal sealed class ScramAccountFinder(
             || token.ExpirationTimestamp < scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds()
         )
             return null;
-        Span<byte> salt = stackalloc byte[SaltBytes];
-        scheduler.FillRandom(salt);
+        byte[] salt = RandomIds.Bytes(scheduler, SaltBytes);
         string owner = token.Owner[(token.Owner.IndexOf(':', StringComparison.Ordinal) + 1)..];
         return new ScramAccount(owner, tokens.CredentialOf(mechanism, name, salt)) { ExpiresAtMs = token.ExpirationTimestamp };
     }

@@ -17,7 +17,7 @@ internal sealed class CacheFolder(ColdReadOptions options, IFileSystem files, IS
 
     private readonly ConcurrentQueue<BlockFile> discarded = new();
     private readonly WarningLimiter warnings = new(scheduler.Time, TimeSpan.FromMinutes(1));
-    private readonly string run = NewRun(scheduler);
+    private readonly string run = Convert.ToHexStringLower(RandomIds.Bytes(scheduler, 6));
     private long created;
 
     /// <summary>Gets the path of the folder for new files.</summary>
@@ -95,13 +95,6 @@ internal sealed class CacheFolder(ColdReadOptions options, IFileSystem files, IS
     {
         if (warnings.ShouldLog(out int times))
             logger.ColdCacheFailed(Path, failure.Message, times);
-    }
-
-    private static string NewRun(IScheduler scheduler)
-    {
-        Span<byte> random = stackalloc byte[6];
-        scheduler.FillRandom(random);
-        return Convert.ToHexStringLower(random);
     }
 
     private string NextPathIn(string folder) => System.IO.Path.Combine(folder, $"{run}-{Interlocked.Increment(ref created)}{Suffix}");
