@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Storage.Epochs;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 
@@ -24,6 +25,24 @@ public static class LogRepairs
             },
             false
         );
+
+    /// <summary>
+    /// Gives a damaged end the epochs of the replica that is about to continue it, so that no copy of another history passes for its own.
+    /// </summary>
+    /// <param name="log">The log.</param>
+    /// <param name="agreed">The last epoch that both have, and the offset at which it ends.</param>
+    /// <param name="next">The epoch of the first batch after the damage. The repair adds any between the two.</param>
+    public static void ReplaceDoubtfulEpochs(this PartitionLog log, EpochStart agreed, LeaderEpoch next)
+    {
+        LogState state = log.State;
+        lock (state.Gate)
+        {
+            state.Epochs.TruncateFromEnd(agreed.StartOffset);
+            if (agreed.StartOffset > state.LogStartOffset)
+                state.Epochs.AssignFromLog(agreed.Epoch, agreed.StartOffset - 1);
+            state.Epochs.AssignFromLog(next, Math.Max(agreed.StartOffset, state.LogStartOffset));
+        }
+    }
 
     /// <summary>Brings the state of the producers and the transaction indexes up to date with what was repaired or removed.</summary>
     public static void FinishRepairs(this PartitionLog log)

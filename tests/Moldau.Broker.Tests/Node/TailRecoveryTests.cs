@@ -164,6 +164,8 @@ public sealed class TailRecoveryTests : TailScenario
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
 
                 await AssertNothingLostAsync(1, 2, 3);
+                PartitionLog log = Cluster.Node(1).Part<StoragePart>().Store!.Find(new TopicPartition("t", 0))!;
+                Assert.All(Enumerable.Range(0, 5), offset => Assert.Equal(0, log.EpochForOffset((Offset)offset).Value));
                 Assert.Contains(
                     $"1 of them lacked records at their ends, and {3 * BatchBytes}",
                     Lines.Of(Compared).First(),

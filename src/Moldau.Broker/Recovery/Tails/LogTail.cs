@@ -4,6 +4,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Replication;
 using Moldau.Storage;
+using Moldau.Storage.Epochs;
 using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Recovery.Tails;
@@ -43,8 +44,8 @@ internal sealed class LogTail
     private readonly int[] eligible;
     private volatile int[] open;
 
-    // The broker that is asked without the last epoch, and so is the only one to be asked; -1 if there is none.
-    private int askedWithoutEpoch = -1;
+    // The broker that is asked with another epoch than the table has, and so is the only one to be asked.
+    private (int Broker, LeaderEpoch Asked, EpochStart Agreed)? doubt;
     private long committedEnd;
 
     /// <summary>Initializes the comparison of a log with the replicas on some brokers.</summary>
@@ -78,7 +79,10 @@ internal sealed class LogTail
     public bool IsUncompared { get; set; }
 
     /// <summary>Gets the epoch with which the log is compared. Not its latest one, which may have no record.</summary>
-    public LeaderEpoch LastEpoch => EpochBefore(Log.LogEndOffset);
+    public LeaderEpoch LastEpoch => doubt?.Asked ?? EpochBefore(Log.LogEndOffset);
+
+    /// <summary>Gets the epoch and offset up to which the replica that is asked agrees with the log; null if that is its end.</summary>
+    public EpochStart? AgreedEnd => doubt?.Agreed;
 
     /// <summary>Returns whether a log has no intact record, or the epoch of its last one, without which its lineage is unknown.</summary>
     public static bool IsComparable(PartitionLog log) =>
@@ -88,11 +92,10 @@ internal sealed class LogTail
     public ReplicaRange NextOf(int broker) =>
         starts.TryGetValue(broker, out long start) && start > Log.LogEndOffset
             ? new(Log.Partition, Log.TopicId, start, Log.LatestEpoch, PartitionBytes)
-            : new(Log.Partition, Log.TopicId, Log.LogEndOffset, EpochFor(broker), PartitionBytes);
+            : new(Log.Partition, Log.TopicId, Log.LogEndOffset, LastEpoch, PartitionBytes);
 
     /// <summary>Returns whether it is the turn of a broker.</summary>
-    public bool IsDue(int broker) =>
-        askedWithoutEpoch >= 0 ? broker == askedWithoutEpoch : open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
+    public bool IsDue(int broker) => doubt is { } only ? broker == only.Broker : open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
 
     /// <summary>
     /// Returns whether this broker and those that have answered are a majority of the replicas, with another eligible one if there is any.
@@ -105,8 +108,8 @@ internal sealed class LogTail
     public void Close(int broker)
     {
         open = Array.FindAll(open, each => each != broker);
-        if (broker == askedWithoutEpoch)
-            askedWithoutEpoch = -1;
+        if (broker == doubt?.Broker)
+            doubt = null;
     }
 
     /// <summary>Records that the replica of a broker is damaged at the end of the log. It may have the records after that.</summary>
@@ -116,12 +119,12 @@ internal sealed class LogTail
     public void Grown()
     {
         open = [.. open.Union(damaged).OrderBy(RankOf)];
-        askedWithoutEpoch = -1;
+        doubt = null;
         damaged.Clear();
     }
 
     /// <summary>Records that no broker is asked again.</summary>
-    public void CloseAll() => (open, askedWithoutEpoch) = ([], -1);
+    public void CloseAll() => (open, doubt) = ([], null);
 
     /// <summary>
     /// Judges the answer of a replica that begins after the end of the log; returns null for any other. Its refusal has compared no epochs,
@@ -149,20 +152,10 @@ internal sealed class LogTail
     /// <param name="hadRoom">Whether the response would have had records if there were any.</param>
     public TailVerdict Judge(int broker, in ReplicaRecords answer, bool hadRoom)
     {
+        if (DoubtsEpochs(broker, answer))
+            return TailVerdict.Open;
         if (answer.Error != ErrorCode.None)
             return JudgeError(answer);
-        // The epochs that began among damaged records may be lost or wrong. All intact records are then those of the other replica.
-        if (
-            answer.Divergence is { } end
-            && end.Epoch == EpochFor(broker)
-            && end.StartOffset >= IntactEnd(Log)
-            && (registration.IsCandidate(broker) || Log.MayLackEpochAt(end.StartOffset))
-        )
-        {
-            askedWithoutEpoch = broker;
-            return TailVerdict.Open;
-        }
-
         var batches = new RecordBatchEnumerator(answer.Records.Span);
         bool hasRecords = batches.MoveNext();
         // What a leader has appended in its own epoch is committed only below its high watermark.
@@ -185,11 +178,25 @@ internal sealed class LogTail
     private static long IntactEnd(PartitionLog log) =>
         log.Damage.Reverse().Aggregate(log.LogEndOffset.Value, static (end, range) => range.To >= end ? Math.Min(end, range.From) : end);
 
-    // No batch confirms the epochs of a damaged end, and no checksum covers their file. An eligible replica counts for more than they do.
-    private LeaderEpoch EpochFor(int broker) => registration.IsCandidate(broker) ? EpochBefore(IntactEnd(Log)) : LastEpoch;
+    private LeaderEpoch EpochBefore(long end) => end > Log.LogStartOffset ? Log.EpochForOffset((Offset)(end - 1)) : LeaderEpoch.None;
 
-    private LeaderEpoch EpochBefore(long end) =>
-        end > Log.LogStartOffset && askedWithoutEpoch < 0 ? Log.EpochForOffset((Offset)(end - 1)) : LeaderEpoch.None;
+    // No batch confirms the epochs of a damaged end. Returns whether a replica that contradicts them is to be asked without them.
+    private bool DoubtsEpochs(int broker, in ReplicaRecords answer)
+    {
+        if (answer.Divergence is null && answer.Error != ErrorCode.OffsetOutOfRange)
+            return false;
+        long intact = IntactEnd(Log);
+        LeaderEpoch proven = EpochBefore(intact);
+        // An epoch may be lost. All intact records are then those of the other replica.
+        if (answer.Divergence is { } end && end.Epoch == LastEpoch && end.StartOffset >= intact && Log.MayLackEpochAt(end.StartOffset))
+            doubt = (broker, LeaderEpoch.None, end);
+        // Or it may be wrong. If it is not, an eligible replica that continues an earlier one shows that none of its records is committed.
+        else if (doubt is null && proven != LastEpoch && registration.IsCandidate(broker) && Log.MayLackEpochAt(Log.LogEndOffset.Value - 1))
+            doubt = (broker, proven, new EpochStart(proven, intact));
+        else
+            return false;
+        return true;
+    }
 
     private TailVerdict JudgeError(in ReplicaRecords answer) =>
         answer.Error switch

@@ -9,6 +9,7 @@ using Moldau.Protocol.Transport;
 using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Recovery;
+using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Recovery.Tails;
 
@@ -197,7 +198,10 @@ internal sealed class TailTarget(
     private async Task<string?> AppendAsync(ReadOnlyMemory<byte> records)
     {
         // Leaders of later epochs have not counted on this replica.
-        Invariant.That(!records.IsEmpty && new RecordBatchHeader(records.Span).LeaderEpoch <= tail.Epoch);
+        LeaderEpoch first = new RecordBatchHeader(records.Span).LeaderEpoch;
+        Invariant.That(first <= tail.Epoch);
+        if (tail.AgreedEnd is { } agreed)
+            tail.Log.ReplaceDoubtfulEpochs(agreed, first);
         AppendResult result = default;
         try
         {
