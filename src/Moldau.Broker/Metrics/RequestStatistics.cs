@@ -41,7 +41,8 @@ internal sealed class RequestStatistics(TimeProvider time)
     public int WeightOfNext(ApiKey api)
     {
         uint mask = timedMasks[(int)api];
-        return (++turn & mask) == 0 ? (int)mask + 1 : 0;
+        // Steps of 2^32 / golden ratio: with steps of 1, one of two APIs that alternate on a thread would never be timed.
+        return (((turn += 0x9E3779B9) >> 24) & mask) == 0 ? (int)mask + 1 : 0;
     }
 
     /// <summary>Counts a request.</summary>

@@ -41,6 +41,9 @@ internal sealed class BrokerChannel(
         if (isClosed || addressOf(route.Broker) is not { } endpoint)
             throw new KafkaConnectionException($"broker {route.Broker} is not available");
         PeerConnection peer = connections.GetOrAdd(route, _ => new PeerConnection(transport, scheduler, options));
+        // Checked again: CloseAsync closes an atomic snapshot (ToArray), which may lack this connection.
+        if (isClosed)
+            await peer.CloseAsync();
         Task<KafkaConnection> connecting = peer.ToAsync(endpoint.Host, endpoint.Port);
         Task<TResponse> response = AskAsync();
         // A frozen broker keeps its connections open. Once it is fenced, transactions must not wait for the request timeout.
@@ -59,7 +62,7 @@ internal sealed class BrokerChannel(
     public async Task CloseAsync()
     {
         isClosed = true;
-        foreach ((_, PeerConnection connection) in connections.OrderBy(static each => (each.Key.Broker.Value, each.Key.Connection)))
-            await connection.CloseAsync();
+        foreach ((_, PeerConnection peer) in connections.ToArray().OrderBy(static each => (each.Key.Broker.Value, each.Key.Connection)))
+            await peer.CloseAsync();
     }
 }

@@ -52,7 +52,7 @@ internal sealed class PeerConnection(ITransport transport, IScheduler scheduler,
         }
 
         _ = replaced?.EndAsync();
-        _ = next.OpenAsync(transport, scheduler, options());
+        _ = next.OpenAsync(transport, scheduler, options);
         return next.Opened;
     }
 
@@ -103,17 +103,18 @@ internal sealed class PeerConnection(ITransport transport, IScheduler scheduler,
 
         public bool IsTo(string otherHost, int otherPort) => host == otherHost && port == otherPort;
 
-        public async Task OpenAsync(ITransport transport, IScheduler scheduler, ClientOptions options)
+        public async Task OpenAsync(ITransport transport, IScheduler scheduler, Func<ClientOptions> options)
         {
             try
             {
-                KafkaConnection connection = await KafkaConnection.OpenAsync(transport, scheduler, host, port, options, givenUp.Token);
+                KafkaConnection connection = await KafkaConnection.OpenAsync(transport, scheduler, host, port, options(), givenUp.Token);
                 if (!opened.TrySetResult(connection))
                     await connection.DisposeAsync();
             }
-            catch (Exception e) when (e is KafkaException or OperationCanceledException)
+            catch (Exception e)
             {
-                opened.TrySetException(e as KafkaException ?? Closed());
+                // Bugs and failed allocations go to the callers too: a pending attempt is never replaced.
+                opened.TrySetException(e is OperationCanceledException ? Closed() : e);
             }
         }
 

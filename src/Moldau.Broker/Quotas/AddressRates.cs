@@ -14,6 +14,7 @@ namespace Moldau.Broker.Quotas;
 internal sealed class AddressRates(QuotaWindows windows, ITransport transport, IScheduler scheduler, ILogger logger) : IMetadataObserver
 {
     private readonly ClientMeters<IPAddress, RateMeter> meters = new(() => new RateMeter(windows));
+    private readonly Lock gate = new();
     private volatile ClientQuotasImage newest = ClientQuotasImage.Empty;
     private volatile AddressLimits? limits;
 
@@ -42,7 +43,8 @@ internal sealed class AddressRates(QuotaWindows windows, ITransport transport, I
     {
         if (!delta.ClientQuotasChanged)
             return;
-        newest = image.ClientQuotas;
+        lock (gate)
+            newest = image.ClientQuotas;
         (string? Host, double Rate)[] rates =
         [
             .. from entity in image.ClientQuotas.Entities
@@ -60,8 +62,9 @@ internal sealed class AddressRates(QuotaWindows windows, ITransport transport, I
     {
         AddressLimits? resolved = null;
         await scheduler.RunBlocking(() => resolved = Resolve(rates));
-        if (ReferenceEquals(newest, image))
-            limits = resolved;
+        lock (gate)
+            if (ReferenceEquals(newest, image))
+                limits = resolved;
     }
 
     private AddressLimits? Resolve((string? Host, double Rate)[] rates)

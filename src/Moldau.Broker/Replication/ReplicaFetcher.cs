@@ -176,6 +176,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
         }
         catch (KafkaException failure)
         {
+            isPolling = false;
             session.Restart();
             partitions.Disconnected();
             // Reset only here: the connection may be closed after the fetch for which that was decided.

@@ -84,5 +84,21 @@ public sealed class MetricTests
     }
 
     [Fact]
+    public void APIs_that_alternate_are_both_timed()
+    {
+        var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider();
+        var statistics = new RequestStatistics(time);
+        Protocol.ApiKey[] apis = [Protocol.ApiKey.Produce, Protocol.ApiKey.Fetch];
+        for (int i = 0; i < 20_000; i++)
+            statistics.Record(apis[i % 2], -1, 9, [], [], 0);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(2, statistics.Read().Count);
+        int[] weights = new int[2];
+        for (int i = 0; i < 20_000; i++)
+            weights[i % 2] += statistics.WeightOfNext(apis[i % 2]);
+        Assert.All(weights, static weight => Assert.InRange(weight, 9_500, 10_500));
+    }
+
+    [Fact]
     public void Waiting_for_a_processor_does_not_count_as_idle() => Assert.Equal(500, SocketThreads.BusyNanoseconds("200 300 7\n"));
 }

@@ -2,6 +2,9 @@ using Moldau.Broker.Peers;
 using Moldau.Broker.Tests.Node;
 using Moldau.Client;
 using Moldau.Client.Connections;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
 using Moldau.Simulation;
 
@@ -57,6 +60,43 @@ public sealed class PeerConnectionTests
             peer.GiveUp(first);
             Assert.False(second.IsCompleted);
             await peer.CloseAsync();
+        });
+    }
+
+    [Fact]
+    public void An_attempt_that_runs_out_of_memory_fails_and_is_replaced() =>
+        NodeWorld.Run(async world =>
+        {
+            int attempts = 0;
+            var peer = new PeerConnection(world.World.Driver.Transport, world.Scheduler, NextOptions);
+            await Assert.ThrowsAsync<OutOfMemoryException>(() => peer.ToAsync("node", 9092));
+            Task<KafkaConnection> second = peer.ToAsync("node", 9092);
+            Assert.Equal(2, attempts);
+            Assert.False((await second).IsClosed);
+            await peer.CloseAsync();
+
+            ClientOptions NextOptions() => ++attempts == 1 ? throw new OutOfMemoryException() : Options;
+        });
+
+    [Fact]
+    public void A_request_that_races_with_the_close_of_its_channel_opens_no_connection()
+    {
+        using var world = new SimulatedWorld(1);
+        world.Run(async () =>
+        {
+            BrokerChannel? channel = null;
+            Task? closing = null;
+            channel = new BrokerChannel(CloseAndFind, new SilentTransport(), world.Driver.Scheduler, static () => Options);
+            Task<MetadataResponse> response = channel.SendAsync(new BrokerId(2), new MetadataRequest());
+            await world.Driver.Scheduler.Delay(TimeSpan.FromSeconds(1));
+            Assert.True(response.IsCompleted);
+            await Assert.ThrowsAsync<KafkaConnectionException>(() => response);
+
+            Endpoint CloseAndFind(BrokerId broker)
+            {
+                closing ??= channel!.CloseAsync();
+                return new Endpoint("PLAINTEXT", $"node{broker}", 9092, 0);
+            }
         });
     }
 
