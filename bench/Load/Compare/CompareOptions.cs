@@ -60,6 +60,9 @@ internal sealed record CompareOptions
                 IsQuick ? CellScale.Quick(soak)
                 : Cells is [CellCatalog.Headline or CellCatalog.DataPath] ? full.Shortened()
                 : full;
+            // A quarter of this preset's volume is written in a third of a second, which one pause of the host can double.
+            if (Cells is [CellCatalog.DataPath] && !IsQuick)
+                scale = scale with { SmallBytesMin = 1L << 30 };
             return scale with { Attempts = Attempts, WarmupMax = TimeSpan.FromSeconds(WarmupSeconds) };
         }
     }

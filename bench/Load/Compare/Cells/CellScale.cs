@@ -8,7 +8,10 @@ internal sealed record CellScale
     public required long BigBytes { get; init; }
 
     /// <summary>For cells of small batches, which take longer for each byte.</summary>
-    public long SmallBytes => BigBytes / 4;
+    public long SmallBytes => Math.Max(BigBytes / 4, SmallBytesMin);
+
+    /// <summary>The least that such a cell moves.</summary>
+    public long SmallBytesMin { get; init; }
 
     /// <summary>How long cells take that are bound by time.</summary>
     public required TimeSpan Time { get; init; }
