@@ -26,22 +26,17 @@ public static class LogRepairs
             false
         );
 
-    /// <summary>
-    /// Gives a damaged end the epochs of the replica that is about to continue it, so that no copy of another history passes for its own.
-    /// </summary>
-    /// <param name="log">The log.</param>
-    /// <param name="agreed">The last epoch that both have, and the offset at which it ends.</param>
-    /// <param name="next">The epoch of the first batch after the damage. The repair adds any between the two.</param>
-    public static void ReplaceDoubtfulEpochs(this PartitionLog log, EpochStart agreed, LeaderEpoch next)
+    /// <summary>Gives the damaged end of a log, from an offset on, the epochs that another replica has there, and flushes them.</summary>
+    public static void ReplaceEpochs(this PartitionLog log, long from, List<EpochStart> epochs)
     {
         LogState state = log.State;
-        lock (state.Gate)
+        log.Locked(_ =>
         {
-            state.Epochs.TruncateFromEnd(agreed.StartOffset);
-            if (agreed.StartOffset > state.LogStartOffset)
-                state.Epochs.AssignFromLog(agreed.Epoch, agreed.StartOffset - 1);
-            state.Epochs.AssignFromLog(next, Math.Max(agreed.StartOffset, state.LogStartOffset));
-        }
+            state.Epochs.TruncateFromEnd(from);
+            epochs.ForEach(each => state.Epochs.Assign(each.Epoch, each.StartOffset));
+            return true;
+        });
+        log.Unlocked(() => LogFlush.Run(state, FlushScope.All));
     }
 
     /// <summary>Brings the state of the producers and the transaction indexes up to date with what was repaired or removed.</summary>

@@ -142,30 +142,44 @@ public sealed class TailRecoveryTests : TailScenario
             ("moldau.journal.bytes", "0")
         );
 
+    /// <summary>The offsets 0, 1 and 2 begin the epochs 0, 1 and 2.</summary>
     [Theory]
-    [InlineData(0, "")]
-    [InlineData(0, "0\n1\n8 0\n")]
-    [InlineData(1, "0\n2\n0 0\n1 1\n")]
-    public void A_log_that_has_lost_its_records_and_its_epochs_is_completed_before_the_broker_registers(int kept, string epochs) =>
+    [InlineData(0, null)]
+    [InlineData(0, "1\n8 0")]
+    [InlineData(1, "1\n0 0")]
+    [InlineData(1, "3\n0 0\n1 1\n6 2")]
+    [InlineData(2, "2\n0 0\n1 1")]
+    public void A_log_that_has_lost_its_records_and_its_epochs_is_completed_before_the_broker_registers(int kept, string? epochs) =>
         Run(
             async () =>
             {
-                await CreateAndWriteAsync(1, records: 2, 1, 2, 3);
+                await CreateAndWriteAsync(1, records: 1, 2, 3, 1);
+                foreach (int leader in (int[])[2, 3])
+                {
+                    await Cluster.StopAsync(leader);
+                    await Cluster.StartAsync(leader);
+                    await Cluster.UntilAsync(() => Registration(0).Isr.Length == 3);
+                    await WriteAsync(records: 1);
+                }
+
                 await PassAsync(TimeSpan.FromSeconds(10));
                 await WriteAsync(records: 3);
                 CutPower();
                 Shorten(kept);
-                const string Epochs = "/data/t-0/leader-epoch-checkpoint";
-                if (epochs.Length == 0)
-                    Disk.DeleteFile(Epochs);
-                else
-                    Change(Epochs, file => file.Write(0, Encoding.ASCII.GetBytes(epochs)));
+                const string EpochFile = "/data/t-0/leader-epoch-checkpoint";
+                Disk.DeleteFile(EpochFile);
+                if (epochs is not null)
+                {
+                    using IFile file = Disk.Open(EpochFile, FileOpen.CreateEmpty);
+                    file.Write(0, Encoding.ASCII.GetBytes($"0\n{epochs}\n"));
+                }
 
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
 
                 await AssertNothingLostAsync(1, 2, 3);
-                PartitionLog log = Cluster.Node(1).Part<StoragePart>().Store!.Find(new TopicPartition("t", 0))!;
-                Assert.All(Enumerable.Range(0, 5), offset => Assert.Equal(0, log.EpochForOffset((Offset)offset).Value));
+                PartitionLog log = Cluster.Replica(1, "t")!.Log;
+                await Cluster.UntilAsync(() => log.Damage.Count == 0);
+                Assert.Equal([0, 1, 2, 2, 2, 2], Enumerable.Range(0, 6).Select(offset => log.EpochForOffset((Offset)offset).Value));
                 Assert.Contains(
                     $"1 of them lacked records at their ends, and {3 * BatchBytes}",
                     Lines.Of(Compared).First(),

@@ -4,7 +4,6 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Replication;
 using Moldau.Storage;
-using Moldau.Storage.Epochs;
 using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Recovery.Tails;
@@ -44,8 +43,8 @@ internal sealed class LogTail
     private readonly int[] eligible;
     private volatile int[] open;
 
-    // The broker that is asked with another epoch than the table has, and so is the only one to be asked.
-    private (int Broker, LeaderEpoch Asked, EpochStart Agreed)? doubt;
+    // The broker that is asked without the last epoch, and so is the only one to be asked; -1 if there is none.
+    private int askedWithoutEpoch = -1;
     private long committedEnd;
 
     /// <summary>Initializes the comparison of a log with the replicas on some brokers.</summary>
@@ -79,10 +78,13 @@ internal sealed class LogTail
     public bool IsUncompared { get; set; }
 
     /// <summary>Gets the epoch with which the log is compared. Not its latest one, which may have no record.</summary>
-    public LeaderEpoch LastEpoch => doubt?.Asked ?? EpochBefore(Log.LogEndOffset);
+    public LeaderEpoch LastEpoch => IsAskedWithoutEpoch ? LeaderEpoch.None : EpochBefore(Log.LogEndOffset);
 
-    /// <summary>Gets the epoch and offset up to which the replica that is asked agrees with the log; null if that is its end.</summary>
-    public EpochStart? AgreedEnd => doubt?.Agreed;
+    /// <summary>Gets whether the replica whose turn it is has contradicted the epochs of a damaged end, and is not compared with them.</summary>
+    public bool IsAskedWithoutEpoch => askedWithoutEpoch >= 0;
+
+    /// <summary>Gets the offset from which all records are damaged, and the epoch of the record before it.</summary>
+    public (long Offset, LeaderEpoch Epoch) Intact => (IntactEnd(Log), EpochBefore(IntactEnd(Log)));
 
     /// <summary>Returns whether a log has no intact record, or the epoch of its last one, without which its lineage is unknown.</summary>
     public static bool IsComparable(PartitionLog log) =>
@@ -95,7 +97,8 @@ internal sealed class LogTail
             : new(Log.Partition, Log.TopicId, Log.LogEndOffset, LastEpoch, PartitionBytes);
 
     /// <summary>Returns whether it is the turn of a broker.</summary>
-    public bool IsDue(int broker) => doubt is { } only ? broker == only.Broker : open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
+    public bool IsDue(int broker) =>
+        IsAskedWithoutEpoch ? broker == askedWithoutEpoch : open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
 
     /// <summary>
     /// Returns whether this broker and those that have answered are a majority of the replicas, with another eligible one if there is any.
@@ -108,8 +111,8 @@ internal sealed class LogTail
     public void Close(int broker)
     {
         open = Array.FindAll(open, each => each != broker);
-        if (broker == doubt?.Broker)
-            doubt = null;
+        if (broker == askedWithoutEpoch)
+            askedWithoutEpoch = -1;
     }
 
     /// <summary>Records that the replica of a broker is damaged at the end of the log. It may have the records after that.</summary>
@@ -119,12 +122,12 @@ internal sealed class LogTail
     public void Grown()
     {
         open = [.. open.Union(damaged).OrderBy(RankOf)];
-        doubt = null;
+        askedWithoutEpoch = -1;
         damaged.Clear();
     }
 
     /// <summary>Records that no broker is asked again.</summary>
-    public void CloseAll() => (open, doubt) = ([], null);
+    public void CloseAll() => (open, askedWithoutEpoch) = ([], -1);
 
     /// <summary>
     /// Judges the answer of a replica that begins after the end of the log; returns null for any other. Its refusal has compared no epochs,
@@ -152,8 +155,12 @@ internal sealed class LogTail
     /// <param name="hadRoom">Whether the response would have had records if there were any.</param>
     public TailVerdict Judge(int broker, in ReplicaRecords answer, bool hadRoom)
     {
-        if (DoubtsEpochs(broker, answer))
+        if (!IsAskedWithoutEpoch && (MayHaveLostEpoch(answer) || MayHaveWrongEpoch(broker, answer)))
+        {
+            askedWithoutEpoch = broker;
             return TailVerdict.Open;
+        }
+
         if (answer.Error != ErrorCode.None)
             return JudgeError(answer);
         var batches = new RecordBatchEnumerator(answer.Records.Span);
@@ -180,23 +187,16 @@ internal sealed class LogTail
 
     private LeaderEpoch EpochBefore(long end) => end > Log.LogStartOffset ? Log.EpochForOffset((Offset)(end - 1)) : LeaderEpoch.None;
 
-    // No batch confirms the epochs of a damaged end. Returns whether a replica that contradicts them is to be asked without them.
-    private bool DoubtsEpochs(int broker, in ReplicaRecords answer)
-    {
-        if (answer.Divergence is null && answer.Error != ErrorCode.OffsetOutOfRange)
-            return false;
-        long intact = IntactEnd(Log);
-        LeaderEpoch proven = EpochBefore(intact);
-        // An epoch may be lost. All intact records are then those of the other replica.
-        if (answer.Divergence is { } end && end.Epoch == LastEpoch && end.StartOffset >= intact && Log.MayLackEpochAt(end.StartOffset))
-            doubt = (broker, LeaderEpoch.None, end);
-        // Or it may be wrong. If it is not, an eligible replica that continues an earlier one shows that none of its records is committed.
-        else if (doubt is null && proven != LastEpoch && registration.IsCandidate(broker) && Log.MayLackEpochAt(Log.LogEndOffset.Value - 1))
-            doubt = (broker, proven, new EpochStart(proven, intact));
-        else
-            return false;
-        return true;
-    }
+    // The epochs that began among damaged records may be lost with them.
+    private bool MayHaveLostEpoch(in ReplicaRecords answer) =>
+        answer.Divergence is { } end && end.Epoch == LastEpoch && end.StartOffset >= IntactEnd(Log) && Log.MayLackEpochAt(end.StartOffset);
+
+    // No batch confirms the last epoch. If it is right all the same, an eligible replica without it shows that its records are uncommitted.
+    private bool MayHaveWrongEpoch(int broker, in ReplicaRecords answer) =>
+        (answer.Divergence is not null || answer.Error == ErrorCode.OffsetOutOfRange)
+        && registration.IsCandidate(broker)
+        && answer.LeadsIn != Epoch
+        && Log.MayLackEpochAt(Log.LogEndOffset.Value - 1);
 
     private TailVerdict JudgeError(in ReplicaRecords answer) =>
         answer.Error switch

@@ -8,6 +8,7 @@ using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
 using Moldau.Replication;
 using Moldau.Storage;
+using Moldau.Storage.Epochs;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Repairs;
 
@@ -30,6 +31,9 @@ internal sealed class TailTarget(
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<int, (ReplicaRange Range, Task<(ReplicaRecords, bool)?> Answer)> asked = [];
+
+    // The epochs that a replica which was asked without one has for the damaged end.
+    private readonly List<EpochStart> offeredEpochs = [];
 
     // Whether all records are from one broker, which has kept the tombstones that they need.
     private bool isFreshCopy = tail.Log.LogEndOffset == tail.Log.LogStartOffset;
@@ -97,7 +101,11 @@ internal sealed class TailTarget(
             if (read.Error == ErrorCode.CorruptMessage)
                 tail.Postpone(source.Broker);
             TailVerdict verdict = tail.Judge(source.Broker, read, hadRoom);
-            switch (verdict == TailVerdict.Lacking && await TryAllowGapsAsync(read.Records, source.Broker) ? TailVerdict.Append : verdict)
+            if (verdict == TailVerdict.Lacking && await TryAllowGapsAsync(read.Records, source.Broker))
+                verdict = TailVerdict.Append;
+            if (verdict == TailVerdict.Append && tail.IsAskedWithoutEpoch)
+                verdict = await ReadEpochsAsync(source, new RecordBatchHeader(read.Records.Span).LeaderEpoch, cancellation);
+            switch (verdict)
             {
                 case TailVerdict.Append
                     when offeredBy != source.Broker && await IsOtherHistoryAsync(source, read.IsUncompared is true, cancellation):
@@ -132,6 +140,36 @@ internal sealed class TailTarget(
             return false;
         tail.Log.Config = config;
         return IsFreshCopyOf(broker) || !await Truncations.MayMissDeletionsAsync(tail.Log, node.Scheduler);
+    }
+
+    // Asks where the epochs of a replica begin among the damaged records, from that of its next batch down to that of the last intact one.
+    private async Task<TailVerdict> ReadEpochsAsync(TailSource source, LeaderEpoch epoch, CancellationToken cancellation)
+    {
+        (long intact, LeaderEpoch proven) = tail.Intact;
+        offeredEpochs.Clear();
+        // Each earlier epoch ends before this offset, so that the answer is a divergence which says where.
+        ReplicaRange question = tail.NextOf(source.Broker) with { From = tail.Log.LogEndOffset.Value + 1 };
+        for (long later = long.MaxValue; epoch > proven; )
+        {
+            var start = new EpochStart(LeaderEpoch.None, intact);
+            if (epoch > 0)
+            {
+                var reply = await source.AskAsync(question with { LastEpoch = epoch - 1 }, limits, cancellation);
+                if (reply?.Read.Divergence is not { } end)
+                    return reply?.Read.Error is ErrorCode.OffsetOutOfRange ? TailVerdict.Nothing : TailVerdict.Open;
+                start = end;
+            }
+
+            // A replica that has no earlier epoch names the start of its first one again.
+            if (start.StartOffset >= later)
+                return TailVerdict.Append;
+            if (start.StartOffset < intact && proven != LeaderEpoch.None)
+                return TailVerdict.Nothing;
+            offeredEpochs.Insert(0, new EpochStart(epoch, Math.Max(start.StartOffset, intact)));
+            (epoch, later) = (start.Epoch, start.StartOffset);
+        }
+
+        return epoch == proven ? TailVerdict.Append : TailVerdict.Nothing;
     }
 
     private bool IsFreshCopyOf(int broker) => isFreshCopy && (!HasGrown || broker == offeredBy);
@@ -198,15 +236,15 @@ internal sealed class TailTarget(
     private async Task<string?> AppendAsync(ReadOnlyMemory<byte> records)
     {
         // Leaders of later epochs have not counted on this replica.
-        LeaderEpoch first = new RecordBatchHeader(records.Span).LeaderEpoch;
-        Invariant.That(first <= tail.Epoch);
-        if (tail.AgreedEnd is { } agreed)
-            tail.Log.ReplaceDoubtfulEpochs(agreed, first);
+        Invariant.That(!records.IsEmpty && new RecordBatchHeader(records.Span).LeaderEpoch <= tail.Epoch);
         AppendResult result = default;
         try
         {
             if (isOfferUncompared)
                 await node.Uncompared.MarkAsync(tail.Log);
+            // Durable before the records, or a crash could let the repair put another history in front of them.
+            if (tail.IsAskedWithoutEpoch)
+                await threads.RunAsync(tail.Log.Directory.Path, () => tail.Log.ReplaceEpochs(tail.Intact.Offset, offeredEpochs));
             await threads.RunAsync(tail.Log.Directory.Path, () => result = tail.Log.AppendAsFollower(records, tail.Epoch));
             return result.Error == ErrorCode.None ? null : result.Error.KafkaName();
         }
