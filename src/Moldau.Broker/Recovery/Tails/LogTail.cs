@@ -4,6 +4,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Replication;
 using Moldau.Storage;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Recovery.Tails;
@@ -78,17 +79,20 @@ internal sealed class LogTail
     public bool IsUncompared { get; set; }
 
     /// <summary>Gets the epoch with which the log is compared. Not its latest one, which may have no record.</summary>
-    public LeaderEpoch LastEpoch => IsAskedWithoutEpoch ? LeaderEpoch.None : EpochBefore(Log.LogEndOffset);
+    public LeaderEpoch LastEpoch => askedWithoutEpoch < 0 ? EpochBefore(Log.LogEndOffset) : LeaderEpoch.None;
 
-    /// <summary>Gets whether the replica whose turn it is has contradicted the epochs of a damaged end, and is not compared with them.</summary>
-    public bool IsAskedWithoutEpoch => askedWithoutEpoch >= 0;
+    /// <summary>Gets whether the replica whose turn it is has contradicted the epochs of a damaged end, and is eligible to replace them.</summary>
+    public bool TakesEpochs => eligible.Contains(askedWithoutEpoch);
 
-    /// <summary>Gets the offset from which all records are damaged, and the epoch of the record before it.</summary>
-    public (long Offset, LeaderEpoch Epoch) Intact => (IntactEnd(Log), EpochBefore(IntactEnd(Log)));
+    /// <summary>Gets the offset from which neither batches nor the manifest confirm the epochs.</summary>
+    public long ProvenEnd => StartOfEnd(Log, Log.Damage.Where(range => Log.MayLackEpochAt(range.From)));
 
     /// <summary>Returns whether a log has no intact record, or the epoch of its last one, without which its lineage is unknown.</summary>
     public static bool IsComparable(PartitionLog log) =>
         IntactEnd(log) <= log.LocalStartOffset || log.EpochForOffset((Offset)(log.LogEndOffset.Value - 1)) != LeaderEpoch.None;
+
+    /// <summary>Returns the epoch of the record before an offset; none at the log start.</summary>
+    public LeaderEpoch EpochBefore(long end) => end > Log.LogStartOffset ? Log.EpochForOffset((Offset)(end - 1)) : LeaderEpoch.None;
 
     /// <summary>Returns the range that follows the log, or the start of a replica that begins after its end.</summary>
     public ReplicaRange NextOf(int broker) =>
@@ -98,7 +102,7 @@ internal sealed class LogTail
 
     /// <summary>Returns whether it is the turn of a broker.</summary>
     public bool IsDue(int broker) =>
-        IsAskedWithoutEpoch ? broker == askedWithoutEpoch : open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
+        askedWithoutEpoch >= 0 ? broker == askedWithoutEpoch : open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
 
     /// <summary>
     /// Returns whether this broker and those that have answered are a majority of the replicas, with another eligible one if there is any.
@@ -155,7 +159,7 @@ internal sealed class LogTail
     /// <param name="hadRoom">Whether the response would have had records if there were any.</param>
     public TailVerdict Judge(int broker, in ReplicaRecords answer, bool hadRoom)
     {
-        if (!IsAskedWithoutEpoch && (MayHaveLostEpoch(answer) || MayHaveWrongEpoch(broker, answer)))
+        if (askedWithoutEpoch < 0 && (MayHaveLostEpoch(answer) || MayHaveWrongEpoch(broker, answer)))
         {
             askedWithoutEpoch = broker;
             return TailVerdict.Open;
@@ -182,10 +186,10 @@ internal sealed class LogTail
     }
 
     // Returns the offset from which all records are damaged.
-    private static long IntactEnd(PartitionLog log) =>
-        log.Damage.Reverse().Aggregate(log.LogEndOffset.Value, static (end, range) => range.To >= end ? Math.Min(end, range.From) : end);
+    private static long IntactEnd(PartitionLog log) => StartOfEnd(log, log.Damage);
 
-    private LeaderEpoch EpochBefore(long end) => end > Log.LogStartOffset ? Log.EpochForOffset((Offset)(end - 1)) : LeaderEpoch.None;
+    private static long StartOfEnd(PartitionLog log, IEnumerable<DamagedRange> ranges) =>
+        ranges.Reverse().Aggregate(log.LogEndOffset.Value, static (end, range) => range.To >= end ? Math.Min(end, range.From) : end);
 
     // The epochs that began among damaged records may be lost with them.
     private bool MayHaveLostEpoch(in ReplicaRecords answer) =>

@@ -32,7 +32,7 @@ internal sealed class TailTarget(
 
     private readonly Dictionary<int, (ReplicaRange Range, Task<(ReplicaRecords, bool)?> Answer)> asked = [];
 
-    // The epochs that a replica which was asked without one has for the damaged end.
+    // The epochs that an eligible replica has for the damaged end.
     private readonly List<EpochStart> offeredEpochs = [];
 
     // Whether all records are from one broker, which has kept the tombstones that they need.
@@ -103,8 +103,8 @@ internal sealed class TailTarget(
             TailVerdict verdict = tail.Judge(source.Broker, read, hadRoom);
             if (verdict == TailVerdict.Lacking && await TryAllowGapsAsync(read.Records, source.Broker))
                 verdict = TailVerdict.Append;
-            if (verdict == TailVerdict.Append && tail.IsAskedWithoutEpoch)
-                verdict = await ReadEpochsAsync(source, new RecordBatchHeader(read.Records.Span).LeaderEpoch, cancellation);
+            if (verdict == TailVerdict.Append && tail.TakesEpochs)
+                verdict = await ReadEpochsAsync(source, read.Records, cancellation);
             switch (verdict)
             {
                 case TailVerdict.Append
@@ -142,30 +142,33 @@ internal sealed class TailTarget(
         return IsFreshCopyOf(broker) || !await Truncations.MayMissDeletionsAsync(tail.Log, node.Scheduler);
     }
 
-    // Asks where the epochs of a replica begin among the damaged records, from that of its next batch down to that of the last intact one.
-    private async Task<TailVerdict> ReadEpochsAsync(TailSource source, LeaderEpoch epoch, CancellationToken cancellation)
+    // Asks where the epochs of a replica begin among the damaged records, from that of its next batch down to the last proven one.
+    private async Task<TailVerdict> ReadEpochsAsync(TailSource source, ReadOnlyMemory<byte> next, CancellationToken cancellation)
     {
-        (long intact, LeaderEpoch proven) = tail.Intact;
+        long from = tail.ProvenEnd;
+        LeaderEpoch proven = tail.EpochBefore(from),
+            epoch = new RecordBatchHeader(next.Span).LeaderEpoch;
         offeredEpochs.Clear();
         // Each earlier epoch ends before this offset, so that the answer is a divergence which says where.
-        ReplicaRange question = tail.NextOf(source.Broker) with { From = tail.Log.LogEndOffset.Value + 1 };
+        ReplicaRange question = tail.NextOf(source.Broker) with { From = new RecordBatchHeader(next.Span).BaseOffset + 1 };
         for (long later = long.MaxValue; epoch > proven; )
         {
-            var start = new EpochStart(LeaderEpoch.None, intact);
+            var start = new EpochStart(LeaderEpoch.None, from);
             if (epoch > 0)
             {
                 var reply = await source.AskAsync(question with { LastEpoch = epoch - 1 }, limits, cancellation);
                 if (reply?.Read.Divergence is not { } end)
-                    return reply?.Read.Error is ErrorCode.OffsetOutOfRange ? TailVerdict.Nothing : TailVerdict.Open;
+                    return reply?.Read.Error is ErrorCode.None or ErrorCode.OffsetOutOfRange ? TailVerdict.Nothing : TailVerdict.Open;
                 start = end;
             }
 
             // A replica that has no earlier epoch names the start of its first one again.
             if (start.StartOffset >= later)
                 return TailVerdict.Append;
-            if (start.StartOffset < intact && proven != LeaderEpoch.None)
+            if (start.StartOffset < from && proven != LeaderEpoch.None)
                 return TailVerdict.Nothing;
-            offeredEpochs.Insert(0, new EpochStart(epoch, Math.Max(start.StartOffset, intact)));
+            if (start.StartOffset < tail.Log.LogEndOffset)
+                offeredEpochs.Insert(0, new EpochStart(epoch, Math.Max(start.StartOffset, from)));
             (epoch, later) = (start.Epoch, start.StartOffset);
         }
 
@@ -243,8 +246,8 @@ internal sealed class TailTarget(
             if (isOfferUncompared)
                 await node.Uncompared.MarkAsync(tail.Log);
             // Durable before the records, or a crash could let the repair put another history in front of them.
-            if (tail.IsAskedWithoutEpoch)
-                await threads.RunAsync(tail.Log.Directory.Path, () => tail.Log.ReplaceEpochs(tail.Intact.Offset, offeredEpochs));
+            if (tail.TakesEpochs)
+                await threads.RunAsync(tail.Log.Directory.Path, () => tail.Log.ReplaceEpochs(tail.ProvenEnd, offeredEpochs));
             await threads.RunAsync(tail.Log.Directory.Path, () => result = tail.Log.AppendAsFollower(records, tail.Epoch));
             return result.Error == ErrorCode.None ? null : result.Error.KafkaName();
         }
