@@ -230,6 +230,7 @@ public sealed class SegmentValidator : IDisposable
             && last.Position - Position == before.SizeInBytes
             && before.Count == before.LastOffsetDelta + 1
             && last.BaseOffset != before.LastOffset + 1
+            && last.BaseOffset != NextOffset + before.Count
             && last.LastOffset + 1 != bounds.GapsEnd;
     }
 

@@ -53,6 +53,19 @@ public sealed class TwoFaultsTests
     }
 
     [Fact]
+    public async Task A_header_with_a_wrong_magic_and_base_offset_does_not_refute_the_last_batch()
+    {
+        await WriteAsync();
+        byte[] bytes = disk.Damage.Read(PathOf(0));
+        (bytes[(2 * BatchBytes) + BaseOffset], bytes[(2 * BatchBytes) + RecordBatchLayout.Magic]) = (6, 3);
+        var bounds = new SegmentBounds(0, long.MaxValue, bytes.Length) { IsCompacted = false };
+
+        DamagedRange damage = SegmentValidator.FindDamage(new MemoryFile(bytes), bounds)!;
+
+        Assert.Equal((2, 3), (damage.From, damage.To));
+    }
+
+    [Fact]
     public async Task The_last_batch_of_a_segment_is_not_believed_after_damage_if_it_ends_too_early()
     {
         await WriteAsync();
