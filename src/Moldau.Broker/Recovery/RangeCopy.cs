@@ -8,8 +8,8 @@ namespace Moldau.Broker.Recovery;
 /// </summary>
 /// <param name="target">Judges and collects the batches.</param>
 /// <param name="sources">The places that may have a copy, the best one first.</param>
-/// <param name="isForced">Whether a source that does not answer is treated like one without a copy.</param>
-internal sealed class RangeCopy(ICopyTarget target, IReadOnlyList<RangeSource> sources, bool isForced = false)
+/// <param name="isForced">Returns whether a source that does not answer for an offset is treated like one without a copy.</param>
+internal sealed class RangeCopy(ICopyTarget target, IReadOnlyList<RangeSource> sources, Predicate<long>? isForced = null)
 {
     private const int ReadBytes = 2 << 20;
 
@@ -52,6 +52,6 @@ internal sealed class RangeCopy(ICopyTarget target, IReadOnlyList<RangeSource> s
         }
 
         bool isCertain = HaveAllAnswered(refusals);
-        return isCertain || isForced ? (await target.ReconsiderAsync(refusals, isCertain))?.Source : null;
+        return isCertain || isForced?.Invoke(offset) == true ? (await target.ReconsiderAsync(refusals, isCertain))?.Source : null;
     }
 }

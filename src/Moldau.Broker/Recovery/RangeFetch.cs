@@ -10,8 +10,8 @@ namespace Moldau.Broker.Recovery;
 /// </summary>
 /// <param name="target">Judges and collects the batches.</param>
 /// <param name="sources">The places that may have a copy, the best one first.</param>
-/// <param name="isForced">Whether a source that does not answer is treated like one without a copy.</param>
-internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource> sources, bool isForced = false)
+/// <param name="isForced">Returns whether a source that does not answer for an offset is treated like one without a copy.</param>
+internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource> sources, Predicate<long>? isForced = null)
 {
     private readonly RangeCopy copy = new(target, sources, isForced);
     private bool hasSalvaged;
@@ -35,7 +35,7 @@ internal sealed class RangeFetch(IRangeTarget target, IReadOnlyList<RangeSource>
         while (await copy.RunAsync(cancellation) is { } refusals)
         {
             (long offset, long end) = copy.Asked;
-            if (!RangeCopy.HaveAllAnswered(refusals) && !isForced && await target.HasDoubtfulBatchesAsync())
+            if (!RangeCopy.HaveAllAnswered(refusals) && isForced?.Invoke(offset) != true && await target.HasDoubtfulBatchesAsync())
             {
                 Missing.Add(Describe(offset, end, refusals));
                 return false;

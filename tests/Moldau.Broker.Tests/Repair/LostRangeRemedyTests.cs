@@ -73,6 +73,28 @@ public sealed class LostRangeRemedyTests
         });
 
     [Fact]
+    public void Force_takes_no_doubtful_batch_of_the_segment_until_it_includes_its_offset() =>
+        DamagedCluster.Run(async cluster =>
+        {
+            await cluster.CreateAsync(1, 2);
+            await cluster.World.StopAsync(2);
+            int[] lost = [11, 15, 17];
+            Array.ForEach(lost, offset => cluster.Flip(1, offset));
+            await cluster.InspectAsync(1, 11);
+            AcceptedGap first = new(11, 12, IsForced: true);
+
+            DamageStatus open = Assert.Single(await cluster.AcceptAsync(1, first));
+            Assert.Equal((11, 18), (open.Range.From, open.Range.To));
+            Assert.StartsWith("offset 12 of the same segment waits too", open.Reason, StringComparison.Ordinal);
+
+            // The command repeats its gaps while the damage shrinks.
+            await cluster.AcceptAsync(1, new AcceptedGap(12, 18, IsForced: true));
+            Assert.Empty(await cluster.AcceptAsync(1, first));
+            await cluster.WriteAsync(1);
+            Assert.Equal(DamagedCluster.Values(0, 41).Where((_, offset) => !lost.Contains(offset)), await cluster.ConsumeAsync());
+        });
+
+    [Fact]
     public void A_forced_gap_lets_consumers_go_on_while_the_replica_with_the_copy_is_down_and_that_one_rejoins() =>
         DamagedCluster.Run(async cluster =>
         {

@@ -31,7 +31,7 @@ internal sealed class StagedTarget(StagedSegment staged, IReadOnlyList<long> bou
     /// <summary>Collects the batches. Returns the fetch, whose missing records are the gaps.</summary>
     public async Task<RangeFetch> CollectAsync(IReadOnlyList<RangeSource> sources, bool isForced, CancellationToken cancellation)
     {
-        var fetch = new RangeFetch(this, sources, isForced);
+        var fetch = new RangeFetch(this, sources, _ => isForced);
         int position = 0;
         foreach (DamagedRange range in staged.Damage)
         {

@@ -34,6 +34,9 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
         LongestRetry = TimeSpan.FromSeconds(5);
 
     private readonly DamageAccount account = new(partition.Log, services.Table, services.Scheduler.Time);
+
+    // The operator forces one gap at a time, and those of a segment may only be repaired together.
+    private readonly List<(AcceptedGap Gap, long AtMs)> forced = [];
     private long foundMs;
     private long? unprovenAtMs;
     private int attempts;
@@ -69,6 +72,9 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     public async Task AttemptAsync(AcceptedGap? gap, CancellationToken cancellation)
     {
         (DueMs, attempts, accepted) = (long.MaxValue, attempts + 1, gap);
+        forced.RemoveAll(each => each.Gap == gap || NowMs - each.AtMs >= UnprovenMs);
+        if (gap is { IsForced: true })
+            forced.Add((gap, NowMs));
         try
         {
             // The loop would hang with the disk, and repair no other directory.
@@ -100,14 +106,13 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             return;
         bool hadUnproven = NowMs - unprovenAtMs < UnprovenMs;
         var target = new ReplicaTarget(partition, repair, Answered, services.Scheduler) { Accepted = accepted, HadUnproven = hadUnproven };
-        bool isForced =
-            accepted is { IsForced: true } gap && Log.Damage.Any(each => each.SegmentBase == segment && each.Overlaps(gap.From, gap.To));
-        var fetch = new RangeFetch(target, sources, isForced);
+        var fetch = new RangeFetch(target, sources, IsForced);
         RangeSource? origin = null;
         long wholeEnd;
+        bool mayCommit;
         try
         {
-            bool mayCommit = await fetch.RunAsync(cancellation);
+            mayCommit = await fetch.RunAsync(cancellation);
             wholeEnd = mayMix || !mayCommit ? -1 : repair.WholeSegmentsEnd ?? -1;
             // Where the cleaner has been, a source that may not be mixed has given only what fills the damaged bytes.
             if (wholeEnd >= 0)
@@ -130,7 +135,17 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             RangeSource rest = origin.MayBeMixed ? origin : new(origin.Name, (_, _, _) => Task.FromResult(refusal));
             await RepairAsync(segment, [.. sources.Select(each => each == origin ? rest : each)], origin.MayBeMixed, cancellation);
         }
+
+        if (!mayCommit && fetch.Missing[^1] is var other)
+        {
+            string reason = $"offset {other.From} of the same segment waits too, and 'moldau topic accept-gap --force' has to include it";
+            foreach (DamagedRange range in Log.Damage.Where(each => each.SegmentBase == segment && IsForced(each.From)))
+                account.Judge(range.From, range.To, DamageState.Waiting, reason);
+        }
     }
+
+    private bool IsForced(long offset) =>
+        accepted is { IsForced: true } && forced.Exists(each => each.Gap.From <= offset && offset < each.Gap.To);
 
     // Adds the head of a segment to its damage if a source has other batches there, and none has the same.
     private async Task CheckHeadAsync(long segment, RangeSource[] sources, CancellationToken cancellation)

@@ -71,10 +71,7 @@ internal sealed class ReplicaTarget(
     public async Task<Refusal?> ReconsiderAsync(IReadOnlyList<Refusal> refusals, bool isCertain)
     {
         Refusal[] offers = [.. refusals.Where(static each => !FirstBatchOf(each.Read).IsEmpty)];
-        bool isAccepted = Accepted?.From <= repair.NextOffset && repair.NextOffset < Accepted.To;
-        // Force applies to a whole segment. Outside the gap, an unproven copy is still better than batches salvaged from damaged bytes.
-        bool mayTake = IsLeader && (isCertain || isAccepted || (offers.Length > 0 && await HasDoubtfulBatchesAsync()));
-        if (mayTake && BatchIdentity.Agree([.. offers.Select(static each => each.Read.Batches)]))
+        if (IsLeader && BatchIdentity.Agree([.. offers.Select(static each => each.Read.Batches)]))
             foreach (Refusal offer in offers.OrderBy(static each => BatchIdentity.RankOf(each.Read.Batches.Span)))
                 if (await OnDiskAsync(() => repair.Add(FirstBatchOf(offer.Read), 0, CopyStanding.Unanimous)))
                     return offer;
