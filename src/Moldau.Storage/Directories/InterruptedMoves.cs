@@ -157,10 +157,7 @@ internal sealed class InterruptedMoves(LogStore store)
                 .All(name => name == SegmentNames.File(0, SegmentNames.Log) && store.Files.FileLength(Path.Join(log.Folder, name)) == 0)
         );
 
-    private Uuid IdOf(FoundLog log) =>
-        Try(log, () =>
-            ManifestFile.TopicIdIn(store.Files.ListFiles(log.Folder)) ?? PartitionMetadataFile.Read(store.Files, log.Folder, out _)
-        ) ?? Uuid.Zero;
+    private Uuid IdOf(FoundLog log) => Try(log, () => ManifestFile.TopicIdOf(store.Files, log.Folder));
 
     private bool TrySetAside(FoundLog log)
     {

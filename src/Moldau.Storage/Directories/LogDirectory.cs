@@ -7,6 +7,7 @@ using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
+using Moldau.Storage.Manifests;
 
 namespace Moldau.Storage;
 
@@ -501,7 +502,7 @@ public sealed class LogDirectory
         foreach (string name in HasMetadataOnly ? [] : Files.ListDirectories(Path))
         {
             if (FolderNames.TryParse(name, out TopicPartition partition))
-                yield return (partition, PartitionMetadataFile.Read(Files, System.IO.Path.Join(Path, name), out _) ?? Uuid.Zero);
+                yield return (partition, ManifestFile.TopicIdOf(Files, System.IO.Path.Join(Path, name)));
         }
     }
 

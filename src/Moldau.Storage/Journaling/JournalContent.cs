@@ -1,7 +1,7 @@
 using Moldau.Protocol;
-using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
+using Moldau.Storage.Manifests;
 
 namespace Moldau.Storage.Journaling;
 
@@ -54,7 +54,7 @@ internal sealed class JournalContent
     /// </summary>
     public List<JournalEntry>? EntriesFor(IFileSystem files, TopicPartition partition, string folder)
     {
-        Uuid topicId = PartitionMetadataFile.Read(files, folder, out _) ?? Uuid.Zero;
+        Uuid topicId = ManifestFile.TopicIdOf(files, folder);
         List<JournalEntry> own = entries[partition]
             .FindAll(entry => entry.Log.TopicId == topicId || entry.Log.TopicId == Uuid.Zero || topicId == Uuid.Zero);
         if (own.Count == 0)

@@ -19,6 +19,10 @@ internal static class ManifestFile
     /// <summary>Returns the topic id that the names in a folder have; null unless there is exactly one.</summary>
     public static Uuid? TopicIdIn(IReadOnlyList<string> names) => IdAfter(EarlierMarks.TopicIdPrefix, names) ?? IdAfter(Prefix, names);
 
+    /// <summary>Returns the topic id of a log that is not open; zero if it has none. No checksum covers that in <c>partition.metadata</c>.</summary>
+    public static Uuid TopicIdOf(IFileSystem files, string folder) =>
+        TopicIdIn(files.ListFiles(folder)) ?? PartitionMetadataFile.Read(files, folder, out _) ?? Uuid.Zero;
+
     /// <summary>Creates the file unless it exists. The next flush of the folder makes it durable.</summary>
     public static void Create(IFileSystem files, string folder, Uuid topicId) =>
         files.Open(PathOf(folder, topicId), FileOpen.OpenOrCreate).Dispose();

@@ -147,6 +147,15 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public async Task A_log_whose_file_has_a_wrong_topic_id_gets_its_records()
+    {
+        await CrashAsync();
+        AtomicFile.Write(disk, "/one/a-0", PartitionMetadataFile.Name, PartitionMetadataFile.Format(new Uuid(7, 7)));
+
+        Assert.Equal(Records, await EndAfterStartAsync("/one"));
+    }
+
+    [Fact]
     public async Task A_folder_that_was_moved_after_the_crash_gets_its_records()
     {
         await CrashAsync();
