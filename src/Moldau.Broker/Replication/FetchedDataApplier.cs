@@ -59,13 +59,12 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         {
             if (data.DivergingEpoch.EndOffset < 0 && FetchedBatches.BeginAfter(data.Records.Memory, followed.Epoch))
                 return FetchOutcome.OutOfRange;
-            if (AwaitsRepair(followed, data.DivergingEpoch.EndOffset))
-                return FetchOutcome.RetrySoon;
-            return OutcomeOfChange(
-                data.DivergingEpoch.EndOffset >= 0
-                    ? await TruncateAsync(followed, data)
-                    : await AppendAsync(followed, data, Plausible(followed, data.Records.Memory))
-            );
+            if (data.DivergingEpoch is not { EndOffset: >= 0 } end)
+                return OutcomeOfChange(await AppendAsync(followed, data, Plausible(followed, data.Records.Memory)));
+            Offset cut = Truncations.DivergenceFrom(followed.Partition.Log, (LeaderEpoch)end.Epoch, (Offset)end.EndOffset);
+            return AwaitsRepair(followed, Math.Min(cut, end.EndOffset))
+                ? FetchOutcome.RetrySoon
+                : OutcomeOfChange(await TruncateAsync(followed, cut));
         }
         catch (Exception failure) when (failure is RecordFormatException or IOException)
         {
@@ -277,16 +276,6 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         pressure.Record(scheduler.Time.GetElapsedTime(begun));
         return error;
     }
-
-    private Task<ErrorCode> TruncateAsync(FollowedPartition followed, FetchResponse.PartitionData data) =>
-        TruncateAsync(
-            followed,
-            Truncations.DivergenceFrom(
-                followed.Partition.Log,
-                (LeaderEpoch)data.DivergingEpoch.Epoch,
-                (Offset)data.DivergingEpoch.EndOffset
-            )
-        );
 
     // Truncates the log, or at its end only forgets a leader epoch in which nothing was written.
     private Task<ErrorCode> TruncateAsync(FollowedPartition followed, Offset to)

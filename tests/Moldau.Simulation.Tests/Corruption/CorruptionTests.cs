@@ -68,7 +68,10 @@ public sealed class CorruptionTests
     [InlineData(1690124)] // A batch with a wrong length and a raised base offset was salvaged as a gap of compaction.
     [InlineData(1700108)] // The raised base offset of the last batch was believed, because the one before it had a wrong magic.
     [InlineData(1730271)] // The raised digit of the only epoch was believed, because the segment was lost.
-    public void A_seed_that_has_found_a_fault_passes(ulong seed) => CorruptionScenario.Play(seed, Lie.None);
+    [InlineData(1850522)] // The journal was not replayed into a log whose partition.metadata had a wrong topic id.
+    [InlineData(1860342, true)] // A follower truncated a committed batch because of a raised epoch, and did not wait for the repair.
+    public void A_seed_that_has_found_a_fault_passes(ulong seed, bool isStrict = false) =>
+        CorruptionScenario.Play(seed, Lie.None, isStrict: isStrict);
 
     /// <summary>Proves that the checks notice broken promises. Each lie has the seed that finds it.</summary>
     [Theory]
