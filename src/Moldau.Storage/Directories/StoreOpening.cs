@@ -39,7 +39,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
-        NoteVanished();
+        HashSet<TopicPartition> found = [.. work.Select(static log => log.Partition)];
+        NoteVanished(found);
         DiscardForeignManifests();
         await InspectAsync();
         JournalReplay[] replays = await ReplayJournalsAsync();
@@ -48,8 +49,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         LeaveTieredLogs();
         store.Memory.State.Producers.Expect(work.Count);
         await Task.WhenAll(Directories.Select(OpenAllAsync));
-        foreach ((TopicPartition partition, long end) in replays.SelectMany(static replay => replay.UnusedEnds))
-            store.Vanished.Reached(partition, end);
+        Array.ForEach(replays, replay => NoteUnusedEnds(replay, found));
         NoteOffline();
         DoubtCleanStop();
         store.LastRegistration = store.MayHaveLostRecords ? null : lastRun.Find(store);
@@ -92,15 +92,27 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     }
 
     // A directory that is offline may have any log, and an entry may be older than the removal of its log.
-    private void NoteVanished()
+    private void NoteVanished(HashSet<TopicPartition> found)
     {
         bool isAnyOffline = Directories.Exists(static directory => directory.IsOffline);
-        HashSet<TopicPartition> found = [.. work.Select(static log => log.Partition)];
         foreach ((LogDirectory directory, Func<TopicPartition, LogCheckpoints> checkpointsOf) in checkpoints)
         foreach (TopicPartition partition in directory.IsOffline ? [] : directory.Checkpointed[OffsetCheckpointFile.HighWatermark])
         {
             if (!found.Contains(partition) && checkpointsOf(partition) is { HighWatermark: > 0 } stored)
                 store.Vanished.Add(directory, partition, stored, isExplained: isAnyOffline || lastRun.WasRemoved(partition));
+        }
+    }
+
+    // The first records of a log may be later than the last checkpoint, so that only the journal knows of them.
+    private void NoteUnusedEnds(JournalReplay replay, HashSet<TopicPartition> found)
+    {
+        foreach ((TopicPartition partition, (long end, Uuid topicId)) in replay.UnusedEnds)
+        {
+            bool isExplained = lastRun.WasRemoved(partition) || Directories.Exists(static directory => directory.IsOffline);
+            if (store.Vanished.Logs.Find(partition) is not null)
+                store.Vanished.Reached(partition, end);
+            else if (topicId != Uuid.Zero && !isExplained && !found.Contains(partition) && !replay.Directory.WasClean)
+                store.Vanished.Add(replay.Directory, partition, new(false, 0, 0, end) { TopicId = topicId }, isExplained);
         }
     }
 

@@ -65,8 +65,9 @@ internal sealed class JournalContent
             : null;
     }
 
-    /// <summary>Returns the offset after the last entry of a partition.</summary>
-    public long EndOf(TopicPartition partition) => entries[partition][^1].EndOffset();
+    /// <summary>Returns the offset after the last entry of a partition, and the id of its topic.</summary>
+    public (long End, Uuid TopicId) EndOf(TopicPartition partition) =>
+        (entries[partition][^1].EndOffset(), entries[partition][^1].Log.TopicId);
 
     private void Add(StoredJournalFile file)
     {

@@ -26,7 +26,7 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
     public Dictionary<TopicPartition, long> Ends { get; private set; } = [];
 
     /// <summary>Gets the ends of the logs whose folders are missing or others. The checkpoints may know only earlier ones.</summary>
-    public Dictionary<TopicPartition, long> UnusedEnds { get; private set; } = [];
+    public Dictionary<TopicPartition, (long End, Uuid TopicId)> UnusedEnds { get; private set; } = [];
 
     /// <summary>Gets whether the directory has <see cref="ProvenEnds"/>, which the caller removes when the logs are open.</summary>
     public bool HasStoredEnds { get; private set; }

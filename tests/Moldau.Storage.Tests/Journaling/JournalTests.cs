@@ -111,11 +111,13 @@ public sealed class JournalTests
         }
     }
 
-    [Fact]
-    public async Task The_journal_tells_the_end_of_a_log_whose_folder_is_lost()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task The_journal_tells_the_end_of_a_log_whose_folder_is_lost(int checkpointed)
     {
         PartitionLog log = (await WriteAsync())["a", 0];
-        OffsetCheckpointFile.Write(disk, "/one", OffsetCheckpointFile.HighWatermark, [new(log.Partition, 1)]);
+        OffsetCheckpointFile.Write(disk, "/one", OffsetCheckpointFile.HighWatermark, [new(log.Partition, checkpointed)]);
         CutPower(log);
         disk.DeleteDirectory("/one/a-0");
 
