@@ -14,9 +14,6 @@ internal sealed class TopicKeeper(SimulatedProcess process, SimulatedCluster clu
 {
     private const string Setting = "max.message.bytes";
 
-    // A refusal writes no record, so a deposed controller answers from what it has seen until it resigns, as Apache Kafka's does.
-    private static readonly TimeSpan DeposedTime = TimeSpan.FromSeconds(4);
-
     private readonly SortedDictionary<string, (int Partitions, string? Setting)> topics = new(StringComparer.Ordinal);
     private readonly SortedSet<string> names = new(StringComparer.Ordinal);
 
@@ -42,13 +39,11 @@ internal sealed class TopicKeeper(SimulatedProcess process, SimulatedCluster clu
     public static Task CreateAsync(SimulatedProcess process, KafkaClient client, NewTopic topic) =>
         ManagedClient.AskAsync(process, async () =>
         {
-            TopicCreation made = (await client.Admin.Topics.CreateAsync([topic])).Single();
-            if (made.Error == ErrorCode.TopicAlreadyExists)
-            {
-                await process.Scheduler.Delay(DeposedTime);
-                made = (await client.Admin.Topics.CreateAsync([topic])).Single();
-            }
-
+            TopicCreation made = await ConfirmAsync(
+                process,
+                async () => (await client.Admin.Topics.CreateAsync([topic])).Single(),
+                static each => each.Error == ErrorCode.TopicAlreadyExists
+            );
             // Too few nodes are there at the moment.
             if (made.Error == ErrorCode.InvalidReplicationFactor)
                 throw new KafkaTimeoutException(made.Message!);
@@ -74,13 +69,11 @@ internal sealed class TopicKeeper(SimulatedProcess process, SimulatedCluster clu
     /// <summary>Deletes a topic, however often that has to be tried.</summary>
     public static Task DeleteAsync(SimulatedProcess process, KafkaClient client, string name) => ManagedClient.AskAsync(process, async () =>
         {
-            ItemResult gone = (await client.Admin.Topics.DeleteAsync([name])).Single();
-            if (gone.Error == ErrorCode.UnknownTopicOrPartition)
-            {
-                await process.Scheduler.Delay(DeposedTime);
-                gone = (await client.Admin.Topics.DeleteAsync([name])).Single();
-            }
-
+            ItemResult gone = await ConfirmAsync(
+                process,
+                async () => (await client.Admin.Topics.DeleteAsync([name])).Single(),
+                static each => each.Error == ErrorCode.UnknownTopicOrPartition
+            );
             if (gone.Error is not ErrorCode.UnknownTopicOrPartition)
                 gone.ThrowIfFailed();
             return gone;
@@ -109,6 +102,16 @@ internal sealed class TopicKeeper(SimulatedProcess process, SimulatedCluster clu
             if (setting != known.Setting)
                 throw new BrokenPromiseException($"{Setting} of {name} was set to {known.Setting}, and {node} shows {setting}");
         }
+    }
+
+    // A refusal writes no record, so a deposed controller may give one from stale metadata. Asks again when it has had time to resign.
+    private static async Task<T> ConfirmAsync<T>(SimulatedProcess process, Func<Task<T>> ask, Predicate<T> isRefusal)
+    {
+        T answer = await ask();
+        if (!isRefusal(answer))
+            return answer;
+        await process.Scheduler.Delay(TimeSpan.FromSeconds(4));
+        return await ask();
     }
 
     private async Task CreateAsync(KafkaClient client, string name)
