@@ -113,7 +113,7 @@ internal sealed class PeerConnection(ITransport transport, IScheduler scheduler,
             }
             catch (Exception e)
             {
-                // Bugs and failed allocations go to the callers too: a pending attempt is never replaced.
+                // Any failure has to end the attempt, or its callers would wait for it forever.
                 opened.TrySetException(e is OperationCanceledException ? Closed() : e);
             }
         }

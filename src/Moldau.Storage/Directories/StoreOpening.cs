@@ -103,7 +103,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         }
     }
 
-    // The first records of a log may be later than the last checkpoint, so that only the journal knows of them.
+    // A log that got its first records after the last checkpoint is known only from the journal.
     private void NoteUnusedEnds(JournalReplay replay, HashSet<TopicPartition> found)
     {
         foreach ((TopicPartition partition, (long end, Uuid topicId)) in replay.UnusedEnds)
@@ -112,7 +112,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             if (store.Vanished.Logs.Find(partition) is not null)
                 store.Vanished.Reached(partition, end);
             else if (topicId != Uuid.Zero && !isExplained && !found.Contains(partition) && !replay.Directory.WasClean)
-                store.Vanished.Add(replay.Directory, partition, new(false, 0, 0, end) { TopicId = topicId }, isExplained);
+                store.Vanished.Add(replay.Directory, partition, new(false, 0, 0, end) { TopicId = topicId }, isExplained: false);
         }
     }
 

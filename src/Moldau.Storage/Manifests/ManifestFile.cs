@@ -19,7 +19,7 @@ internal static class ManifestFile
     /// <summary>Returns the topic id that the names in a folder have; null unless there is exactly one.</summary>
     public static Uuid? TopicIdIn(IReadOnlyList<string> names) => IdAfter(EarlierMarks.TopicIdPrefix, names) ?? IdAfter(Prefix, names);
 
-    /// <summary>Returns the topic id of a log that is not open; zero if it has none. No checksum covers that in <c>partition.metadata</c>.</summary>
+    /// <summary>Returns the topic id of a closed log, or zero. <c>partition.metadata</c> has no checksum, so it is read last.</summary>
     public static Uuid TopicIdOf(IFileSystem files, string folder) =>
         TopicIdIn(files.ListFiles(folder)) ?? PartitionMetadataFile.Read(files, folder, out _) ?? Uuid.Zero;
 

@@ -195,7 +195,7 @@ internal sealed class LogTail
     private bool MayHaveLostEpoch(in ReplicaRecords answer) =>
         answer.Divergence is { } end && end.Epoch == LastEpoch && end.StartOffset >= IntactEnd(Log) && Log.MayLackEpochAt(end.StartOffset);
 
-    // No batch confirms the last epoch. If it is right all the same, an eligible replica without it shows that its records are uncommitted.
+    // If an eligible replica contradicts an unconfirmed epoch, either that epoch is wrong or its records were never committed.
     private bool MayHaveWrongEpoch(int broker, in ReplicaRecords answer) =>
         (answer.Divergence is not null || answer.Error == ErrorCode.OffsetOutOfRange)
         && registration.IsCandidate(broker)
