@@ -260,8 +260,8 @@ internal static partial class LogMessages
     [LoggerMessage(
         132,
         LogLevel.Warning,
-        "{Directory}: another program has opened {Logs} logs since the crash that left the journal, such as {Example}. The journal is not replayed into them, "
-            + "and after a power failure they may lack acknowledged records"
+        "{Directory}: another program has opened {Logs} logs since the crash that left the journal, or they are older copies, such as {Example}. "
+            + "The journal is not replayed into them, and they may lack acknowledged records"
     )]
     public static partial void JournalStale(ILogger logger, string directory, int logs, TopicPartition example);
 

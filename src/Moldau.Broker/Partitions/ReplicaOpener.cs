@@ -52,8 +52,11 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
 
         foreach (TopicPartition name in store.UntouchedPartitions.Where(name => !IsAssigned(name)))
             store.PutAside(name);
-        foreach (TopicPartition name in store.Vanished.Partitions.Where(name => !IsAssigned(name)))
-            store.Vanished.Forget(name);
+        foreach (TopicPartition name in store.Vanished.Partitions)
+            if (IsAssigned(name))
+                store.Vanished.Retain(name, topics.Find(name.Topic)!.Id);
+            else
+                store.Vanished.Forget(name);
         Array.ForEach(store.Marks, marks => marks.Retain(HasReplica));
         topicsAtStart.UnionWith(topics.All.Select(static topic => topic.Id));
     }

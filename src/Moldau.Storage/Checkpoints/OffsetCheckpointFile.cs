@@ -42,14 +42,14 @@ internal static class OffsetCheckpointFile
         IReadOnlyCollection<KeyValuePair<TopicPartition, long>> offsets
     ) => WriteWithTopics(files, directory, name, [.. offsets.Select(static each => (each.Key, each.Value, Uuid.Zero))]);
 
-    /// <summary>Replaces the file. That of the high watermarks also gets the topic ids. Blocking: flushes.</summary>
+    /// <summary>Replaces the file, with the topic ids that are not zero. Blocking: flushes.</summary>
     public static void WriteWithTopics(IFileSystem files, string directory, string name, List<(TopicPartition, long, Uuid)> offsets)
     {
         var text = new StringBuilder(16 + offsets.Count * 32);
         Uuid last = Uuid.Zero;
         foreach ((TopicPartition partition, long offset, Uuid topicId) in offsets)
         {
-            if (name == HighWatermark && topicId != last)
+            if (topicId != last)
                 text.Append(CultureInfo.InvariantCulture, $"{TopicPrefix}{last = topicId} 0 0\n");
             text.Append(CultureInfo.InvariantCulture, $"{partition.Topic} {partition.Partition} {offset}\n");
         }
@@ -71,8 +71,12 @@ internal static class OffsetCheckpointFile
         Dictionary<TopicPartition, Uuid>? topicIds = null
     ) => Parse(Path.Join(directory, name), AtomicFile.Read(files, directory, name, Limits.CheckpointBytesMax), topicIds);
 
-    /// <summary>Returns whether the file is whole and has no checksum, as other programs write it.</summary>
-    public static bool IsForeign(IFileSystem files, string directory, string name)
+    /// <summary>Returns whether another program has run in a directory last: one of the files that every run writes has no checksum.</summary>
+    public static bool AreForeign(IFileSystem files, string directory) =>
+        IsForeign(files, directory, RecoveryPoint) || IsForeign(files, directory, HighWatermark);
+
+    // The file is whole and has no checksum, as other programs write it.
+    private static bool IsForeign(IFileSystem files, string directory, string name)
     {
         string path = Path.Join(directory, name);
         if (!files.FileExists(path))

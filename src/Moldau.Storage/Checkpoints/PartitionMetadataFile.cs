@@ -75,4 +75,7 @@ internal static class PartitionMetadataFile
     private static bool IsTorn(string text) =>
         text.Length < BeforeId.Length + IdChars
         && (text.StartsWith(BeforeId, StringComparison.Ordinal) || BeforeId.StartsWith(text, StringComparison.Ordinal));
+
+    /// <summary>Returns whether two topic ids are known, and differ.</summary>
+    public static bool IsOtherThan(this Uuid one, Uuid other) => one != other && one != Uuid.Zero && other != Uuid.Zero;
 }

@@ -192,6 +192,8 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
                 store.Vanished.Logs.EntriesOf(directory, name).Where(entry => !logs.Exists(log => log.Partition == entry.Partition))
             );
             entries.RemoveAll(entry => entry.Partition == without);
+            if (name != OffsetCheckpointFile.HighWatermark)
+                entries = entries.ConvertAll(static entry => entry with { TopicId = Uuid.Zero });
             try
             {
                 OffsetCheckpointFile.WriteWithTopics(directory.Files, directory.Path, name, entries);

@@ -16,7 +16,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 {
     private readonly List<FoundLog> work = [];
     private readonly LastRun lastRun = new();
-    private readonly List<(LogDirectory, Func<TopicPartition, LogCheckpoints>)> checkpoints = [];
+    private readonly OrderedDictionary<LogDirectory, Func<TopicPartition, LogCheckpoints>> checkpoints = [];
     private int opened;
 
     /// <summary>Gets all directories. Failed ones are offline.</summary>
@@ -39,8 +39,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
-        HashSet<TopicPartition> found = [.. work.Select(static log => log.Partition)];
-        NoteVanished(found);
+        NoteVanished();
         DiscardForeignManifests();
         await InspectAsync();
         JournalReplay[] replays = await ReplayJournalsAsync();
@@ -49,7 +48,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         LeaveTieredLogs();
         store.Memory.State.Producers.Expect(work.Count);
         await Task.WhenAll(Directories.Select(OpenAllAsync));
-        Array.ForEach(replays, replay => NoteUnusedEnds(replay, found));
+        Array.ForEach(replays, NoteLostFolders);
         NoteOffline();
         DoubtCleanStop();
         store.LastRegistration = store.MayHaveLostRecords ? null : lastRun.Find(store);
@@ -91,30 +90,38 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         );
     }
 
-    // A directory that is offline may have any log, and an entry may be older than the removal of its log.
-    private void NoteVanished(HashSet<TopicPartition> found)
+    private void NoteVanished()
     {
-        bool isAnyOffline = Directories.Exists(static directory => directory.IsOffline);
+        HashSet<TopicPartition> found = [.. work.Select(static log => log.Partition)];
         foreach ((LogDirectory directory, Func<TopicPartition, LogCheckpoints> checkpointsOf) in checkpoints)
         foreach (TopicPartition partition in directory.IsOffline ? [] : directory.Checkpointed[OffsetCheckpointFile.HighWatermark])
         {
             if (!found.Contains(partition) && checkpointsOf(partition) is { HighWatermark: > 0 } stored)
-                store.Vanished.Add(directory, partition, stored, isExplained: isAnyOffline || lastRun.WasRemoved(partition));
+                store.Vanished.Add(directory, partition, stored, IsAbsenceExplained(partition));
         }
     }
 
-    // A log that got its first records after the last checkpoint is known only from the journal.
-    private void NoteUnusedEnds(JournalReplay replay, HashSet<TopicPartition> found)
+    // The journal has later ends than the checkpoint, and logs that got their first records after it. The checkpoint takes them over.
+    private void NoteLostFolders(JournalReplay replay)
     {
-        foreach ((TopicPartition partition, (long end, Uuid topicId)) in replay.UnusedEnds)
+        LogDirectory directory = replay.Directory;
+        KeyValuePair<TopicPartition, ProvenEnd>[] lost = [.. replay.Ends.Where(static each => each.Value.LostTopicId != Uuid.Zero)];
+        if (lost.Length == 0 || directory.IsOffline || !checkpoints.TryGetValue(directory, out var checkpointsOf))
+            return;
+        foreach ((TopicPartition partition, (long end, Uuid topicId)) in lost)
         {
-            bool isExplained = lastRun.WasRemoved(partition) || Directories.Exists(static directory => directory.IsOffline);
-            if (store.Vanished.Logs.Find(partition) is not null)
-                store.Vanished.Reached(partition, end);
-            else if (topicId != Uuid.Zero && !isExplained && !found.Contains(partition) && !replay.Directory.WasClean)
-                store.Vanished.Add(replay.Directory, partition, new(false, 0, 0, end) { TopicId = topicId }, isExplained: false);
+            LogCheckpoints stored = checkpointsOf(partition);
+            stored = stored with { HighWatermark = Math.Max(stored.HighWatermark, end), TopicId = topicId };
+            store.Vanished.Add(directory, partition, stored, IsAbsenceExplained(partition));
+            directory.Checkpointed[OffsetCheckpointFile.HighWatermark].Add(partition);
         }
+
+        directory.Attempt(directory.Checkpoints.WriteHighWatermarks);
     }
+
+    // A directory that is offline may have any log, and an entry may be older than the removal of its log.
+    private bool IsAbsenceExplained(TopicPartition partition) =>
+        lastRun.WasRemoved(partition) || Directories.Exists(static directory => directory.IsOffline);
 
     // The marker of a clean stop does not vouch for a log that has vanished since. With an empty one, the node could lead and have the
     // other replicas truncated.
@@ -139,7 +146,13 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             for (int i = 0; i < work.Count; i++)
             {
                 FoundLog log = work[i];
-                if (!log.IsFuture && replay.Ends.TryGetValue(log.Partition, out long end) && end > log.Checkpoints.ProvenEnd)
+                (long end, Uuid lostTopicId) = replay.Ends.GetValueOrDefault(log.Partition);
+                // A lost folder may have been put back since an interrupted start.
+                if (log.IsFuture || (lostTopicId != Uuid.Zero && lostTopicId != ManifestFile.TopicIdOf(store.Files, log.Folder)))
+                    continue;
+                if (lostTopicId != Uuid.Zero)
+                    replay.Ends[log.Partition] = new ProvenEnd(end);
+                if (end > log.Checkpoints.ProvenEnd)
                     work[i] = log with { Checkpoints = log.Checkpoints with { ProvenEnd = end } };
             }
         }
@@ -318,7 +331,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
         Func<TopicPartition, LogCheckpoints> checkpointsOf = ReadCheckpoints(directory);
         if (!directory.HasMetadataOnly)
-            checkpoints.Add((directory, checkpointsOf));
+            checkpoints.Add(directory, checkpointsOf);
         foreach (string name in store.Files.ListDirectories(directory.Path))
         {
             string folder = Path.Join(directory.Path, name);
@@ -346,9 +359,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
     private Func<TopicPartition, LogCheckpoints> ReadCheckpoints(LogDirectory directory)
     {
-        bool isForeign =
-            OffsetCheckpointFile.IsForeign(store.Files, directory.Path, OffsetCheckpointFile.RecoveryPoint)
-            || OffsetCheckpointFile.IsForeign(store.Files, directory.Path, OffsetCheckpointFile.HighWatermark);
+        bool isForeign = OffsetCheckpointFile.AreForeign(store.Files, directory.Path);
         Dictionary<TopicPartition, long> recoveryPoints = CheckpointCheck.Open(directory, OffsetCheckpointFile.RecoveryPoint);
         Dictionary<TopicPartition, long> starts = CheckpointCheck.Open(directory, OffsetCheckpointFile.LogStart);
         Dictionary<TopicPartition, Uuid> topicIds = [];

@@ -16,6 +16,9 @@ public sealed class VanishedLogs
     private readonly LogStore store;
     private readonly HashSet<TopicPartition> explained = [];
 
+    // Logs behind the entry that another directory has for an earlier or later topic of the name.
+    private readonly Dictionary<(TopicPartition, Uuid), FoundLog> hidden = [];
+
     internal VanishedLogs(LogStore store) => this.store = store;
 
     /// <summary>Gets the partitions.</summary>
@@ -37,7 +40,17 @@ public sealed class VanishedLogs
             : null;
 
     /// <summary>Returns whether the checkpoint records that such a log was of a topic.</summary>
-    public bool IsOf(TopicPartition partition, Uuid topicId) => Logs.Find(partition)?.Checkpoints.TopicId == topicId;
+    public bool IsOf(TopicPartition partition, Uuid topicId) =>
+        Logs.Find(partition)?.Checkpoints.TopicId == topicId || hidden.ContainsKey((partition, topicId));
+
+    /// <summary>Keeps what is known of the log of a topic, and forgets that of any other topic with its name.</summary>
+    public void Retain(TopicPartition partition, Uuid topicId)
+    {
+        if (hidden.Remove((partition, topicId), out FoundLog own))
+            Logs.Add(own);
+        else if (Logs.Find(partition)?.Checkpoints.TopicId.IsOtherThan(topicId) == true)
+            Forget(partition);
+    }
 
     /// <summary>Returns whether the node itself cannot have removed or moved the folder of such a log.</summary>
     public bool IsUnexplained(TopicPartition partition, LogConfig config, Uuid? assignedDirectory)
@@ -64,7 +77,10 @@ public sealed class VanishedLogs
     /// <summary>Forgets a log. With a remedy, its folder is reported as damage that has been repaired.</summary>
     public void Forget(TopicPartition partition, string? remedy = null)
     {
-        if (Logs.Take(partition) is { } lost && remedy is not null)
+        if (Logs.Take(partition) is not { } lost)
+            return;
+        lost.Directory.HighWatermarksChanged = true;
+        if (remedy is not null)
             lost.Directory.Report(new DamagedFile(lost.Folder, "the folder is missing", true, remedy));
     }
 
@@ -85,33 +101,23 @@ public sealed class VanishedLogs
     /// <summary>Adds the log that the checkpoint names if its folder has that of another topic. Thread-safe.</summary>
     internal void AddIfDisplaced(in FoundLog folder, Uuid topicId)
     {
-        if (folder.Checkpoints.HighWatermark > 0 && AreOthers(folder.Checkpoints.TopicId, topicId))
+        if (folder.Checkpoints.HighWatermark > 0 && folder.Checkpoints.TopicId.IsOtherThan(topicId))
             Logs.Add(folder);
     }
 
     /// <summary>Returns whether the entries in the checkpoints are not those of a log, and must stay. Thread-safe.</summary>
     internal bool IsDisplacedBy(LogState log) =>
-        Logs.Find(log.Partition) is { } lost && lost.Directory == log.Directory && AreOthers(lost.Checkpoints.TopicId, log.TopicId);
-
-    /// <summary>Raises the end of such a log to that of its last entry in a journal.</summary>
-    internal void Reached(TopicPartition partition, long end)
-    {
-        if (Logs.Find(partition) is { } lost && end > lost.Checkpoints.HighWatermark)
-            Logs.Add(lost with { Checkpoints = lost.Checkpoints with { HighWatermark = end } });
-    }
+        Logs.Find(log.Partition) is { } lost && lost.Directory == log.Directory && lost.Checkpoints.TopicId.IsOtherThan(log.TopicId);
 
     internal void Add(LogDirectory directory, TopicPartition partition, LogCheckpoints checkpoints, bool isExplained)
     {
+        FoundLog? other = Logs.Find(partition);
+        if (other is { } rival && rival.Checkpoints.TopicId.IsOtherThan(checkpoints.TopicId))
+            hidden[(partition, rival.Checkpoints.TopicId)] = rival;
         // The directory from which a log was moved may still name it.
-        if (
-            Logs.Find(partition)?.Checkpoints is not { } other
-            || other.TopicId != checkpoints.TopicId
-            || other.HighWatermark < checkpoints.HighWatermark
-        )
+        if (other?.Checkpoints.TopicId != checkpoints.TopicId || other?.Checkpoints.HighWatermark < checkpoints.HighWatermark)
             Logs.Add(new FoundLog(directory, partition, Path.Join(directory.Path, partition.ToString()), checkpoints));
         if (isExplained)
             explained.Add(partition);
     }
-
-    private static bool AreOthers(Uuid one, Uuid other) => one != other && one != Uuid.Zero && other != Uuid.Zero;
 }

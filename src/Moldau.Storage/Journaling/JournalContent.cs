@@ -1,7 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
-using Moldau.Storage.Manifests;
 
 namespace Moldau.Storage.Journaling;
 
@@ -48,26 +47,8 @@ internal sealed class JournalContent
         return content;
     }
 
-    /// <summary>
-    /// Returns the entries that are meant for the log in a folder, in order. There are none if the log was truncated, cleaned or replaced
-    /// since. Returns null if another program has opened the log. Blocking.
-    /// </summary>
-    public List<JournalEntry>? EntriesFor(IFileSystem files, TopicPartition partition, string folder)
-    {
-        Uuid topicId = ManifestFile.TopicIdOf(files, folder);
-        List<JournalEntry> own = entries[partition]
-            .FindAll(entry => entry.Log.TopicId == topicId || entry.Log.TopicId == Uuid.Zero || topicId == Uuid.Zero);
-        if (own.Count == 0)
-            return own;
-        HashSet<(long JournalId, long Number)> marks = JournalMark.FindIn(files, folder);
-        return own.Exists(entry => marks.Any(mark => mark.JournalId == entry.Log.JournalId))
-            ? own.FindAll(entry => marks.Contains((entry.Log.JournalId, entry.Log.Number)))
-            : null;
-    }
-
-    /// <summary>Returns the offset after the last entry of a partition, and the id of its topic.</summary>
-    public (long End, Uuid TopicId) EndOf(TopicPartition partition) =>
-        (entries[partition][^1].EndOffset(), entries[partition][^1].Log.TopicId);
+    /// <summary>Returns the entries of a partition that no frame has made void, in order.</summary>
+    public List<JournalEntry> EntriesOf(TopicPartition partition) => entries[partition];
 
     private void Add(StoredJournalFile file)
     {

@@ -38,6 +38,9 @@ internal readonly record struct LogIncarnation(long JournalId, long Number, Uuid
 {
     /// <summary>Gets whether the entry is of version 0, which identifies a log by the name of its partition alone.</summary>
     public bool IsUnknown => Number == 0;
+
+    /// <summary>Gets what the name of its mark has.</summary>
+    public (long JournalId, long Number) Mark => (JournalId, Number);
 }
 
 /// <summary>Identifies one use of a journal file. Frames of earlier uses stay behind those of the current one.</summary>

@@ -17,16 +17,8 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
     private const string Remedy =
         "the intact entries of the journal are replayed. Acknowledged records may be missing, and are copied from other replicas if there are any";
 
-    private FoundLog[] named = [];
-
-    // For each of these logs; null if another program has opened it.
-    private LogRestore?[] restores = [];
-
-    /// <summary>Gets the offsets up to which the journal proves that logs were flushed.</summary>
-    public Dictionary<TopicPartition, long> Ends { get; private set; } = [];
-
-    /// <summary>Gets the ends of the logs whose folders are missing or others. The checkpoints may know only earlier ones.</summary>
-    public Dictionary<TopicPartition, (long End, Uuid TopicId)> UnusedEnds { get; private set; } = [];
+    /// <summary>Gets what the journal proves about the ends of logs.</summary>
+    public Dictionary<TopicPartition, ProvenEnd> Ends { get; private set; } = [];
 
     /// <summary>Gets whether the directory has <see cref="ProvenEnds"/>, which the caller removes when the logs are open.</summary>
     public bool HasStoredEnds { get; private set; }
@@ -38,15 +30,21 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
     {
         try
         {
-            ResumeInterruptedStart();
+            HasStoredEnds = ProvenEnds.Exist(directory.Files, directory.Path);
+            // After a clean stop, another program has recovered the logs.
+            if (HasStoredEnds && !directory.WasClean)
+            {
+                Ends = ProvenEnds.Read(directory.Files, directory.Path);
+                directory.MayHaveLostRecords |= directory.HasLostJournal;
+            }
+
             if (JournalContent.Read(directory.Files, directory.Path) is not { } content)
                 return;
-            named = [.. content.Partitions.SelectMany(partition => logs[partition])];
-            restores = new LogRestore?[named.Length];
-            await directory.RunBlocking<int>([.. Enumerable.Range(0, named.Length)], Limits.ConcurrentSmallFlushes, i =>
-                Restore(content, i)
+            var restore = new JournalRestore(directory.Files, directory.Path, content, directory.WasClean, Ends);
+            await directory.RunBlocking<TopicPartition>([.. content.Partitions], Limits.ConcurrentSmallFlushes, partition =>
+                restore.Run(partition, logs[partition].Select(static log => log.Folder))
             );
-            await directory.RunBlocking(() => Finish(content));
+            await directory.RunBlocking(() => Finish(content, restore));
         }
         catch (IOException broken)
         {
@@ -54,59 +52,28 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
         }
     }
 
-    private void ResumeInterruptedStart()
-    {
-        HasStoredEnds = ProvenEnds.Exist(directory.Files, directory.Path);
-        // After a clean stop, another program has recovered the logs.
-        if (HasStoredEnds && !directory.WasClean)
-            (Ends, directory.MayHaveLostRecords) = (ProvenEnds.Read(directory.Files, directory.Path), true);
-    }
-
-    private void Restore(JournalContent content, int index)
-    {
-        FoundLog log = named[index];
-        if (content.EntriesFor(directory.Files, log.Partition, log.Folder) is not { } entries)
-            return;
-        var restore = new LogRestore(directory.Files, log.Folder);
-        restore.Run(entries);
-        restores[index] = restore;
-    }
-
     // What the journal has shown is made durable before it is deleted.
-    private void Finish(JournalContent content)
+    private void Finish(JournalContent content, JournalRestore restore)
     {
-        foreach ((FoundLog log, LogRestore? restore) in named.Zip(restores))
+        if (restore.Stale.Count > 0)
         {
-            if (restore?.ProvenEnd > Ends.GetValueOrDefault(log.Partition))
-                Ends[log.Partition] = restore.ProvenEnd;
+            LogMessages.JournalStale(directory.Logger, directory.Path, restore.Stale.Count, restore.Stale[0]);
+            // The other program may have ended before it registered. The controller would then still believe that nothing is lost.
+            ForgetRegistration();
         }
 
-        UnusedEnds = content.Partitions.Except(Ends.Keys).ToDictionary(static partition => partition, content.EndOf);
-        LogRestore[] done = [.. restores.OfType<LogRestore>()];
-        NoteStaleLogs();
-        if (!directory.WasClean)
-            NoteCorruption([.. content.Damage, .. done.Select(static restore => restore.Conflict).OfType<FileDamage>()]);
+        if (!directory.WasClean && restore.Damage.Count > 0)
+            NoteCorruption(restore.Damage);
+        else if (restore.Stale.Exists(Ends.ContainsKey) || Ends.Values.Any(static end => end.LostTopicId != Uuid.Zero))
+            directory.Attempt(StoreEnds);
+        directory.ThrowIfFailed();
         JournalNames.Delete(directory.Files, directory.Path, content.OlderFile);
         directory.Journal.ReplayedMarks = content.JournalId is { } id ? JournalMark.PrefixOf(id) : null;
-        int replayed = done.Count(static restore => restore.ProvenEnd > 0);
-        LogMessages.JournalReplayed(directory.Logger, directory.Path, replayed, done.Sum(static restore => restore.MissingBytes));
+        LogMessages.JournalReplayed(directory.Logger, directory.Path, restore.Replayed, restore.MissingBytes);
     }
 
-    // A log in another directory has no mark if the node itself has moved it.
-    private void NoteStaleLogs()
+    private void NoteCorruption(List<FileDamage> damage)
     {
-        FoundLog[] stale = [.. named.Where((log, i) => restores[i] is null && log.Directory == directory)];
-        if (stale.Length == 0)
-            return;
-        LogMessages.JournalStale(directory.Logger, directory.Path, stale.Length, stale[0].Partition);
-        // The other program may have ended before it registered. The controller would then still believe that nothing is lost.
-        ForgetRegistration();
-    }
-
-    private void NoteCorruption(FileDamage[] damage)
-    {
-        if (damage.Length == 0)
-            return;
         foreach (IGrouping<string, FileDamage> file in damage.GroupBy(static each => each.Path))
         {
             FileDamage first = file.First();
@@ -115,9 +82,15 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
             directory.Report(new DamagedFile(file.Key, where + first.Problem + others, IsRepaired: false, Remedy));
         }
 
-        directory.MayHaveLostRecords = directory.HasLostJournal = HasStoredEnds = true;
+        directory.MayHaveLostRecords = directory.HasLostJournal = true;
         ForgetRegistration();
         MarkerFile.LostJournal.Write(directory.Files, directory.Path);
+        StoreEnds();
+    }
+
+    private void StoreEnds()
+    {
+        HasStoredEnds = true;
         ProvenEnds.Write(directory.Files, directory.Path, Ends);
     }
 

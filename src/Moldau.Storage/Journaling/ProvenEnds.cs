@@ -4,9 +4,14 @@ using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Journaling;
 
+/// <summary>Represents the offset up to which a journal proves that a log was flushed.</summary>
+/// <param name="Offset">The offset.</param>
+/// <param name="LostTopicId">The topic of the log if its folder is missing or that of another topic; otherwise zero.</param>
+internal readonly record struct ProvenEnd(long Offset, Uuid LostTopicId = default);
+
 /// <summary>
-/// Represents the file that takes the place of a corrupt journal from its replay until the logs are recovered. It has the offsets up to which
-/// they were flushed. Without it, a start after another crash would take the holes in their segments for torn tails.
+/// Represents the file that takes the place of a journal that could not be replayed completely, until the logs are recovered. Without it, a
+/// start after another crash would take the holes in their segments for torn tails, and would not notice missing folders.
 /// </summary>
 internal static class ProvenEnds
 {
@@ -16,11 +21,14 @@ internal static class ProvenEnds
     public static bool Exist(IFileSystem files, string directory) => files.FileExists(Path.Join(directory, Name));
 
     /// <summary>Returns the offsets; none if the file is missing or damaged. Blocking.</summary>
-    public static Dictionary<TopicPartition, long> Read(IFileSystem files, string directory)
+    public static Dictionary<TopicPartition, ProvenEnd> Read(IFileSystem files, string directory)
     {
         try
         {
-            return OffsetCheckpointFile.Read(files, directory, Name);
+            Dictionary<TopicPartition, Uuid> lost = [];
+            return OffsetCheckpointFile
+                .Read(files, directory, Name, lost)
+                .ToDictionary(static each => each.Key, each => new ProvenEnd(each.Value, lost[each.Key]));
         }
         catch (CheckpointException)
         {
@@ -29,8 +37,13 @@ internal static class ProvenEnds
     }
 
     /// <summary>Replaces the file durably. Blocking.</summary>
-    public static void Write(IFileSystem files, string directory, Dictionary<TopicPartition, long> ends) =>
-        OffsetCheckpointFile.Write(files, directory, Name, [.. ends]);
+    public static void Write(IFileSystem files, string directory, Dictionary<TopicPartition, ProvenEnd> ends) =>
+        OffsetCheckpointFile.WriteWithTopics(
+            files,
+            directory,
+            Name,
+            [.. from end in ends select (end.Key, end.Value.Offset, end.Value.LostTopicId)]
+        );
 
     /// <summary>Removes the file durably, before a log can be truncated. Blocking.</summary>
     public static void Remove(IFileSystem files, string directory) => AtomicFile.Remove(files, directory, Name);

@@ -1,7 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
-using Moldau.Storage.Inspection;
 using Moldau.Storage.Journaling;
 
 namespace Moldau.Storage.Verification;
@@ -22,12 +21,17 @@ internal static class JournalCheck
                 if (JournalContent.Read(disk, directory) is not { } content)
                     continue;
                 isAny = true;
-                List<FileDamage> damage = [.. content.Damage];
-                string what = Replay(replayed, content, directory, directories, damage);
+                bool wasClean = CleanShutdownFile.Exists(disk, directory);
+                Dictionary<TopicPartition, ProvenEnd> ends = ProvenEnds.Read(disk, directory);
+                var restore = new JournalRestore(replayed, directory, content, wasClean, ends);
+                foreach (TopicPartition partition in content.Partitions)
+                    restore.Run(partition, directories.Select(each => Path.Join(each, partition.ToString())).Where(disk.DirectoryExists));
+                // For the forecast of the start, which finds no journal any more.
+                ProvenEnds.Write(replayed, directory, ends);
                 JournalNames.Delete(replayed, directory, content.OlderFile);
-                if (!CleanShutdownFile.Exists(disk, directory))
-                    findings.AddRange(damage.Select(static each => new RawFinding(each, true, Corrupt)));
-                findings.Note(path, what, Response.Removed("after its replay"));
+                if (!wasClean)
+                    findings.AddRange(restore.Damage.Select(static each => new RawFinding(each, true, Corrupt)));
+                findings.Note(path, Describe(restore), Response.Removed("after its replay"));
             }
             catch (IOException broken)
             {
@@ -40,36 +44,9 @@ internal static class JournalCheck
 
     private static Response Corrupt => Response.Ignored("the rest of the journal is replayed, and the node may have lost records");
 
-    private static string Replay(
-        IFileSystem files,
-        JournalContent content,
-        string own,
-        IReadOnlyList<string> directories,
-        List<FileDamage> damage
-    )
-    {
-        long missing = 0;
-        bool isStale = false;
-        Dictionary<TopicPartition, long> ends = ProvenEnds.Read(files, own);
-        foreach (TopicPartition partition in content.Partitions)
-        {
-            foreach (string folder in directories.Select(each => Path.Join(each, partition.ToString())).Where(files.DirectoryExists))
-            {
-                List<JournalEntry>? entries = content.EntriesFor(files, partition, folder);
-                isStale |= entries is null && folder == Path.Join(own, partition.ToString());
-                var restore = new LogRestore(files, folder);
-                restore.Run(entries ?? []);
-                missing += restore.MissingBytes;
-                ends[partition] = Math.Max(ends.GetValueOrDefault(partition), restore.ProvenEnd);
-                if (restore.Conflict is { } conflict)
-                    damage.Add(conflict);
-            }
-        }
-
-        // For the forecast of the start, which finds no journal any more.
-        ProvenEnds.Write(files, own, ends);
-        return isStale ? "another program has opened logs since the crash, and the journal is not replayed into them"
-            : missing == 0 ? "the journal has nothing that the segments lack"
-            : $"the journal has {missing} bytes that the segments lack: start this version of Moldau before any other program";
-    }
+    private static string Describe(JournalRestore restore) =>
+        restore.Stale.Count > 0
+            ? "the journal is not replayed into logs that are older copies, or that another program has opened since the crash"
+        : restore.MissingBytes == 0 ? "the journal has nothing that the segments lack"
+        : $"the journal has {restore.MissingBytes} bytes that the segments lack: start this version of Moldau before any other program";
 }

@@ -135,7 +135,7 @@ public sealed class JournalDamageTests
         Damage("flipped bit", First);
 
         var restore = new LogRestore(disk, "/one/a-0");
-        restore.Run(JournalContent.Read(disk, "/one")!.EntriesFor(disk, log.Partition, "/one/a-0")!);
+        restore.Run(JournalContent.Read(disk, "/one")!.EntriesOf(log.Partition));
 
         Array.Clear(whole, 3 * BatchBytes, BatchBytes);
         Assert.Equal(whole, disk.Bytes(SegmentOf("a")));

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Moldau.Protocol;
+using Moldau.Simulation;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
@@ -15,7 +16,7 @@ public sealed class JournalTests
 
     private static readonly AppendContext Client = new((LeaderEpoch)1);
 
-    private readonly SimulatedDisk disk = new(1);
+    private SimulatedDisk disk = new(1);
 
     [Theory]
     [InlineData(10)]
@@ -128,15 +129,125 @@ public sealed class JournalTests
     }
 
     [Fact]
-    public async Task A_log_that_another_program_has_opened_gets_no_replay_and_the_node_admits_a_possible_loss()
+    public async Task A_lost_folder_of_which_only_the_journal_knows_is_noticed_wherever_a_start_is_interrupted()
+    {
+        bool isInterrupted = true;
+        for (int operations = 0; isInterrupted; operations++)
+        {
+            disk = new SimulatedDisk((ulong)operations);
+            PartitionLog log = (await WriteAsync())["a", 0];
+            CutPower(log);
+            disk.DeleteDirectory("/one/a-0");
+            disk.FlushDirectory("/one");
+            isInterrupted = await InterruptStartAsync(operations);
+
+            await using TestStore store = await TestStore.Open(disk, "/one");
+
+            Assert.Equal((Records, true), store.Logs.Vanished.Find(log.Partition, log.TopicId, LogConfig.Default, null));
+        }
+    }
+
+    [Fact]
+    public async Task A_lost_folder_that_is_put_back_after_an_interrupted_start_keeps_its_offsets()
     {
         await CrashAsync();
+        disk.Rename("/one/a-0", "/one/aside");
+        SimulatedDisk? interrupted = null;
+        disk.BeforeOperation += _ => interrupted ??= disk.FileExists(JournalDisk.First) ? null : disk.Clone(1);
+        await using TestStore first = await TestStore.Open(disk, "/one");
+        interrupted!.Kill();
+        interrupted.Rename("/one/aside", "/one/a-0");
+
+        await using TestStore store = await TestStore.Open(interrupted, "/one");
+
+        Assert.Equal((Records, 0), (store["a", 0].LogEndOffset.Value, store.Logs.Vanished.Partitions.Count()));
+    }
+
+    [Fact]
+    public async Task What_is_left_of_an_earlier_topic_does_not_hide_a_lost_folder()
+    {
+        PartitionLog log = (await WriteAsync())["a", 0];
+        CutPower(log);
+        disk.DeleteDirectory("/one/a-0");
+        disk.CreateDirectory("/one/a-0.1-stray");
+        disk.CreateDirectory("/two");
+        var earlier = new Uuid(7, 7);
+        OffsetCheckpointFile.WriteWithTopics(disk, "/two", OffsetCheckpointFile.HighWatermark, [(log.Partition, 9, earlier)]);
+
+        await using TestStore store = await TestStore.Open(disk, "/one,/two");
+
+        VanishedLogs vanished = store.Logs.Vanished;
+        Assert.Equal((Records, true), vanished.Find(log.Partition, log.TopicId, LogConfig.Default, null));
+        // The metadata may as well have the other one.
+        vanished.Retain(log.Partition, earlier);
+        Assert.Equal((9, true), vanished.Find(log.Partition, earlier, LogConfig.Default, null));
+        vanished.Retain(log.Partition, new Uuid(8, 8));
+        Assert.Empty(vanished.Partitions);
+    }
+
+    [Fact]
+    public async Task Verification_reports_a_lost_folder_of_which_only_the_journal_knows()
+    {
+        await CrashAsync();
+        disk.DeleteDirectory("/one/a-0");
+
+        VerifyReport report = await LogDirectoryVerifier.RunAsync(disk, ["/one"], new InlineScheduler(new FakeTimeProvider()));
+
+        Assert.Contains(report.Findings, static finding => finding is { IsDamage: true, Damage.Path: "/one/a-0" });
+    }
+
+    [Fact]
+    public async Task A_deleted_log_does_not_count_as_lost()
+    {
+        TestStore first = await WriteAsync();
+        first.Logs.Delete(new TopicPartition("a", 0));
+        disk.FlushDirectory("/one");
+        disk.PowerCut();
+
+        await using TestStore store = await TestStore.Open(disk, "/one");
+
+        Assert.Equal((0, 7), (store.Logs.Vanished.Partitions.Count(), store.Logs.PreviousBrokerEpoch));
+    }
+
+    [Fact]
+    public async Task A_folder_from_before_a_truncation_keeps_the_later_offsets_wherever_a_start_is_interrupted()
+    {
+        bool isInterrupted = true;
+        for (int operations = 0; isInterrupted; operations++)
+        {
+            disk = new SimulatedDisk((ulong)operations);
+            PartitionLog log = (await WriteAsync())["a", 0];
+            Copy("/one/a-0", "/copy");
+            log.TruncateTo((Offset)(Records - 1));
+            for (int i = 0; i < 4; i++)
+                log.AppendAsLeader(TestBatch.Sized(200), Client);
+            disk.PowerCut();
+            disk.DeleteDirectory("/one/a-0");
+            Copy("/copy", "/one/a-0");
+            isInterrupted = await InterruptStartAsync(operations);
+
+            await using TestStore store = await TestStore.Open(disk, "/one");
+
+            Assert.Equal((Records + 3, -1), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
+            Assert.Equal(Records + 3, Assert.Single(store["a", 0].Damage).To);
+        }
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, Records)]
+    public async Task A_log_that_another_program_has_opened_gets_no_replay_and_the_node_admits_a_possible_loss(bool hasRun, int end)
+    {
+        await CrashAsync();
+        // A program that has written its checkpoints may have truncated the log.
+        if (hasRun)
+            AtomicFile.Write(disk, "/one", OffsetCheckpointFile.RecoveryPoint, "0\n1\na 0 1\n");
         // As Apache Kafka and earlier versions do when they open a log.
         disk.DeleteFile(
             Path.Join("/one/a-0", disk.ListFiles("/one/a-0").Single(static name => name.EndsWith(".cleaned", StringComparison.Ordinal)))
         );
         await using TestStore store = await TestStore.Open(disk, "/one");
-        Assert.Equal((1, -1), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
+        Assert.Equal((end, -1), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
     }
 
     [Fact]
@@ -148,10 +259,16 @@ public sealed class JournalTests
         Assert.Equal((Records, 7), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
     }
 
-    [Fact]
-    public async Task A_log_whose_file_has_a_wrong_topic_id_gets_its_records()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_log_whose_file_has_a_wrong_topic_id_gets_its_records(bool hasManifest)
     {
         await CrashAsync();
+        foreach (
+            string name in disk.ListFiles("/one/a-0").Where(name => !hasManifest && name.Contains("manifest", StringComparison.Ordinal))
+        )
+            disk.DeleteFile($"/one/a-0/{name}");
         AtomicFile.Write(disk, "/one/a-0", PartitionMetadataFile.Name, PartitionMetadataFile.Format(new Uuid(7, 7)));
 
         Assert.Equal(Records, await EndAfterStartAsync("/one"));
@@ -161,14 +278,7 @@ public sealed class JournalTests
     public async Task A_folder_that_was_moved_after_the_crash_gets_its_records()
     {
         await CrashAsync();
-        disk.CreateDirectory("/two/a-0");
-        foreach (string name in disk.ListFiles("/one/a-0"))
-        {
-            using IFile from = disk.Open($"/one/a-0/{name}", FileOpen.Read),
-                to = disk.Open($"/two/a-0/{name}", FileOpen.CreateEmpty);
-            to.Write(0, AtomicFile.ReadAll(from, name, int.MaxValue));
-        }
-
+        Copy("/one/a-0", "/two/a-0");
         disk.DeleteDirectory("/one/a-0");
         Assert.Equal(Records, await EndAfterStartAsync("/one,/two"));
     }
@@ -254,6 +364,41 @@ public sealed class JournalTests
         disk.PowerCut();
         using IFile file = disk.Open(Segment, FileOpen.ReadWrite);
         file.SetLength(flushed);
+    }
+
+    private void Copy(string folder, string target)
+    {
+        disk.CreateDirectory(target);
+        foreach (string name in disk.ListFiles(folder))
+        {
+            using IFile from = disk.Open($"{folder}/{name}", FileOpen.Read),
+                to = disk.Open($"{target}/{name}", FileOpen.CreateEmpty);
+            to.Write(0, AtomicFile.ReadAll(from, name, int.MaxValue));
+            to.Flush();
+        }
+
+        disk.FlushDirectory(target);
+        disk.FlushDirectory(Path.GetDirectoryName(target)!);
+    }
+
+    // Cuts the power after a number of operations of a start, or after its end. Returns whether the start had more.
+    private async Task<bool> InterruptStartAsync(int operations)
+    {
+        long cut = disk.OperationCount + operations + 1;
+        disk.CutAt(cut);
+        try
+        {
+            await TestStore.Open(disk, "/one");
+        }
+        catch (PowerCutException)
+        {
+            // The cut that is the subject.
+        }
+
+        bool hadMore = disk.OperationCount >= cut;
+        disk.CutAt(long.MaxValue);
+        disk.PowerCut();
+        return hadMore;
     }
 
     private async Task<long> EndAfterStartAsync(string directories = "/one")
