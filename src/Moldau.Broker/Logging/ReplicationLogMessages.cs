@@ -80,6 +80,13 @@ internal static partial class ReplicationLogMessages
     public static partial void TailsCompared(this ILogger logger, int logs, int grown, long bytes);
 
     [LoggerMessage(
+        813,
+        LogLevel.Information,
+        "{Partition}: other replicas have deleted the records before offset {Start}, so this one does too"
+    )]
+    public static partial void TailStartTaken(this ILogger logger, string partition, long start);
+
+    [LoggerMessage(
         801,
         LogLevel.Information,
         "Before it registers, the broker waits up to {Ms} ms to compare the ends of {Logs} logs with their other replicas ({Brokers})"

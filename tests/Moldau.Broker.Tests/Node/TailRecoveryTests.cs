@@ -5,6 +5,7 @@ using Moldau.Broker.Partitions;
 using Moldau.Broker.Recovery.Tails;
 using Moldau.Broker.Replication;
 using Moldau.Insight;
+using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -294,20 +295,8 @@ public sealed class TailRecoveryTests : TailScenario
             async () =>
             {
                 await CreateAndWriteAsync(1, records: 5, 1, 2, 3);
-                var delete = new DeleteRecordsRequest
-                {
-                    TimeoutMs = 5000,
-                    Topics = [new() { Name = "t", Partitions = [new() { Offset = 3 }] }],
-                };
-                Assert.Equal(3, (await Cluster.AskAsync(1, delete, 2)).Topics[0].Partitions[0].LowWatermark);
-                await PassAsync(TimeSpan.FromSeconds(1));
-                CutPower();
+                await ForgetDeletionAsync(before: 3);
                 Shorten(records: 1);
-                Disk.DeleteFile("/data/log-start-offset-checkpoint");
-                Disk.DeleteFile(
-                    "/data/t-0/"
-                        + Disk.ListFiles("/data/t-0").Single(static name => name.StartsWith("moldau.manifest.", StringComparison.Ordinal))
-                );
 
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
 
@@ -317,6 +306,75 @@ public sealed class TailRecoveryTests : TailScenario
             },
             ("moldau.journal.bytes", "0")
         );
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    public void A_log_from_before_a_deletion_takes_the_start_of_another_replica_before_the_broker_registers(int records) =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 5, 1, 2, 3);
+                await ForgetDeletionAsync(before: 3);
+                Shorten(records);
+
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
+
+                Assert.Contains("before offset 3", Assert.Single(Lines.Of(StartTaken)), StringComparison.Ordinal);
+                Assert.Equal(3, Cluster.Node(1).Services.Store.Find(new TopicPartition("t", 0))!.LogStartOffset.Value);
+                await AssertNothingLostAsync(1, 2, 3);
+            },
+            ("moldau.journal.bytes", "0")
+        );
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_later_start_of_one_follower_is_not_taken(bool isInSync) =>
+        Run(async () =>
+        {
+            await CreateAndWriteAsync(1, records: 5, isInSync ? [1, 3, 2] : [1, 2]);
+            PartitionLog other = Cluster.Replica(2, "t")!.Log;
+            await Cluster.UntilAsync(() => other.DeleteRecords((Offset)3) == ErrorCode.None);
+            other.PersistLogStart();
+            if (!isInSync)
+                Cluster.Kill(2);
+            await Cluster.UntilAsync(() => Registration(0).IsCandidate(2) == isInSync);
+            CutPower();
+
+            await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
+
+            Assert.Equal(0, Cluster.Node(1).Services.Store.Find(new TopicPartition("t", 0))!.LogStartOffset.Value);
+        });
+
+    [Theory]
+    [InlineData(2, true, false, false)]
+    [InlineData(3, true, false, true)]
+    [InlineData(3, false, false, true)]
+    [InlineData(3, false, true, false)]
+    public void A_log_lacks_what_a_replica_has_committed_after_their_divergence(
+        int highWatermark,
+        bool isInSync,
+        bool isUnclean,
+        bool lacks
+    ) =>
+        Run(async () =>
+        {
+            await CreateAndWriteAsync(1, records: 3, 1, 2, 3);
+            PartitionRegistration later = Registration(0) with
+            {
+                LeaderEpoch = 1,
+                Isr = isInSync ? [1, 2] : [1],
+                RecoveryState = isUnclean ? LeaderRecoveryState.Recovering : LeaderRecoveryState.Recovered,
+            };
+            var tail = new LogTail(Cluster.Replica(1, "t")!.Log, later, [2]);
+            var answer = new ReplicaRecords(ErrorCode.None, LogStart: 0, highWatermark) { Divergence = new(tail.LastEpoch, 2) };
+
+            TailVerdict verdict = tail.Judge(2, answer, hadRoom: true);
+
+            Assert.Equal((lacks ? TailVerdict.Lacking : TailVerdict.Nothing, lacks), (verdict, tail.LacksCommitted));
+        });
 
     [Theory]
     [InlineData("stray")]
@@ -337,6 +395,78 @@ public sealed class TailRecoveryTests : TailScenario
             },
             ("replica.high.watermark.checkpoint.interval.ms", "5000")
         );
+
+    [Theory]
+    [InlineData("nothing")]
+    [InlineData("an empty folder")]
+    [InlineData("another topic")]
+    public void A_log_of_which_the_broker_has_no_trace_is_copied_before_it_registers(string left) =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(2, records: 5, 1, 2, 3);
+                CutPower();
+                Disk.DeleteDirectory("/data/t-0");
+                if (left != "nothing")
+                    Disk.CreateDirectory("/data/t-0");
+                if (left == "another topic")
+                {
+                    using IFile file = Disk.Open("/data/t-0/partition.metadata", FileOpen.CreateEmpty);
+                    file.Write(0, Encoding.UTF8.GetBytes($"version: 0\ntopic_id: {new Uuid(7, 7)}"));
+                }
+
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
+
+                await AssertNothingLostAsync(1, 2, 3);
+                Assert.Contains("1 of them", Lines.Of(Compared).Last(), StringComparison.Ordinal);
+                Assert.Empty(Lines.Of(Incomplete));
+            },
+            ("moldau.journal.bytes", "0")
+        );
+
+    [Fact]
+    public void The_only_candidate_gets_such_a_log_from_a_replica_that_is_out_of_sync() =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 5, 1, 2);
+                await Cluster.StopAsync(2);
+                await Cluster.UntilAsync(() => Registration(0).IsOnlyCandidate(1));
+                Cluster.Kill(1);
+                Cluster.Machines[0].Start();
+                Disk.DeleteDirectory("/data/t-0");
+
+                await Cluster.StartAsync(2);
+                await Cluster.StartAsync(1);
+
+                await AssertNothingLostAsync(1, 2);
+            },
+            ("moldau.journal.bytes", "0"),
+            ("min.insync.replicas", "1")
+        );
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_broker_that_has_ended_before_it_created_a_log_has_lost_nothing(bool leaderRuns) =>
+        Run(async () =>
+        {
+            await CreateAndWriteAsync(1, records: 0, 2, 1, 3);
+            if (leaderRuns)
+            {
+                Cluster.Kill(1);
+                Cluster.Machines[0].Start();
+                await Cluster.AskAsync(2, Batches.Produce("t", 0, Batches.Of(0, "xx"), acks: 1), 9);
+            }
+            else
+                CutPower();
+            Disk.DeleteDirectory("/data/t-0");
+
+            await (leaderRuns ? Cluster.StartAsync(1) : RestartAsync(othersAfter: TimeSpan.FromSeconds(2)));
+
+            Assert.Empty(Lines.Of(Incomplete));
+            Assert.NotEqual(-1, Cluster.Node(1).Services.Store.PreviousBrokerEpoch);
+        });
 
     /// <summary>Broker 2 ends with a record of its own leadership that the next leader has replaced, and it answers first.</summary>
     [Fact]
@@ -413,7 +543,9 @@ public sealed class TailRecoveryTests : TailScenario
                 Cluster.Machines[1].Pause();
 
                 var comparison = new TailComparison(node, sources, new TailLimits(node, isDamaged: false));
-                Assert.Empty(await comparison.RunAsync([new LogTail(log, Registration(0), [2, 3])], CancellationToken.None));
+                var tail = new LogTail(log, Registration(0), [2, 3]);
+                await comparison.RunAsync([tail], CancellationToken.None);
+                Assert.Null(tail.Lack);
                 Assert.Equal(["00", "01", "02"], ValuesOf(log));
             });
         });
@@ -477,6 +609,21 @@ public sealed class TailRecoveryTests : TailScenario
     }
 
     private ReplicaReader ReaderOf(int broker) => new(Cluster.Node(1).Part<ReplicationPart>().ConnectTo((BrokerId)broker));
+
+    // Deletes records, cuts the power, and takes the files that know of the deletion from broker 1.
+    private async Task ForgetDeletionAsync(int before)
+    {
+        var delete = new DeleteRecordsRequest
+        {
+            TimeoutMs = 5000,
+            Topics = [new() { Name = "t", Partitions = [new() { Offset = before }] }],
+        };
+        Assert.Equal(before, (await Cluster.AskAsync(1, delete, 2)).Topics[0].Partitions[0].LowWatermark);
+        await PassAsync(TimeSpan.FromSeconds(1));
+        CutPower();
+        string manifest = Disk.ListFiles("/data/t-0").Single(static name => name.StartsWith("moldau.manifest.", StringComparison.Ordinal));
+        Array.ForEach(["/data/log-start-offset-checkpoint", $"/data/t-0/{manifest}"], Disk.DeleteFile);
+    }
 
     private async Task RestartAsync(TimeSpan othersAfter, int[]? others = null)
     {

@@ -19,7 +19,8 @@ public abstract class TailScenario
         NotCompared = 802,
         Incomplete = 803,
         Waiting = 804,
-        Starting = 807;
+        Starting = 807,
+        StartTaken = 813;
     private protected const int Controller = 4;
 
     private protected static readonly int BatchBytes = Batches.Of(0, "00").Length;

@@ -44,6 +44,9 @@ public sealed class RewindTests
     [InlineData(1030056)] // All nodes were snapshots, and a follower without a later round of its own became the leader.
     [InlineData(1040432)] // All nodes were snapshots, and one without a later round of its own saved its older settings before the others looked.
     [InlineData(1544812)] // The operator left a new disk an observer, so that the loss of the next voter stopped the quorum.
+    [InlineData(1920069)] // A snapshot from before a trim got the later records from a replica, but not its log start.
+    [InlineData(1945187)] // A snapshot from before a topic was created led it with a new, empty log.
+    [InlineData(1950504)] // Followers ran on their copies and took producer ids, so that the latest directories were refused in turn.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => Assert.NotEmpty(RewindScenario.Play(seed, Lie.None).Rounds);
 
     [Fact]

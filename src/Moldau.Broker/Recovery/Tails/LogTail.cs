@@ -28,45 +28,17 @@ internal enum TailVerdict
     Lacking,
 }
 
-/// <summary>Represents the end of a log while it is compared with the other replicas of its partition. One task changes it.</summary>
-/// <remarks>
-/// The leader is asked first, then the replicas that may be elected, then the others. A replica that may be elected has the committed
-/// records, or a prefix of them after damage. If two of them differ at an offset, nothing is committed from there on, so that their order
-/// does not matter. Any other replica may end with records that the committed ones have replaced.
-/// </remarks>
-internal sealed class LogTail
+/// <summary>Represents the end of a log while it is compared with the other replicas of its partition.</summary>
+internal sealed class LogTail(PartitionLog log, PartitionRegistration registration, IEnumerable<int> brokers)
+    : ComparedReplica(log.Partition, log.TopicId, registration, brokers)
 {
     private const int PartitionBytes = 1024 * 1024;
 
-    private readonly PartitionRegistration registration;
     private readonly List<int> damaged = [];
     private readonly Dictionary<int, long> starts = [];
-    private readonly int[] eligible;
-    private volatile int[] open;
-
-    // The broker that is asked without the last epoch, and so is the only one to be asked; -1 if there is none.
-    private int askedWithoutEpoch = -1;
     private long committedEnd;
 
-    /// <summary>Initializes the comparison of a log with the replicas on some brokers.</summary>
-    public LogTail(PartitionLog log, PartitionRegistration registration, IEnumerable<int> brokers)
-    {
-        Log = log;
-        this.registration = registration;
-        open = [.. brokers.OrderBy(RankOf)];
-        eligible = [.. open.Where(broker => registration.IsCandidate(broker))];
-    }
-
-    public PartitionLog Log { get; }
-
-    /// <summary>Gets the leader epoch when the comparison began. Leaders of later epochs have not counted on this replica.</summary>
-    public LeaderEpoch Epoch => (LeaderEpoch)registration.LeaderEpoch;
-
-    /// <summary>Gets the leader in that epoch.</summary>
-    public int Leader => registration.Leader;
-
-    /// <summary>Gets the brokers whose replicas may still continue the log.</summary>
-    public IReadOnlyList<int> Open => open;
+    public PartitionLog Log { get; } = log;
 
     /// <summary>Gets whether corruption or an older copy may have taken acknowledged records of which this node does not even know the offsets.</summary>
     public bool IsEndUnknown =>
@@ -75,17 +47,21 @@ internal sealed class LogTail
     /// <summary>Gets whether a replica that continues the log has committed records which it still lacks.</summary>
     public bool LacksCommitted => Log.LogEndOffset < committedEnd;
 
-    /// <summary>Gets or sets whether the limits have ended the comparison with a replica that may continue the log.</summary>
-    public bool IsUncompared { get; set; }
-
     /// <summary>Gets the epoch with which the log is compared. Not its latest one, which may have no record.</summary>
-    public LeaderEpoch LastEpoch => askedWithoutEpoch < 0 ? EpochBefore(Log.LogEndOffset) : LeaderEpoch.None;
+    public LeaderEpoch LastEpoch => AskedWithoutEpoch < 0 ? EpochBefore(Log.LogEndOffset) : LeaderEpoch.None;
 
     /// <summary>Gets whether the replica whose turn it is has contradicted the epochs of a damaged end, and is eligible to replace them.</summary>
-    public bool TakesEpochs => eligible.Contains(askedWithoutEpoch);
+    public bool TakesEpochs => IsEligible(AskedWithoutEpoch);
 
     /// <summary>Gets the offset from which neither batches nor the manifest confirm the epochs.</summary>
     public long ProvenEnd => StartOfEnd(Log, Log.Damage.Where(range => Log.MayLackEpochAt(range.From)));
+
+    // The broker that is asked without the last epoch, and so is the only one to be asked; -1 if there is none.
+    private int AskedWithoutEpoch
+    {
+        get => Open.Contains(field) ? field : -1;
+        set;
+    } = -1;
 
     /// <summary>Returns whether a log has no intact record, or the epoch of its last one, without which its lineage is unknown.</summary>
     public static bool IsComparable(PartitionLog log) =>
@@ -100,24 +76,8 @@ internal sealed class LogTail
             ? new(Log.Partition, Log.TopicId, start, Log.LatestEpoch, PartitionBytes)
             : new(Log.Partition, Log.TopicId, Log.LogEndOffset, LastEpoch, PartitionBytes);
 
-    /// <summary>Returns whether it is the turn of a broker.</summary>
-    public bool IsDue(int broker) =>
-        askedWithoutEpoch >= 0 ? broker == askedWithoutEpoch : open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
-
-    /// <summary>
-    /// Returns whether this broker and those that have answered are a majority of the replicas, with another eligible one if there is any.
-    /// </summary>
-    public bool HasMajority(Func<int, bool> hasAnswered) =>
-        2 * (1 + registration.Replicas.Count(hasAnswered)) > registration.Replicas.Length
-        && (eligible.Length == 0 || eligible.Any(hasAnswered));
-
-    /// <summary>Records that a broker is not asked again.</summary>
-    public void Close(int broker)
-    {
-        open = Array.FindAll(open, each => each != broker);
-        if (broker == askedWithoutEpoch)
-            askedWithoutEpoch = -1;
-    }
+    /// <inheritdoc/>
+    public override bool IsDue(int broker) => AskedWithoutEpoch >= 0 ? broker == AskedWithoutEpoch : base.IsDue(broker);
 
     /// <summary>Records that the replica of a broker is damaged at the end of the log. It may have the records after that.</summary>
     public void Postpone(int broker) => damaged.Add(broker);
@@ -125,13 +85,10 @@ internal sealed class LogTail
     /// <summary>Records that the log has grown, so that the postponed brokers are asked again.</summary>
     public void Grown()
     {
-        open = [.. open.Union(damaged).OrderBy(RankOf)];
-        askedWithoutEpoch = -1;
+        Reopen(damaged);
+        AskedWithoutEpoch = -1;
         damaged.Clear();
     }
-
-    /// <summary>Records that no broker is asked again.</summary>
-    public void CloseAll() => (open, askedWithoutEpoch) = ([], -1);
 
     /// <summary>
     /// Judges the answer of a replica that begins after the end of the log; returns null for any other. Its refusal has compared no epochs,
@@ -142,7 +99,7 @@ internal sealed class LogTail
         if (answer.Error == ErrorCode.OffsetOutOfRange && answer.LogStart > from)
         {
             starts[broker] = answer.LogStart;
-            return registration.RecoveryState == LeaderRecoveryState.Recovering ? TailVerdict.Lacking : TailVerdict.Open;
+            return Registration.RecoveryState == LeaderRecoveryState.Recovering ? TailVerdict.Lacking : TailVerdict.Open;
         }
 
         bool hasRecords = answer.Error is ErrorCode.None or ErrorCode.OffsetMovedToTieredStorage or ErrorCode.CorruptMessage;
@@ -159,14 +116,16 @@ internal sealed class LogTail
     /// <param name="hadRoom">Whether the response would have had records if there were any.</param>
     public TailVerdict Judge(int broker, in ReplicaRecords answer, bool hadRoom)
     {
-        if (askedWithoutEpoch < 0 && (MayHaveLostEpoch(answer) || MayHaveWrongEpoch(broker, answer)))
+        if (AskedWithoutEpoch < 0 && (MayHaveLostEpoch(answer) || MayHaveWrongEpoch(broker, answer)))
         {
-            askedWithoutEpoch = broker;
+            AskedWithoutEpoch = broker;
             return TailVerdict.Open;
         }
 
         if (answer.Error != ErrorCode.None)
             return JudgeError(answer);
+        if (IsFromBeforeCut(broker, answer))
+            return LacksUpTo(Log.LogEndOffset.Value + 1);
         var batches = new RecordBatchEnumerator(answer.Records.Span);
         bool hasRecords = batches.MoveNext();
         // What a leader has appended in its own epoch is committed only below its high watermark.
@@ -198,9 +157,15 @@ internal sealed class LogTail
     // If an eligible replica contradicts an unconfirmed epoch, either that epoch is wrong or its records were never committed.
     private bool MayHaveWrongEpoch(int broker, in ReplicaRecords answer) =>
         (answer.Divergence is not null || answer.Error == ErrorCode.OffsetOutOfRange)
-        && registration.IsCandidate(broker)
+        && IsEligible(broker)
         && answer.LeadsIn != Epoch
         && Log.MayLackEpochAt(Log.LogEndOffset.Value - 1);
+
+    // Other records after the divergence were not committed without this replica, unless an unclean election has left their owner behind.
+    private bool IsFromBeforeCut(int broker, in ReplicaRecords answer) =>
+        answer.HighWatermark > answer.Divergence?.StartOffset
+        && LastEpoch < Epoch
+        && (IsEligible(broker) || (Log.LatestEpoch == LastEpoch && Registration.RecoveryState != LeaderRecoveryState.Recovering));
 
     private TailVerdict JudgeError(in ReplicaRecords answer) =>
         answer.Error switch
@@ -208,11 +173,7 @@ internal sealed class LogTail
             ErrorCode.OffsetMovedToTieredStorage => LacksUpTo(Log.LogEndOffset.Value + 1),
             ErrorCode.OffsetOutOfRange => answer.LogStart > Log.LogEndOffset ? TailVerdict.Lacking : TailVerdict.Nothing,
             ErrorCode.CorruptMessage => answer.HighWatermark > Log.LogEndOffset ? LacksUpTo(answer.HighWatermark) : TailVerdict.Nothing,
-            ErrorCode.NotLeaderOrFollower
-            or ErrorCode.UnknownTopicId
-            or ErrorCode.UnknownTopicOrPartition
-            or ErrorCode.InconsistentTopicId => TailVerdict.Nothing,
-            _ => TailVerdict.Open,
+            _ => HasNoLog(answer.Error) ? TailVerdict.Nothing : TailVerdict.Open,
         };
 
     private TailVerdict LacksUpTo(long end)
@@ -222,9 +183,4 @@ internal sealed class LogTail
             committedEnd = Math.Max(committedEnd, end);
         return TailVerdict.Lacking;
     }
-
-    private int RankOf(int broker) =>
-        broker == Leader ? 0
-        : registration.IsCandidate(broker) ? 1
-        : 2;
 }

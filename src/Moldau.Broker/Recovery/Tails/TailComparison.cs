@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Moldau.Broker.Scheduling;
+using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
 
@@ -18,25 +19,25 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
 
     private readonly DirectoryThreads threads = new(node.Scheduler);
     private readonly StartingBrokers starting = new(node, limits);
-    private readonly ConcurrentQueue<(LogTail Tail, BrokerProblem Problem)> leftOut = [];
+    private readonly ConcurrentQueue<(ComparedReplica Tail, BrokerProblem Problem)> leftOut = [];
     private volatile TaskCompletionSource nextRound = NewSignal(),
         wake = NewSignal();
     private bool hasReportedWait;
 
     /// <summary>Compares the logs, and completes when the copied records are flushed.</summary>
-    /// <returns>The logs that lack records of another replica, with the reason.</returns>
-    public async Task<List<(PartitionLog Log, string Reason)>> RunAsync(LogTail[] tails, CancellationToken cancellation)
+    public async Task RunAsync(ComparedReplica[] tails, CancellationToken cancellation)
     {
         TailTarget[] targets =
         [
-            .. tails.Select(tail => new TailTarget(node, tail, limits, threads, each => leftOut.Enqueue((tail, each)))),
+            .. from tail in tails.OfType<LogTail>() select new TailTarget(node, tail, limits, threads, each => Failed(tail, each)),
         ];
-        var copies = Task.WhenAll([.. targets.Select(target => CopyAsync(target, cancellation))]);
+        IEnumerable<Task> questions = tails.OfType<MissingLog>().Select(log => AskAsync(log, cancellation));
+        var copies = Task.WhenAll([.. targets.Select(target => CopyAsync(target, cancellation)), .. questions]);
         _ = WakeAfterAsync(copies);
         Task check = Task.CompletedTask;
         for (wake = NewSignal(); !copies.IsCompleted; wake = NewSignal())
         {
-            LogTail[] open = Array.FindAll(tails, static tail => tail.Open.Count > 0);
+            ComparedReplica[] open = Array.FindAll(tails, static tail => tail.Open.Count > 0);
             // A broker whose turn has not come counts for the majority too.
             TailSource[] awaited = [.. sources.Where(source => Array.Exists(open, tail => tail.Open.Contains(source.Broker)))];
             foreach (TailSource source in awaited.Where(static each => !each.HasAnswered))
@@ -56,16 +57,13 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
 
         await copies;
         Report([], []);
-        List<PartitionLog> grown = [.. targets.Where(static each => each.HasGrown).Select(static each => each.Tail.Log)];
+        foreach (PartitionLog log in Array.FindAll(targets, static each => each.TryTakeStart()).Select(static each => each.Tail.Log))
+            await threads.RunAsync(log.Directory.Path, () => log.PersistLogStart());
+        List<LogTail> grown = [.. targets.Where(static each => each.HasGrown).Select(static each => each.Tail)];
         node.Logger.TailsCompared(tails.Length, grown.Count, limits.CopiedBytes);
         await FlushAsync(grown, cancellation);
         // A heartbeat for the last run must not follow the registration, which needs the same controller.
         await check.WaitAsync(cancellation);
-        return
-        [
-            .. from target in targets where target.Lack is not null select (target.Tail.Log, target.Lack),
-            .. grown.Select(static log => (log, "the copied records were not flushed in time")),
-        ];
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -75,16 +73,44 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
 
     private async Task CopyAsync(TailTarget target, CancellationToken cancellation)
     {
-        var copy = new RangeCopy(
-            target,
-            [.. target.Tail.Open.Select(broker => target.SourceOn(sources.First(each => each.Broker == broker)))]
-        );
+        var copy = new RangeCopy(target, [.. SourcesOf(target.Tail).Select(target.SourceOn)]);
         for (
             Task round = nextRound.Task;
             await copy.RunAsync(cancellation) is not null && target.Wanted is not null;
             round = nextRound.Task
         )
             await round;
+    }
+
+    private async Task AskAsync(MissingLog log, CancellationToken cancellation)
+    {
+        for (Task round = nextRound.Task; ; round = nextRound.Task)
+        {
+            foreach (TailSource source in SourcesOf(log).Where(each => log.IsDue(each.Broker)))
+            {
+                if (await source.AskAsync(log.Question, limits, cancellation) is not var (answer, _))
+                    Failed(log, source.Problem ?? new BrokerProblem(source.Broker, "no answer in time"));
+                else if (!log.TryJudge(source.Broker, answer))
+                    Failed(log, source.Problem = new BrokerProblem(source.Broker, $"{answer.Error.KafkaName()} for {log.Name}"));
+            }
+
+            if (log.Open.Count == 0)
+                return;
+            await round;
+            cancellation.ThrowIfCancellationRequested();
+        }
+    }
+
+    private IEnumerable<TailSource> SourcesOf(ComparedReplica tail) =>
+        tail.Open.Select(broker => sources.First(each => each.Broker == broker));
+
+    private void Failed(ComparedReplica tail, BrokerProblem problem)
+    {
+        if (!limits.IsWaitOver)
+            return;
+        leftOut.Enqueue((tail, problem));
+        tail.IsUncompared = true;
+        tail.Close(problem.Broker);
     }
 
     private async Task WakeAfterAsync(Task copies)
@@ -95,10 +121,10 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
 
     private bool HasAnswered(int broker) => sources.Any(source => source.Broker == broker && source.HasAnswered);
 
-    private void Report(LogTail[] open, TailSource[] awaited)
+    private void Report(ComparedReplica[] open, TailSource[] awaited)
     {
-        List<(LogTail Tail, BrokerProblem Problem)> left = [];
-        while (leftOut.TryDequeue(out (LogTail, BrokerProblem) each))
+        List<(ComparedReplica Tail, BrokerProblem Problem)> left = [];
+        while (leftOut.TryDequeue(out (ComparedReplica, BrokerProblem) each))
             left.Add(each);
         Action<int, string> log = node.IsStrict ? node.Logger.TailsAwaitedStrictly : node.Logger.TailsNotCompared;
         if (left.DistinctBy(static each => each.Tail).Count() is > 0 and var tails)
@@ -113,14 +139,15 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
         }
     }
 
-    // Leaves the logs in the list that were not flushed in time.
-    private async Task FlushAsync(List<PartitionLog> unflushed, CancellationToken cancellation)
+    private async Task FlushAsync(List<LogTail> unflushed, CancellationToken cancellation)
     {
-        unflushed.ForEach(static log => log.RequestFlush());
+        unflushed.ForEach(static tail => tail.Log.RequestFlush());
         for (TimeSpan limit = limits.Elapsed + TailLimits.LongWait; unflushed.Count > 0 && limits.Elapsed < limit; )
         {
             await node.Scheduler.Delay(Tick / 10, cancellation);
-            unflushed.RemoveAll(static log => log.FlushedOffset >= log.LogEndOffset);
+            unflushed.RemoveAll(static tail => tail.Log.FlushedOffset >= tail.Log.LogEndOffset);
         }
+
+        unflushed.ForEach(static tail => tail.Lack ??= "the copied records were not flushed in time");
     }
 }

@@ -73,7 +73,7 @@ internal sealed class TailRecovery(
             store.AdmitLoss();
         // Recovered metadata does not know which replicas are in sync.
         bool isComplete = store.WasClosedComplete && TopicSettings.RewindOf(node.Metadata.Image) is null;
-        LogTail[] tails = isComplete ? [] : await CompareAsync(cancellation);
+        ComparedReplica[] tails = isComplete ? [] : await CompareAsync(cancellation);
         // The pause ends the last session, so that other replicas can lead meanwhile. Such a leader answers for all of them.
         while (node.IsStrict && Array.Exists(tails, static tail => tail.IsUncompared))
         {
@@ -83,7 +83,7 @@ internal sealed class TailRecovery(
 
         // Without flushes, a crash may take committed records.
         if (IsDurable || node.IsStrict)
-            outdated.AddLacking(tails.Where(static tail => tail.LacksCommitted).Select(static tail => tail.Log));
+            outdated.AddLacking(from tail in tails.OfType<LogTail>() where tail.LacksCommitted select tail.Log);
         outdated.RefuseToLead();
         bool isWhole = store.PreviousBrokerEpoch >= 0;
         if (backup is not null && !outdated.IsLossAccepted)
@@ -93,22 +93,27 @@ internal sealed class TailRecovery(
             await backup.MarkShortenedAsync(outdated.Electable(store));
     }
 
-    private async Task<LogTail[]> CompareAsync(CancellationToken cancellation)
+    private async Task<ComparedReplica[]> CompareAsync(CancellationToken cancellation)
     {
         MetadataImage image = node.Metadata.Image;
-        if (store.Logs.Any(log => RegistrationOf(image, log) is { Replicas.Length: > 1 }))
-            ServeOthers();
-        // With a damaged epoch in its last batch, a log would seem to have left the others behind.
         foreach (PartitionLog log in store.Logs)
+        {
+            if (image.Topics.Find(log.Partition.Topic)?.Id is { } id && id != log.TopicId)
+                await node.Scheduler.RunBlockingOn(log.Directory.Path, () => log.CorrectTopicId(id));
+            // With a damaged epoch in its last batch, a log would seem to have left the others behind.
             if (RegistrationOf(image, log)?.LeaderEpoch is { } epoch && log.LatestEpoch > epoch)
                 await node.Scheduler.RunBlockingOn(log.Directory.Path, () => log.CheckLatestEpoch((LeaderEpoch)epoch));
+        }
+
         LogTail[] tails = [.. store.Logs.Select(log => TailOf(image, log)).OfType<LogTail>()];
-        if (tails.Length == 0)
-            return tails;
+        ComparedReplica[] all = [.. tails, .. MissingLog.FindAll(node, store)];
+        if (all.Length > 0 || store.Logs.Any(log => RegistrationOf(image, log) is { Replicas.Length: > 1 }))
+            ServeOthers();
+        if (all.Length == 0)
+            return all;
         TailSource[] sources =
         [
-            .. tails
-                .SelectMany(static tail => tail.Open)
+            .. all.SelectMany(static tail => tail.Open)
                 .Distinct()
                 .Select(broker => new TailSource(broker, () => new ReplicaReader(connect((BrokerId)broker)), node.Scheduler)),
         ];
@@ -123,7 +128,11 @@ internal sealed class TailRecovery(
         {
             if (IsDurable)
                 await new LastReplicaWait(node, Array.FindAll(tails, static tail => tail.IsEndUnknown), sources).RunAsync(cancellation);
-            AdmitLosses(await new TailComparison(node, sources, new TailLimits(node, isDamaged)).RunAsync(tails, cancellation));
+            await new TailComparison(node, sources, new TailLimits(node, isDamaged)).RunAsync(all, cancellation);
+            LogTail?[] created = await Task.WhenAll(all.OfType<MissingLog>().Select(missing => missing.CreateIfNeededAsync(node, store)));
+            if (created.OfType<LogTail>().ToArray() is [_, ..] empty)
+                await new TailComparison(node, sources, new TailLimits(node, isDamaged)).RunAsync(empty, cancellation);
+            all = [.. all, .. created.OfType<LogTail>()];
         }
         finally
         {
@@ -131,7 +140,8 @@ internal sealed class TailRecovery(
                 await source.CloseAsync();
         }
 
-        return tails;
+        AdmitLosses(all);
+        return all;
     }
 
     /// <summary>Returns the metadata of the partition of a log; null if there is none.</summary>
@@ -145,24 +155,24 @@ internal sealed class TailRecovery(
         && partition.IsCandidate(node.Options.NodeId);
 
     // Returns null if the log need not or cannot be compared.
-    private LogTail? TailOf(MetadataImage image, PartitionLog log)
-    {
-        int self = node.Options.NodeId;
-        if (RegistrationOf(image, log) is not { } partition || !partition.IsCandidate(self))
-            return null;
-        int[] others = [.. partition.Replicas.Where(broker => broker != self && image.Cluster.Broker(broker) is not null)];
-        return others.Length > 0 && !log.Directory.IsOffline && LogTail.IsComparable(log) ? new LogTail(log, partition, others) : null;
-    }
+    private LogTail? TailOf(MetadataImage image, PartitionLog log) =>
+        RegistrationOf(image, log) is { } partition
+        && node.WitnessesOf(partition) is [_, ..] others
+        && !log.Directory.IsOffline
+        && LogTail.IsComparable(log)
+            ? new LogTail(log, partition, others)
+            : null;
 
     // A replica that has left the ISR meanwhile lacks records as any other follower does.
-    private void AdmitLosses(List<(PartitionLog Log, string Reason)> all)
+    private void AdmitLosses(ComparedReplica[] all)
     {
-        MetadataImage image = node.Metadata.Image;
-        var lacking = all.FindAll(each => RegistrationOf(image, each.Log) is { } partition && partition.IsCandidate(node.Options.NodeId));
-        if (lacking.Count == 0)
+        TopicsImage topics = node.Metadata.Image.Topics;
+        ComparedReplica[] lacking = Array.FindAll(all, each =>
+            each.Lack is not null && topics.Partition(each.TopicId, each.Name.Partition)?.IsCandidate(node.Options.NodeId) == true
+        );
+        if (lacking.Length == 0)
             return;
-        int logs = lacking.DistinctBy(static each => each.Log).Count();
-        node.Logger.TailsIncomplete(logs, lacking[0].Log.Partition.ToString(), lacking[0].Reason);
+        node.Logger.TailsIncomplete(lacking.Length, lacking[0].Name.ToString(), lacking[0].Lack!);
         store.AdmitLoss();
     }
 }

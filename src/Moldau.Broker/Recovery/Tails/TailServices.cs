@@ -3,6 +3,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Publishing;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Image;
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Directories;
 
@@ -21,4 +22,10 @@ internal sealed record TailServices(
 {
     /// <summary>Gets whether the broker goes on only when no replica was left out.</summary>
     public bool IsStrict => Options.Values.Get(MoldauKeys.StrictRecoveryEnable);
+
+    /// <summary>Returns the other registered brokers of a partition for which this one could be elected.</summary>
+    public int[] WitnessesOf(PartitionRegistration partition) =>
+        partition.IsCandidate(Options.NodeId)
+            ? [.. partition.Replicas.Where(broker => broker != Options.NodeId && Metadata.Image.Cluster.Broker(broker) is not null)]
+            : [];
 }

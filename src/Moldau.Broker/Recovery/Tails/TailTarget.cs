@@ -19,14 +19,9 @@ namespace Moldau.Broker.Recovery.Tails;
 /// <param name="tail">The log, with the rules for the answers.</param>
 /// <param name="limits">The limits for all logs.</param>
 /// <param name="threads">Runs the appends.</param>
-/// <param name="leftOut">Called with a broker that is no longer waited for.</param>
-internal sealed class TailTarget(
-    TailServices node,
-    LogTail tail,
-    TailLimits limits,
-    DirectoryThreads threads,
-    Action<BrokerProblem> leftOut
-) : ICopyTarget
+/// <param name="failed">Called with a broker that gives no answer, which it may leave out.</param>
+internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits limits, DirectoryThreads threads, Action<BrokerProblem> failed)
+    : ICopyTarget
 {
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(100);
 
@@ -34,6 +29,10 @@ internal sealed class TailTarget(
 
     // The epochs that an eligible replica has for the damaged end.
     private readonly List<EpochStart> offeredEpochs = [];
+
+    // The log starts of eligible replicas, and the latest of one that had committed records which the log lacked.
+    private readonly Dictionary<int, long> starts = [];
+    private long newerStart;
 
     // Whether all records are from one broker, which has kept the tombstones that they need.
     private bool isFreshCopy = tail.Log.LogEndOffset == tail.Log.LogStartOffset;
@@ -48,9 +47,6 @@ internal sealed class TailTarget(
 
     /// <summary>Gets whether the log has got records.</summary>
     public bool HasGrown { get; private set; }
-
-    /// <summary>Gets why the log lacks records of another replica; null if it is not known to.</summary>
-    public string? Lack { get; private set; }
 
     /// <summary>Returns a broker as a source for this log.</summary>
     public RangeSource SourceOn(TailSource source) =>
@@ -72,6 +68,18 @@ internal sealed class TailTarget(
             return GiveUp($"the records of broker {offeredBy} cannot be appended: {failure}");
         tail.Grown();
         return read;
+    }
+
+    /// <summary>Deletes the records that the other replicas have deleted, and returns whether there were any. Not yet durably.</summary>
+    public bool TryTakeStart()
+    {
+        PartitionLog log = tail.Log;
+        long start = Math.Max(newerStart, starts.Values.DefaultIfEmpty().Min());
+        if (start <= log.LogStartOffset || start > log.LogEndOffset || node.Uncompared.Includes(log.TopicId, log.Partition.Partition))
+            return false;
+        node.Logger.TailStartTaken(log.Partition.ToString(), start);
+        // Only committed records are deleted.
+        return log.SetHighWatermark((Offset)Math.Max(log.HighWatermark, start)) && log.DeleteRecords((Offset)start) == ErrorCode.None;
     }
 
     private async Task<RepairRead> ReadAsync(TailSource source, CancellationToken cancellation)
@@ -101,6 +109,7 @@ internal sealed class TailTarget(
             if (read.Error == ErrorCode.CorruptMessage)
                 tail.Postpone(source.Broker);
             TailVerdict verdict = tail.Judge(source.Broker, read, hadRoom);
+            NoteStart(source.Broker, read);
             if (verdict == TailVerdict.Lacking && await TryAllowGapsAsync(read.Records, source.Broker))
                 verdict = TailVerdict.Append;
             if (verdict == TailVerdict.Append && tail.TakesEpochs)
@@ -129,6 +138,17 @@ internal sealed class TailTarget(
         }
 
         return tail.Open.Contains(source.Broker) ? RepairRead.Unreachable("it is not its turn") : RepairRead.Absent("it has no more");
+    }
+
+    // Whichever eligible replica leads makes its start that of all. Followers on Apache Kafka and on 61ca94c8 delete by their own clocks.
+    private void NoteStart(int broker, in ReplicaRecords read)
+    {
+        bool isShared = read.LeadsIn == tail.Epoch || node.Metadata.Image.Cluster.Broker(broker) is { ComparesHistories: true };
+        if (!isShared || !tail.IsEligible(broker) || read.LogStart < 0 || read.IsUncompared is true)
+            return;
+        starts[broker] = read.LogStart;
+        if (tail.LacksCommitted)
+            newerStart = Math.Max(newerStart, read.LogStart);
     }
 
     // As a follower does. The log needs the settings of its topic, or its gaps would be damage.
@@ -199,7 +219,7 @@ internal sealed class TailTarget(
     private async Task<ReplicaRecords> CompleteAsync(ReplicaRecords read, int broker, bool hadRoom)
     {
         // Apache Kafka does not name the leader, and answers only when it is registered.
-        if (tail.Leader == broker && node.Metadata.Image.Cluster.Broker(broker) is { IsMoldau: false })
+        if (tail.Registration.Leader == broker && node.Metadata.Image.Cluster.Broker(broker) is { IsMoldau: false })
             read = read with { LeadsIn = tail.Epoch };
         // Each of the two may have what the other has lost.
         bool isAtEnd = hadRoom && read is { Error: ErrorCode.None, Divergence: null, LeadsIn: null };
@@ -212,26 +232,20 @@ internal sealed class TailTarget(
     // After a broker is left out, it may be the turn of others.
     private RepairRead Failed(BrokerProblem problem)
     {
-        if (limits.IsWaitOver)
-        {
-            leftOut(problem);
-            tail.IsUncompared = true;
-            tail.Close(problem.Broker);
-        }
-
+        failed(problem);
         return RepairRead.Unreachable(problem.Text);
     }
 
     private void Lacks(int broker)
     {
-        Lack ??= $"broker {broker} has later records, but not the next ones";
+        tail.Lack ??= $"broker {broker} has later records, but not the next ones";
         tail.Close(broker);
     }
 
     private RepairRead GiveUp(string reason)
     {
         tail.CloseAll();
-        Lack ??= reason;
+        tail.Lack ??= reason;
         return RepairRead.Absent(reason);
     }
 

@@ -1,0 +1,76 @@
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+
+namespace Moldau.Broker.Recovery.Tails;
+
+/// <summary>Represents a replica of this broker while the other replicas of its partition are asked about it. One task changes it.</summary>
+/// <remarks>
+/// The leader is asked first, then the replicas that may be elected, then the others. A replica that may be elected has the committed
+/// records, or a prefix of them after damage. If two of them differ at an offset, nothing is committed from there on, so that their order
+/// does not matter. Any other replica may end with records that the committed ones have replaced.
+/// </remarks>
+internal abstract class ComparedReplica
+{
+    private readonly int[] eligible;
+    private volatile int[] open = [];
+
+    protected ComparedReplica(TopicPartition name, Uuid topicId, PartitionRegistration registration, IEnumerable<int> brokers)
+    {
+        (Name, TopicId, Registration) = (name, topicId, registration);
+        Reopen(brokers);
+        eligible = [.. open.Where(broker => registration.IsCandidate(broker))];
+    }
+
+    public TopicPartition Name { get; }
+
+    public Uuid TopicId { get; }
+
+    /// <summary>Gets the partition when the comparison began.</summary>
+    public PartitionRegistration Registration { get; }
+
+    /// <summary>Gets the leader epoch at that time. Leaders of later epochs have not counted on this replica.</summary>
+    public LeaderEpoch Epoch => (LeaderEpoch)Registration.LeaderEpoch;
+
+    /// <summary>Gets the brokers whose replicas may still have what this one lacks.</summary>
+    public IReadOnlyList<int> Open => open;
+
+    /// <summary>Gets or sets why it lacks records of another replica; null if it is not known to.</summary>
+    public string? Lack { get; set; }
+
+    /// <summary>Gets or sets whether the limits have ended the comparison with a replica that may have more.</summary>
+    public bool IsUncompared { get; set; }
+
+    /// <summary>Returns whether a broker could lead the partition.</summary>
+    public bool IsEligible(int broker) => eligible.Contains(broker);
+
+    /// <summary>Returns whether it is the turn of a broker.</summary>
+    public virtual bool IsDue(int broker) => open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
+
+    /// <summary>
+    /// Returns whether this broker and those that have answered are a majority of the replicas, with another eligible one if there is any.
+    /// </summary>
+    public bool HasMajority(Func<int, bool> hasAnswered) =>
+        2 * (1 + Registration.Replicas.Count(hasAnswered)) > Registration.Replicas.Length
+        && (eligible.Length == 0 || eligible.Any(hasAnswered));
+
+    /// <summary>Records that a broker is not asked again.</summary>
+    public void Close(int broker) => open = Array.FindAll(open, each => each != broker);
+
+    /// <summary>Records that no broker is asked again.</summary>
+    public void CloseAll() => open = [];
+
+    /// <summary>Returns whether an error says that a broker has no log of the partition.</summary>
+    protected static bool HasNoLog(ErrorCode error) =>
+        error
+            is ErrorCode.NotLeaderOrFollower
+                or ErrorCode.UnknownTopicId
+                or ErrorCode.UnknownTopicOrPartition
+                or ErrorCode.InconsistentTopicId;
+
+    protected void Reopen(IEnumerable<int> brokers) => open = [.. open.Union(brokers).OrderBy(RankOf)];
+
+    private int RankOf(int broker) =>
+        broker == Registration.Leader ? 0
+        : Registration.IsCandidate(broker) ? 1
+        : 2;
+}

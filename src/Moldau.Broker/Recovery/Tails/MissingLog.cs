@@ -1,0 +1,79 @@
+using Moldau.Broker.Configuration;
+using Moldau.Broker.Partitions;
+using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Protocol.Transport;
+using Moldau.Storage;
+
+namespace Moldau.Broker.Recovery.Tails;
+
+/// <summary>
+/// Represents a replica that could be elected, and of whose log the broker has no trace. Either it has ended before it created the log, or
+/// its directory is a copy from before that. The log is needed for the comparison if another replica has records.
+/// </summary>
+internal sealed class MissingLog(TopicPartition name, Uuid topicId, PartitionRegistration registration, int[] brokers)
+    : ComparedReplica(name, topicId, registration, brokers)
+{
+    private readonly int[] witnesses = brokers;
+    private bool isNeeded;
+
+    /// <summary>Gets a range that is beyond an empty log.</summary>
+    public ReplicaRange Question => new(Name, TopicId, From: 1, LeaderEpoch.None, MaxBytes: 1);
+
+    /// <summary>Returns the missing logs of a broker.</summary>
+    public static IEnumerable<MissingLog> FindAll(TailServices node, LogStore store) =>
+        from topic in node.Metadata.Image.Topics.All
+        from each in topic.Partitions
+        let name = new TopicPartition(topic.Name, each.Key)
+        let others = store.Find(name)?.TopicId == topic.Id ? [] : node.WitnessesOf(each.Value)
+        where others.Length > 0
+        let missing = new MissingLog(name, topic.Id, each.Value, others)
+        where missing.WouldBeginEmpty(store, each.Value.DirectoryOf(node.Options.NodeId))
+        select missing;
+
+    /// <summary>Judges the answer of a broker. Returns false if it has to be asked again.</summary>
+    public bool TryJudge(int broker, in ReplicaRecords answer)
+    {
+        isNeeded =
+            answer.LogStart > 0 || answer.Error is ErrorCode.None or ErrorCode.CorruptMessage or ErrorCode.OffsetMovedToTieredStorage;
+        if (isNeeded || answer.LeadsIn >= Epoch)
+            CloseAll();
+        else if (answer.Error == ErrorCode.OffsetOutOfRange || HasNoLog(answer.Error))
+            Close(broker);
+        return !Open.Contains(broker);
+    }
+
+    /// <summary>Creates the log if another replica has records. It is then as in a copy from just after its creation.</summary>
+    public async Task<LogTail?> CreateIfNeededAsync(TailServices node, LogStore store)
+    {
+        if (!isNeeded)
+            return null;
+        LogDirectory? assigned = store.Directories.FirstOrDefault(each => each.Id == Registration.DirectoryOf(node.Options.NodeId));
+        LogConfig config = new TopicSettings(node.DynamicConfig).Of(node.Metadata.Image, Name.Topic).Log;
+        try
+        {
+            return await node.Scheduler.ComputeOn(assigned?.Path ?? "", () =>
+            {
+                store.PutAside(Name);
+                return new LogTail(store.Create(Name, TopicId, config, assigned?.Id), Registration, witnesses);
+            });
+        }
+        catch (IOException failure)
+        {
+            Lack = $"its log cannot be created: {failure.Message}";
+            return null;
+        }
+    }
+
+    // The opening of a replica has other verdicts for a lost disk, an unclean election, a refill, unidentified records and a vanished folder.
+    private bool WouldBeginEmpty(LogStore store, Uuid? directory) =>
+        (store.Directories.Any(each => each.Id == directory && !each.IsOffline) || (IsAnywhere(directory) && !store.MayHaveClosedLog(Name)))
+        && !store.IsOffline(Name)
+        && !store.UntouchedPartitions.Contains(Name)
+        && Registration.RecoveryState != LeaderRecoveryState.Recovering
+        && store.Refills.Find(TopicId, Name.Partition) is null
+        && (store.Find(Name) is not { } other || other.TopicId != Uuid.Zero || other.LogEndOffset == Offset.Zero)
+        && store.Vanished.Find(Name, TopicId, LogConfig.Default, directory)?.IsCertain != true;
+
+    private static bool IsAnywhere(Uuid? directory) => directory == Uuid.UnassignedDirectory || directory == Uuid.MigratingDirectory;
+}
