@@ -88,9 +88,13 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
 
     private async Task<string> RemedyAsync(DiskCopy[] latest)
     {
+        bool hasRun = Array.Exists(ids, id => incident[id].IsServing);
         await KillAsync();
         switch (random.Below(3))
         {
+            case 0 when hasRun:
+                PutBack(latest);
+                return await GoOnAfterRunAsync();
             case 0:
                 PutBack(latest);
                 return await GoOnAsync(saved, "latest put back");
@@ -107,6 +111,20 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
                 await incident.AssertGoesOnAndIsSavedAsync(saved);
                 return "restored";
         }
+    }
+
+    // A broker that could not be elected has run on its copy. The backup may have the producer ids that it took, which are later in turn.
+    private async Task<string> GoOnAfterRunAsync()
+    {
+        if (await RefusesAsync())
+        {
+            await KillAsync();
+            await incident.DeleteObjectsAsync(BackupKeys.Root);
+            return await GoOnAsync(saved, "latest put back, and the backup given up");
+        }
+
+        await incident.AssertGoesOnAndIsSavedAsync(saved);
+        return "latest put back";
     }
 
     private bool HasLeader(MetadataImage image) =>
