@@ -19,15 +19,16 @@ internal sealed class RewindScenario
 
     private readonly SimulatedWorld world;
     private readonly Lie lie;
+    private readonly bool isOfSameRun;
     private readonly OperatedCluster cluster;
     private readonly Business business;
     private readonly List<string> rounds = [];
     private int topics;
 
-    private RewindScenario(SimulatedWorld world, Lie lie)
+    private RewindScenario(SimulatedWorld world, Lie lie, bool isOfSameRun)
     {
-        (this.world, this.lie) = (world, lie);
-        bool isAlone = Random.Chance(400) || IsLying;
+        (this.world, this.lie, this.isOfSameRun) = (world, lie, isOfSameRun);
+        bool isAlone = !isOfSameRun && (Random.Chance(400) || IsLying);
         SortedDictionary<string, string> properties = new(StringComparer.Ordinal)
         {
             ["min.insync.replicas"] = isAlone ? "1" : Random.Pick(["1", "2"]),
@@ -46,14 +47,17 @@ internal sealed class RewindScenario
 
     private bool IsAlone => cluster.Ids.Length == 1;
 
-    /// <summary>Plays a seed. Every eighth is one of <see cref="BackedUpRewindScenario"/>.</summary>
+    /// <summary>
+    /// Plays a seed. Of eight, one is of <see cref="BackedUpRewindScenario"/>, and two put back snapshots of the same run, against which only
+    /// the other replicas are witnesses.
+    /// </summary>
     public static RewindOutcome Play(ulong seed, Lie lie, Action<string>? lines = null)
     {
         if (seed % 8 == 0 && lie == Lie.None)
             return BackedUpRewindScenario.Play(seed, lines);
         using SimulatedWorld world = new(seed);
         world.Trace.Lines = lines;
-        RewindScenario scenario = new(world, lie);
+        RewindScenario scenario = new(world, lie, isOfSameRun: seed % 8 is 1 or 2 && lie == Lie.None);
         world.Run(scenario.RunAsync, TimeSpan.FromMinutes(20));
         return new(world.Trace.Hash, scenario.rounds);
     }
@@ -96,11 +100,15 @@ internal sealed class RewindScenario
     private async Task<(DiskCopy, bool HasRunSince)> CopyAsync(int victim)
     {
         await cluster.WholeAsync();
-        bool isCold = Random.Chance(400) || IsLying,
-            restarts = Random.Chance(300);
+        bool isCold = !isOfSameRun && (Random.Chance(400) || IsLying),
+            restarts = !isOfSameRun && Random.Chance(300),
+            isCutOff = isOfSameRun && Random.Chance(500);
         Task working = isCold ? Task.CompletedTask : world.Driver.Scheduler.Start("work", business.WorkAsync);
         await cluster.PauseAsync(Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
-        DiskCopy copy = isCold ? await cluster.BackUpAsync(victim) : new DiskCopy(cluster[victim].Host.Disk);
+        DiskCopy copy =
+            isCold ? await cluster.BackUpAsync(victim)
+            : isCutOff ? await CopyCutOffAsync(victim)
+            : new DiskCopy(cluster[victim].Host.Disk);
         await working;
         if (restarts)
             await cluster.BackUpAsync(victim);
@@ -114,6 +122,19 @@ internal sealed class RewindScenario
         }
 
         return (copy, isCold || restarts);
+    }
+
+    // What the victim appends as a leader meanwhile is in the copy, and is truncated when the others have elected another one.
+    private async Task<DiskCopy> CopyCutOffAsync(int victim)
+    {
+        foreach (int other in cluster.Ids.Where(id => id != victim))
+            world.Network.Block(cluster[victim].Host, cluster[other].Host);
+        await cluster.PauseAsync(Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
+        var copy = new DiskCopy(cluster[victim].Host.Disk);
+        await cluster.PauseAsync(Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(15)));
+        world.Network.Heal();
+        await cluster.WholeAsync();
+        return copy;
     }
 
     // Ends the victim, alone and under load or as the last of all. A single node first writes the checkpoints that are its witnesses.
@@ -135,7 +156,7 @@ internal sealed class RewindScenario
         SimulatedNode node = cluster[victim];
         node.MayBeDamaged = true;
         string? what = null;
-        if (!IsAlone && Random.Chance(120))
+        if (!IsAlone && !isOfSameRun && Random.Chance(120))
         {
             cluster.Empty(victim);
             await cluster.FormatAsync(victim);
@@ -146,6 +167,7 @@ internal sealed class RewindScenario
         Rewind[] kinds =
         [
             .. from kind in lie.Witnesses is { } lost ? [lost.Of] : Rewind.All
+            where !isOfSameRun || kind == Rewind.Everything || kind == Rewind.Directory || kind == Rewind.PartitionFolder
             where !IsAlone || (kind != Rewind.Everything && (kind != Rewind.Directory || (hasRunSince && node.Directories.Count > 1)))
             from _ in Enumerable.Range(0, kind.Weight)
             select kind,
