@@ -49,10 +49,8 @@ public sealed record MetaProperties(string ClusterId, BrokerId NodeId, Uuid? Dir
             throw new CheckpointException(path, $"version '{version}' is unknown");
         if (!properties.TryGetValue("cluster.id", out string? cluster) || cluster.Length == 0)
             throw new CheckpointException(path, "no cluster.id");
-        if (
-            !properties.TryGetValue("node.id", out string? node)
-            || !int.TryParse(node, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int nodeId)
-        )
+        string? node = properties.GetValueOrDefault("node.id");
+        if (!int.TryParse(node, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int nodeId))
             throw new CheckpointException(path, "no node.id");
         Uuid? directoryId = null;
         if (properties.TryGetValue("directory.id", out string? id))

@@ -51,8 +51,7 @@ public static class AtomicFile
         if (!files.FileExists(path))
             return null;
         using IFile file = files.Open(path, FileOpen.Read);
-        byte[] bytes = ReadAll(file, path, bytesMax);
-        return Encoding.UTF8.GetString(bytes);
+        return Encoding.UTF8.GetString(ReadAll(file, path, bytesMax));
     }
 
     /// <summary>Returns all bytes of an open file.</summary>

@@ -44,18 +44,14 @@ internal sealed record BrokerEpochFile(long BrokerEpoch, IReadOnlyList<Uuid> Run
             if (AtomicFile.Read(files, directory, Name, Limits.SmallFileBytesMax) is not { Length: > 0 } text)
                 return null;
             using JsonDocument json = JsonDocument.Parse(text);
-            var read = new BrokerEpochFile(
-                json.RootElement.GetProperty(json.RootElement.GetProperty("version").GetInt32() == 0 ? "brokerEpoch" : "epoch").GetInt64(),
-                Ids(json.RootElement.GetProperty("runs")),
-                Ids(json.RootElement.GetProperty("directories"))
-            )
+            JsonElement root = json.RootElement;
+            long epoch = root.GetProperty(root.GetProperty("version").GetInt32() == 0 ? "brokerEpoch" : "epoch").GetInt64();
+            var read = new BrokerEpochFile(epoch, Ids(root.GetProperty("runs")), Ids(root.GetProperty("directories")))
             {
-                Earlier = json.RootElement.TryGetProperty("earlier", out JsonElement earlier) ? Ids(earlier) : [],
+                Earlier = root.TryGetProperty("earlier", out JsonElement earlier) ? Ids(earlier) : [],
             };
             // Earlier releases write no checksum.
-            return !json.RootElement.TryGetProperty("crc", out JsonElement crc) || crc.ValueEquals(TextChecksum.Hex(read.Members))
-                ? read
-                : null;
+            return !root.TryGetProperty("crc", out JsonElement crc) || crc.ValueEquals(TextChecksum.Hex(read.Members)) ? read : null;
         }
         catch (Exception e)
             when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException or CheckpointException)

@@ -174,13 +174,8 @@ internal sealed class BatchFilter(CleaningRules rules) : IDisposable
                     RecordFormatError.Record,
                     $"offset {record.Offset} is out of order in the batch at offset {header.BaseOffset}"
                 );
-            builder.AppendAt(
-                record.Offset,
-                record.TimestampMs,
-                record.Key,
-                record.Value,
-                record.Headers.Count == 0 ? [] : record.Headers.ToArray()
-            );
+            RecordHeader[] headers = record.Headers.Count == 0 ? [] : record.Headers.ToArray();
+            builder.AppendAt(record.Offset, record.TimestampMs, record.Key, record.Value, headers);
         }
 
         output.Write(builder.Build().Span);

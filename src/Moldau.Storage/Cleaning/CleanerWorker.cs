@@ -18,13 +18,8 @@ internal sealed record CleanerWorker(IScheduler Scheduler, KeyOffsets Keys, int 
         scheduler.FillRandom(key);
         long mapBytes = Math.Min(options.DedupeBufferBytes, memoryBytes) / options.Threads;
         var keys = new KeyOffsets(mapBytes, options.DedupeBufferLoadFactor, KeyHash.From(key));
-        return new CleanerWorker(
-            scheduler,
-            keys,
-            Math.Max(options.IoBufferBytes / options.Threads / 2, Limits.WalkWindowBytes),
-            budget,
-            options.SegmentCapacity
-        )
+        int bufferBytes = Math.Max(options.IoBufferBytes / options.Threads / 2, Limits.WalkWindowBytes);
+        return new CleanerWorker(scheduler, keys, bufferBytes, budget, options.SegmentCapacity)
         {
             HasLessMemory = memoryBytes < options.DedupeBufferBytes,
         };

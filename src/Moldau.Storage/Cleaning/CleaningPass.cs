@@ -54,14 +54,10 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
                 await CleanGroupAsync(group, rules, filter);
             return end;
         }
-        catch (IOException failure) when (IsOutdated(failure))
+        catch (IOException failure) when (IsOutdated(failure) || IsShortage(failure))
         {
-            // The log was deleted or moved, or retention or a truncation removed what was to be read.
-            throw new CleaningAbandonedException(log.Partition);
-        }
-        catch (DiskException missing) when (IsShortage(missing))
-        {
-            // The log stays unchanged until space or descriptors are available.
+            // The log was deleted or moved, or retention or a truncation removed what was to be read. After a shortage the log stays
+            // unchanged until space or descriptors are available.
             throw new CleaningAbandonedException(log.Partition);
         }
     }

@@ -26,14 +26,10 @@ internal sealed class Housekeeping : BackgroundLoop
         LogStoreOptions options = store.Options;
         OffsetCheckpoints files = directory.Checkpoints;
         long first = options.InitialTaskDelayMs;
+        bool IsRecoveryLong() => directory.BytesSinceCheckpoint >= Limits.RecoveryScanBytesMax;
         jobs =
         [
-            new(options.RecoveryCheckpointIntervalMs, files.WriteRecoveryPoints, () =>
-                directory.BytesSinceCheckpoint >= Limits.RecoveryScanBytesMax
-            )
-            {
-                FirstMs = first,
-            },
+            new(options.RecoveryCheckpointIntervalMs, files.WriteRecoveryPoints, IsRecoveryLong) { FirstMs = first },
             new(options.LogStartCheckpointIntervalMs, files.WriteLogStarts, () => directory.LogStartsChanged) { FirstMs = first },
             new(options.HighWatermarkCheckpointIntervalMs, files.SaveHighWatermarks),
             new(options.RetentionCheckIntervalMs, Retain) { FirstMs = first },

@@ -23,11 +23,8 @@ internal sealed class InterruptedMoves(LogStore store)
         bool allOnline =
             found.TrueForAll(static log => !log.Directory.IsOffline) && store.Options.Directories.Count == store.OnlineDirectories;
         var kept = new List<FoundLog>();
-        foreach (
-            IGrouping<TopicPartition, FoundLog> same in found
-                .Where(static log => !log.Directory.IsOffline)
-                .GroupBy(static log => log.Partition)
-        )
+        IEnumerable<FoundLog> online = found.Where(static log => !log.Directory.IsOffline);
+        foreach (IGrouping<TopicPartition, FoundLog> same in online.GroupBy(static log => log.Partition))
         {
             List<FoundLog> logs = [.. same.Where(static log => !log.IsFuture)];
             if (same.Skip(1).Any())

@@ -72,7 +72,7 @@ public sealed class BatchRun : IRegionFile
         {
             if (batches.Damage is { } damage)
                 throw new RecordFormatException(RecordFormatError.Checksum, $"the temporary copy of the segment is damaged: {damage}");
-            run.Add(batches.Header, ProducerReplay.Marker(run, batches.Header, batches.Position, batches.Header.SizeInBytes));
+            run.Add(batches.Header, ProducerReplay.Marker(run, batches.Header, batches.Position));
         }
 
         run.Finish(null);
@@ -151,7 +151,7 @@ public sealed class BatchRun : IRegionFile
         )
         {
             position = position < 0 ? batches.Position : position;
-            Add(batch, ProducerReplay.Marker(batches.File!, batch, batches.Position, batch.SizeInBytes));
+            Add(batch, ProducerReplay.Marker(batches.File!, batch, batches.Position));
             batches.Take();
         }
 

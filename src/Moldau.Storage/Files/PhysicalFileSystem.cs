@@ -182,11 +182,5 @@ public sealed class PhysicalFileSystem : IFileSystem
         }
     }
 
-    private static string[] Names(string[] paths)
-    {
-        for (int i = 0; i < paths.Length; i++)
-            paths[i] = Path.GetFileName(paths[i]);
-        Array.Sort(paths, StringComparer.Ordinal);
-        return paths;
-    }
+    private static string[] Names(string[] paths) => [.. paths.Select(static path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
 }

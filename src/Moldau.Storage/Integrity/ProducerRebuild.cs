@@ -88,12 +88,7 @@ internal static class ProducerRebuild
         }
 
         if (next > segment.BaseOffset)
-        {
-            string path = log.Recovery.SnapshotPath(next);
-            ProducerSnapshotFile.Write(log.Files, path, ProducerSnapshotFile.Encode(producers.Ordered()));
-            log.Recovery.AddSnapshot(next, isFlushed: false);
-        }
-
+            log.Recovery.WriteSnapshot(next, ProducerSnapshotFile.Encode(producers.Ordered()));
         log.Flush.HasNewNames = log.Touched = true;
         if (segment != log.Active)
             return;

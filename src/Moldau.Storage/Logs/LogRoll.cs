@@ -70,10 +70,7 @@ internal static class LogRoll
         log.Recovery.BytesSinceSnapshot = 0;
         if (offset == 0 || (log.Recovery.Snapshots.Count > 0 && log.Recovery.Snapshots[^1] >= offset))
             return;
-        string path = log.Recovery.SnapshotPath(offset);
-        ProducerSnapshotFile.Write(log.Files, path, ProducerSnapshotFile.Encode(log.Producers.Ordered()));
-        log.Recovery.AddSnapshot(offset, isFlushed: false);
-        log.Flush.HasNewNames = true;
+        log.Recovery.WriteSnapshot(offset, ProducerSnapshotFile.Encode(log.Producers.Ordered()));
     }
 
     private static long SpanMs(LogSegment active, long maxTimestampMs, long nowMs) =>

@@ -1,3 +1,4 @@
+using Moldau.Storage.Producers;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Logs;
@@ -35,6 +36,14 @@ internal sealed class RecoveryState(LogState log)
 
     /// <summary>Returns the path of the snapshot at an offset.</summary>
     public string SnapshotPath(long offset) => Path.Join(log.Folder, SegmentNames.File(offset, SegmentNames.Snapshot));
+
+    /// <summary>Writes and adds a snapshot. The next flush of the log makes it durable.</summary>
+    public void WriteSnapshot(long offset, byte[] content)
+    {
+        ProducerSnapshotFile.Write(log.Files, SnapshotPath(offset), content);
+        AddSnapshot(offset, isFlushed: false);
+        log.Flush.HasNewNames = true;
+    }
 
     /// <summary>Adds a snapshot whose file exists, unless it is known.</summary>
     public void AddSnapshot(long offset, bool isFlushed)

@@ -41,7 +41,7 @@ internal static class LogRecovery
                 break;
             LogSegment next = log.Segments[++last];
             indexed = Adoption.IndexedEnd(next);
-            PrepareWhole(log, next);
+            PrepareIndexes(log, next, RecoveryStart.Whole(next));
             log.Producers.EndOffset = Math.Max(log.Producers.EndOffset, next.BaseOffset);
         }
 
@@ -72,27 +72,19 @@ internal static class LogRecovery
 
     private static void PrepareIndexes(LogState log, LogSegment segment, in RecoveryStart start)
     {
+        segment.Offsets.File.DropPartialEntry();
+        segment.Times.File.DropPartialEntry();
         if (start.Position == 0)
+            segment.ResetIndexes();
+        else
         {
-            PrepareWhole(log, segment);
-            return;
+            segment.Offsets.TruncateAfter(start.Position);
+            segment.Times.TruncateTo(start.Offset);
+            segment.BeginRecovery(start.LargestBefore);
         }
 
-        segment.Offsets.File.DropPartialEntry();
-        segment.Times.File.DropPartialEntry();
-        segment.Offsets.TruncateAfter(start.Position);
-        segment.Times.TruncateTo(start.TimesFrom);
-        segment.BeginRecovery(start.LargestBefore);
         // Batches below the end offset of the producer state are not applied again, so their aborted transactions are kept.
         segment.Transactions.TruncateTo(Math.Max(start.Offset, log.Producers.EndOffset));
-    }
-
-    private static void PrepareWhole(LogState log, LogSegment segment)
-    {
-        segment.Offsets.File.DropPartialEntry();
-        segment.Times.File.DropPartialEntry();
-        segment.ResetIndexes();
-        segment.Transactions.TruncateTo(Math.Max(segment.BaseOffset, log.Producers.EndOffset));
     }
 
     private static void Drop(LogState log, LogSegment[] segments, int from)

@@ -117,7 +117,7 @@ internal static class ProducerReplay
                 // A batch that contains the start offset is covered by the snapshot.
                 else if (batches.Header is var header && header.BaseOffset < to && header.LastOffset >= producers.EndOffset)
                 {
-                    if (producers.Apply(header, Marker(file, header, batches.Position, header.SizeInBytes)) is { } transaction)
+                    if (producers.Apply(header, Marker(file, header, batches.Position)) is { } transaction)
                         aborted?.Add(transaction);
                 }
             }
@@ -137,11 +137,11 @@ internal static class ProducerReplay
             : (0, segment.BaseOffset);
 
     /// <summary>Reads the marker in a control batch.</summary>
-    public static TransactionMarker? Marker(IRegionFile file, in RecordBatchHeader header, int position, int size)
+    public static TransactionMarker? Marker(IRegionFile file, in RecordBatchHeader header, int position)
     {
-        if (!header.IsControl || !header.HasProducerId || size > Limits.ControlBatchBytesMax)
+        if (!header.IsControl || !header.HasProducerId || header.SizeInBytes > Limits.ControlBatchBytesMax)
             return null;
-        using BatchBytes batch = BatchBytes.Read(file, position, size);
+        using BatchBytes batch = BatchBytes.Read(file, position, header.SizeInBytes);
         return TransactionMarker.Read(batch.Memory);
     }
 }

@@ -14,13 +14,15 @@ namespace Moldau.Storage.Recovery;
 /// <param name="Position">The position of the batch; 0 for the whole segment.</param>
 /// <param name="Offset">The first offset of the batch.</param>
 /// <param name="LargestBefore">The largest timestamp of the batches before it.</param>
-/// <param name="TimesFrom">The offset from which time index entries are dropped.</param>
-internal readonly record struct RecoveryStart(int Position, long Offset, TimestampOffset LargestBefore, long TimesFrom)
+internal readonly record struct RecoveryStart(int Position, long Offset, TimestampOffset LargestBefore)
 {
+    /// <summary>Returns the start at the first batch of a segment.</summary>
+    public static RecoveryStart Whole(LogSegment segment) => new(0, segment.BaseOffset, new TimestampOffset(-1, segment.BaseOffset));
+
     /// <summary>Determines the start for a recovery point.</summary>
     public static RecoveryStart Find(LogState log, LogSegment segment, long recoveryPoint)
     {
-        var whole = new RecoveryStart(0, segment.BaseOffset, new TimestampOffset(-1, segment.BaseOffset), segment.BaseOffset);
+        RecoveryStart whole = Whole(segment);
         if (!segment.Offsets.File.Current.Exists)
             return whole;
         OffsetPosition entry = segment.Offsets.LookupBeforeZeros(recoveryPoint);
@@ -58,6 +60,6 @@ internal readonly record struct RecoveryStart(int Position, long Offset, Timesta
         using var reader = new BatchReader(file, position, Limits.VerifiedWindowBytes);
         if (walk.State != BatchScan.End || !confirmed || (largestAt >= 0 && !reader.TryRead(largestAt, out _)))
             return null;
-        return new RecoveryStart(position, offset, largest, offset);
+        return new RecoveryStart(position, offset, largest);
     }
 }

@@ -135,7 +135,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             log.Epochs.AssignFromLog(header.LeaderEpoch, header.BaseOffset);
         if (
             header.LastOffset >= log.Producers.EndOffset
-            && log.Producers.Apply(header, ProducerReplay.Marker(file, header, batch.Position, header.SizeInBytes)) is { } aborted
+            && log.Producers.Apply(header, ProducerReplay.Marker(file, header, batch.Position)) is { } aborted
         )
         {
             // Written at once: the entry may be below the recovery point, and the next recovery may start after it.

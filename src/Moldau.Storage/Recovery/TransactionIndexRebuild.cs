@@ -23,7 +23,6 @@ internal sealed class TransactionIndexRebuild(LogState log)
     {
         if (!isMissing && segment.Transactions.TryLoad())
             return;
-        ReplayTo(segment.BaseOffset);
         AbortedTransaction[] aborted = AbortedIn(segment, segment == log.Active ? long.MaxValue : log.NextOffsetOf(segment));
         // A crash may tear the index of a segment that reaches beyond the recovery point, or interrupt the renames of its files.
         bool wasDurable =
@@ -35,7 +34,6 @@ internal sealed class TransactionIndexRebuild(LogState log)
     /// <summary>Compares the index of a segment with its batches, and replaces it if it differs. The end of the log is known.</summary>
     public void Correct(LogSegment segment, bool isDamage)
     {
-        ReplayTo(segment.BaseOffset);
         AbortedTransaction[] aborted = AbortedIn(segment, log.NextOffsetOf(segment));
         bool differs = !segment.LoadedTransactions.SequenceEqual(aborted);
         if (differs || segment.Transactions.HasRest)
@@ -75,6 +73,7 @@ internal sealed class TransactionIndexRebuild(LogState log)
 
     private AbortedTransaction[] AbortedIn(LogSegment segment, long end)
     {
+        ReplayTo(segment.BaseOffset);
         List<AbortedTransaction> aborted = [];
         ProducerReplay.Replay(log, producers, segment, end, aborted);
         return [.. aborted];

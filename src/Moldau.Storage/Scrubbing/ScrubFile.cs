@@ -50,16 +50,10 @@ internal static class ScrubFile
     /// <summary>Replaces the file. Blocking: flushes.</summary>
     public static void Write(IFileSystem files, ScrubProgress progress, ScrubPosition? at)
     {
-        long[] numbers =
-        [
-            progress.Pass,
-            Ms(progress.Started),
-            Ms(progress.Ended),
-            progress.BytesDone,
-            progress.BytesTotal,
-            progress.Findings,
-        ];
-        string line = string.Join(' ', numbers.Select(static number => number.ToString(CultureInfo.InvariantCulture)));
+        string line = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{progress.Pass} {Ms(progress.Started)} {Ms(progress.Ended)} {progress.BytesDone} {progress.BytesTotal} {progress.Findings}"
+        );
         line += at is null
             ? "\n"
             : string.Create(CultureInfo.InvariantCulture, $" {at.Offset} {at.Partition.Partition} {at.Partition.Topic}\n");

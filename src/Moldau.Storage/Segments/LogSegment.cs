@@ -358,17 +358,8 @@ internal sealed class LogSegment
     public void AddSuffix(string suffix)
     {
         // A lost file needs no removal.
-        if (suffix != SegmentNames.Deleted || cache.Files.FileExists(Log.Path))
-            Add(Log.Path, Log.Rename);
-        Add(Offsets.File.Path, Offsets.File.Rename);
-        Add(Times.File.Path, Times.File.Rename);
-        Add(Transactions.Path, Transactions.Rename);
-
-        void Add(string path, Action<string> rename)
-        {
-            if (!path.EndsWith(suffix, StringComparison.Ordinal))
-                rename(path + suffix);
-        }
+        string? lost = suffix == SegmentNames.Deleted && !cache.Files.FileExists(Log.Path) ? Log.Path : null;
+        RenameFiles(path => path == lost || path.EndsWith(suffix, StringComparison.Ordinal) ? null : path + suffix);
     }
 
     /// <summary>Updates the paths after the folder was renamed.</summary>
@@ -381,18 +372,19 @@ internal sealed class LogSegment
     }
 
     /// <summary>Replaces one suffix of the file names by another. Files without the suffix keep their names.</summary>
-    public void ReplaceSuffix(string from, string to)
-    {
-        Replace(Log.Path, Log.Rename);
-        Replace(Offsets.File.Path, Offsets.File.Rename);
-        Replace(Times.File.Path, Times.File.Rename);
-        Replace(Transactions.Path, Transactions.Rename);
+    public void ReplaceSuffix(string from, string to) =>
+        RenameFiles(path => path.EndsWith(from, StringComparison.Ordinal) ? path[..^from.Length] + to : null);
 
-        void Replace(string path, Action<string> rename)
-        {
-            if (path.EndsWith(from, StringComparison.Ordinal))
-                rename(path[..^from.Length] + to);
-        }
+    private void RenameFiles(Func<string, string?> newPathOf)
+    {
+        if (newPathOf(Log.Path) is { } logPath)
+            Log.Rename(logPath);
+        if (newPathOf(Offsets.File.Path) is { } offsetsPath)
+            Offsets.File.Rename(offsetsPath);
+        if (newPathOf(Times.File.Path) is { } timesPath)
+            Times.File.Rename(timesPath);
+        if (newPathOf(Transactions.Path) is { } transactionsPath)
+            Transactions.Rename(transactionsPath);
     }
 }
 

@@ -28,11 +28,8 @@ public static class BoundarySnapshots
         byte[] content = ProducerSnapshotFile.Encode(ProducerReplay.StateAt(log, offset, log.Directory.NowMs).Ordered());
         lock (log.Gate)
         {
-            if (log.Recovery.Snapshots.Contains(offset))
-                return content;
-            ProducerSnapshotFile.Write(log.Files, log.Recovery.SnapshotPath(offset), content);
-            log.Recovery.AddSnapshot(offset, isFlushed: false);
-            log.Flush.HasNewNames = true;
+            if (!log.Recovery.Snapshots.Contains(offset))
+                log.Recovery.WriteSnapshot(offset, content);
         }
 
         return content;

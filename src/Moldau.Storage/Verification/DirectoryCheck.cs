@@ -72,11 +72,7 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, Findin
         }
         catch (CheckpointException unreadable)
         {
-            findings.Damage(
-                path,
-                unreadable.Message.Replace(path + ": ", "", StringComparison.Ordinal),
-                Response.Kept("the log directory goes offline")
-            );
+            findings.Damage(path, unreadable.Reason, Response.Kept("the log directory goes offline"));
         }
     }
 

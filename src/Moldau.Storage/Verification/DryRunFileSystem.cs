@@ -38,12 +38,8 @@ internal sealed class DryRunFileSystem(IFileSystem disk) : IFileSystem
             if (now is null)
             {
                 string? moved = files.FirstOrDefault(file => file.Value?.Source == path).Key;
-                return (
-                    moved is null || moved.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal)
-                        ? StartOutcome.Removed
-                        : StartOutcome.Renamed,
-                    0
-                );
+                bool isRemoved = moved is null || moved.EndsWith(SegmentNames.Deleted, StringComparison.Ordinal);
+                return (isRemoved ? StartOutcome.Removed : StartOutcome.Renamed, 0);
             }
 
             if (now.Source != path || now.IsWritten || now.SourceBytes < Math.Min(now.Length, before))
@@ -62,11 +58,8 @@ internal sealed class DryRunFileSystem(IFileSystem disk) : IFileSystem
                 files[path] = content = new DryRunContent(this, null, 0);
             if (content is null)
                 throw new FileNotFoundException($"{path}: there is no such file", path);
-            return new DryRunFile(
-                this,
-                content,
-                content.Source is { } source && content.SourceBytes > 0 ? disk.Open(source, FileOpen.Read) : null
-            );
+            IFile? original = content is { Source: { } source, SourceBytes: > 0 } ? disk.Open(source, FileOpen.Read) : null;
+            return new DryRunFile(this, content, original);
         }
     }
 

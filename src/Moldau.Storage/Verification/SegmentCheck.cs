@@ -119,7 +119,7 @@ internal sealed class SegmentCheck(IFileSystem files, string folder, long baseOf
         try
         {
             if (header.IsControl && header.HasProducerId)
-                CompareTransactions(header, ProducerReplay.Marker(file, header, batch.Position, header.SizeInBytes) is { Commit: false });
+                CompareTransactions(header, ProducerReplay.Marker(file, header, batch.Position) is { Commit: false });
             else if (deep)
                 Decompress(file, batch);
         }
