@@ -123,8 +123,7 @@ internal static class NewMetadataLog
             voters,
             nowMs
         );
-        records.ForEach(writer.Append);
-        writer.Complete();
+        writer.Complete(records);
         files.FlushDirectory(Path.GetDirectoryName(folder)!);
     }
 

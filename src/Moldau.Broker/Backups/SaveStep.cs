@@ -157,17 +157,12 @@ internal sealed class SaveStep(RemotePartition name, LeaderLog log, SavePlan pla
     private async Task<SavedSegment> UploadAsync(BatchRun run, CancellationToken cancellation)
     {
         ImmutableArray<SegmentEpoch> epochs = SavePlan.EpochsWithin(log.Epochs, run.StartOffset, run.EndOffset);
-        var content = new SegmentContent(
-            run,
-            run.OffsetIndex(),
-            run.TimeIndex(),
-            BatchRun.SnapshotFile(run.OpenAtEnd),
-            BatchRun.EpochFile(
-                log.Epochs.Where(each => each.StartOffset < run.EndOffset)
-                    .Select(static each => new EpochStart((LeaderEpoch)each.Epoch, each.StartOffset))
-            ),
-            run.TransactionIndex()
+        byte[] epochFile = BatchRun.EpochFile(
+            log.Epochs.Where(each => each.StartOffset < run.EndOffset)
+                .Select(static each => new EpochStart((LeaderEpoch)each.Epoch, each.StartOffset))
         );
+        byte[] snapshot = BatchRun.SnapshotFile(run.OpenAtEnd);
+        var content = new SegmentContent(run, run.OffsetIndex(), run.TimeIndex(), snapshot, epochFile, run.TransactionIndex());
         var segment = new RemoteSegment
         {
             Partition = name,

@@ -9,19 +9,17 @@ namespace Moldau.Broker.Configuration;
 /// </summary>
 internal static class DeletionKeys
 {
-    private static readonly FrozenSet<string> Names = (
-        (IEnumerable<ConfigKey>)
-            [
-                TopicKeys.CleanupPolicy,
-                TopicKeys.DeleteRetentionMs,
-                TopicKeys.MaxCompactionLagMs,
-                TopicKeys.MinCleanableDirtyRatio,
-                TopicKeys.MinCompactionLagMs,
-                TopicKeys.RemoteStorageEnable,
-                TopicKeys.RetentionBytes,
-                TopicKeys.RetentionMs,
-            ]
-    )
+    private static readonly FrozenSet<string> Names = new ConfigKey[]
+    {
+        TopicKeys.CleanupPolicy,
+        TopicKeys.DeleteRetentionMs,
+        TopicKeys.MaxCompactionLagMs,
+        TopicKeys.MinCleanableDirtyRatio,
+        TopicKeys.MinCompactionLagMs,
+        TopicKeys.RemoteStorageEnable,
+        TopicKeys.RetentionBytes,
+        TopicKeys.RetentionMs,
+    }
         .SelectMany(static key => key.BrokerKeys.Prepend(key.Name))
         .ToFrozenSet(StringComparer.Ordinal);
 

@@ -61,16 +61,7 @@ internal sealed record NetworkOptions
             MaxConnections = values.Get(ListenerKeys.MaxConnections),
             MaxConnectionCreationRate = values.Get(ListenerKeys.MaxConnectionCreationRate),
             MaxConnectionsPerIp = values.Get(ListenerKeys.MaxConnectionsPerIp),
-            MaxConnectionsPerHost = ConnectionOverrides.TryParse(
-                values.Get(ListenerKeys.MaxConnectionsPerIpOverrides) ?? "",
-                out var overrides
-            )
-                ? overrides
-                : throw new ConfigException(
-                    "max.connections.per.ip.overrides",
-                    values.Get(ListenerKeys.MaxConnectionsPerIpOverrides),
-                    "host:count pairs are needed"
-                ),
+            MaxConnectionsPerHost = ParseOverrides(values.Get(ListenerKeys.MaxConnectionsPerIpOverrides)),
             ListenerLimits = values
                 .Others.Where(pair => IsListenerLimit(pair.Key))
                 .ToDictionary(
@@ -104,6 +95,11 @@ internal sealed record NetworkOptions
         key.StartsWith(ListenerPrefix, StringComparison.Ordinal)
         && key.IndexOf('.', ListenerPrefix.Length) is var end and > 0
         && key[(end + 1)..] is (MaxConnectionsKey or RateKey);
+
+    private static IReadOnlyDictionary<string, int> ParseOverrides(string? text) =>
+        ConnectionOverrides.TryParse(text ?? "", out IReadOnlyDictionary<string, int> overrides)
+            ? overrides
+            : throw new ConfigException(ListenerKeys.MaxConnectionsPerIpOverrides.Name, text, "host:count pairs are needed");
 
     private int Of(string listener, string key, int common) =>
         ListenerLimits.GetValueOrDefault($"{ListenerPrefix}{listener}.{key}", common);

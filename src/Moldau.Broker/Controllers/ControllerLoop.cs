@@ -300,13 +300,8 @@ internal sealed class ControllerLoop
 
         controller.QuorumNodeIds = log.VoterIds;
         controller.KRaftVersion = log.KRaftVersion;
-        ControllerResult<T> result = operation(
-            controller,
-            new ControllerContext(loop.NowMs, access, apiVersion, nextOffset)
-            {
-                UtcMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-            }
-        );
+        var context = new ControllerContext(loop.NowMs, access, apiVersion, nextOffset);
+        ControllerResult<T> result = operation(controller, context with { UtcMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds() });
         if (result.Refusal is { } refusal && refusals.ShouldLog(out int times))
             logger.NodeRefused(times, refusal);
         if (!Append(result.Records, result.IsAtomic, out long offset))

@@ -31,9 +31,6 @@ internal sealed record InternalTopic(string Name, int Partitions, short Replicat
     {
         (topic.Name, topic.NumPartitions, topic.ReplicationFactor) = (Name, Partitions, ReplicationFactor);
         foreach ((string key, string value) in Config)
-        {
-            CreateTopicsRequest.CreatableTopicConfig config = topic.Configs.Add();
-            (config.Name, config.Value) = (key, value);
-        }
+            topic.Configs.Add(new() { Name = key, Value = value });
     }
 }

@@ -62,25 +62,11 @@ internal sealed class NodeCoordinators
         ShareOffsets = new ShareOffsetEditor(Groups, ShareStates, finder, scheduler);
         LatestOffsets = new LatestOffsets(finder, shareCoordinators, self);
         Markers = new MarkerWriter(finder, Groups, leadership, purgatory, scheduler, requestTimeout);
-        Transactions = new TransactionCoordinator(
-            transactions,
-            producerIds,
-            new MarkerSender(self, Markers, metadata, forMarkers, refused),
-            scheduler,
-            purgatory,
-            logger,
-            events
-        );
-        Verifier = new TransactionVerifier(
-            Transactions,
-            metadata,
-            self,
-            forVerification,
-            refused,
-            scheduler,
-            TimeSpan.FromMilliseconds(options.Values.Get(TransactionKeys.AddPartitionsToTxnRetryBackoffMs)),
-            TimeSpan.FromMilliseconds(options.Values.Get(TransactionKeys.AddPartitionsToTxnRetryBackoffMaxMs))
-        );
+        var markerSender = new MarkerSender(self, Markers, metadata, forMarkers, refused);
+        Transactions = new TransactionCoordinator(transactions, producerIds, markerSender, scheduler, purgatory, logger, events);
+        var retry = TimeSpan.FromMilliseconds(options.Values.Get(TransactionKeys.AddPartitionsToTxnRetryBackoffMs));
+        var retryMax = TimeSpan.FromMilliseconds(options.Values.Get(TransactionKeys.AddPartitionsToTxnRetryBackoffMaxMs));
+        Verifier = new TransactionVerifier(Transactions, metadata, self, forVerification, refused, scheduler, retry, retryMax);
         runtimes = [Groups.Shards, Transactions.Shards, Sharing.Shards];
         MetadataObservers = [.. runtimes.Select(runtime => new CoordinatorLeadership(runtime, partitions, purgatory, options.NodeId))];
     }

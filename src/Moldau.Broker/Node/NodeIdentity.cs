@@ -61,13 +61,11 @@ internal sealed record NodeIdentity(string ClusterId, Uuid MetadataDirectoryId)
             await scheduler.RunBlocking(() => Align(options, files, directories));
         // As in Kafka, a new data directory is formatted if the metadata log directory is: it is a disk that was added or replaced.
         if (options.FormatsOnStart || directories.Formatted.ContainsKey(options.MetadataLogDir))
-            directories = await new StorageFormatter(files, scheduler).EnsureFormattedAsync(
-                FormatOptionsOf(options) with
-                {
-                    NewClusterId = found?.Id,
-                    Membership = membership,
-                }
-            );
+        {
+            FormatOptions format = FormatOptionsOf(options) with { NewClusterId = found?.Id, Membership = membership };
+            directories = await new StorageFormatter(files, scheduler).EnsureFormattedAsync(format);
+        }
+
         directories.Verify((BrokerId)options.NodeId);
         if (directories.Unformatted.Contains(options.MetadataLogDir))
             throw new NotFormattedException(options.MetadataLogDir);

@@ -14,20 +14,9 @@ internal interface IRemotePart
     long? HighestOffset { get; }
 
     /// <summary>Reads batches of one segment, from the one that has an offset. Completes at once if they are in the cache.</summary>
-    /// <param name="offset">The first offset, between the start of the log and that of its local part.</param>
-    /// <param name="endOffset">No batch that begins at or after this offset is returned.</param>
-    /// <param name="maxBytes">The size that the result should not exceed.</param>
-    /// <param name="atLeastOneBatch">Whether the first batch is returned even if it is larger.</param>
-    /// <param name="withAborted">Whether the aborted transactions in the batches are wanted, wherever their markers are.</param>
+    /// <param name="range">What to read. It begins between the start of the log and that of its local part.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    ValueTask<RemoteRead> ReadAsync(
-        long offset,
-        long endOffset,
-        int maxBytes,
-        bool atLeastOneBatch,
-        bool withAborted,
-        CancellationToken cancellation
-    );
+    ValueTask<RemoteRead> ReadAsync(ReadRange range, CancellationToken cancellation);
 
     /// <summary>Returns the first record in the tier at or after a timestamp, or a logged error after which clients try again.</summary>
     Task<FoundOffset> FindByTimeAsync(long timestampMs, CancellationToken cancellation);
@@ -41,5 +30,5 @@ internal interface IRemotePart
 /// <param name="Records">
 /// A region of the cache, which the caller releases once. It may end within a batch, but not within the first.
 /// </param>
-/// <param name="Aborted">The aborted transactions, if they were wanted.</param>
+/// <param name="Aborted">The aborted transactions in the batches, wherever their markers are, if they were wanted.</param>
 internal readonly record struct RemoteRead(ErrorCode Error, RecordBytes Records, IReadOnlyList<AbortedTransaction> Aborted);

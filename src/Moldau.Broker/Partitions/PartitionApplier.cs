@@ -122,17 +122,14 @@ internal sealed class PartitionApplier(
         return opened;
     }
 
-    private LocalReplicaChanges AllPartitionsOf(TopicsImage topics) =>
-        new TopicsDelta(
-            [],
-            [],
-            [
-                .. topics.All.SelectMany(
-                    static topic => topic.Partitions,
-                    static (topic, partition) => new PartitionChange(topic.Name, topic.Id, partition.Key, null, partition.Value)
-                ),
-            ]
-        ).LocalChanges(options.NodeId);
+    private LocalReplicaChanges AllPartitionsOf(TopicsImage topics)
+    {
+        IEnumerable<PartitionChange> all =
+            from topic in topics.All
+            from partition in topic.Partitions
+            select new PartitionChange(topic.Name, topic.Id, partition.Key, null, partition.Value);
+        return new TopicsDelta([], [], [.. all]).LocalChanges(options.NodeId);
+    }
 
     // Topics of which this node served partitions may get tiered storage, and others may lose it.
     private void FindTieredTopics(MetadataDelta delta, MetadataImage image)

@@ -31,15 +31,7 @@ internal static class TierAccess
             return PartitionRead.Failed(Unreachable, log.LogStartOffset);
         try
         {
-            bool withAborted = range.Aborted != AbortedLookup.None;
-            RemoteRead read = await remote.ReadAsync(
-                range.From,
-                range.End,
-                range.MaxBytes,
-                range.AtLeastOneBatch,
-                withAborted,
-                cancellation
-            );
+            RemoteRead read = await remote.ReadAsync(range, cancellation);
             return ResultOf(read, range, log.LogStartOffset);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)

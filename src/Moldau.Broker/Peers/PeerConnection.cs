@@ -1,5 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Connections;
+using Moldau.Client.Security;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Peers;
@@ -17,6 +18,10 @@ internal sealed class PeerConnection(ITransport transport, IScheduler scheduler,
     private Attempt? current;
     private bool isClosed;
 
+    /// <summary>Initializes a connection with the options of <see cref="OptionsOf"/> and the current security configuration.</summary>
+    public PeerConnection(ITransport transport, IScheduler scheduler, string clientId, int timeoutMs, Func<ClientSecurity> security)
+        : this(transport, scheduler, () => OptionsOf(clientId, timeoutMs) with { Security = security() }) { }
+
     /// <summary>Gets the connection if it is open; null otherwise.</summary>
     public KafkaConnection? Open =>
         Volatile.Read(ref current) is { } last && last.Opened is { IsCompletedSuccessfully: true, Result: { IsClosed: false } open }
@@ -24,7 +29,7 @@ internal sealed class PeerConnection(ITransport transport, IScheduler scheduler,
             : null;
 
     /// <summary>Returns the options of a connection, with one timeout for its opening and for each request.</summary>
-    public static ClientOptions OptionsOf(string clientId, int timeoutMs) =>
+    private static ClientOptions OptionsOf(string clientId, int timeoutMs) =>
         new()
         {
             BootstrapServers = [],

@@ -302,30 +302,15 @@ public sealed class RaftNode
         snapshots = new SnapshotStore(files, options.Folder);
         var recovery = new RaftRecovery(log, snapshots, options.ConfiguredVoters);
         var promises = new PromiseStore(files, options);
-        replica = new ReplicaFiles(
-            files,
-            log,
-            snapshots,
-            promises,
-            new Salvage(files, options.Folder).Load(),
-            new DamageLedger(files, partition.Directory)
-        );
+        Salvage salvage = new Salvage(files, options.Folder).Load();
+        replica = new ReplicaFiles(files, log, snapshots, promises, salvage, new DamageLedger(files, partition.Directory));
         ReplicaLoss loss = promises.LossOf(recovery.Log.End);
         // The lost records may have the voters. Their leader introduces itself.
         if (loss.HasAllRecords)
             CheckVoters(recovery.Voters.Current);
         Bootstrap = snapshots.Latest is null or { Id.Offset: 0 } ? BootstrapRecords.Read(files, options.MetadataDirectory, snapshots) : [];
-        core = new RaftCore(
-            options.Core with
-            {
-                CommittedBefore = promises.Current.Committed,
-            },
-            promises.Current.Election,
-            recovery.Log,
-            recovery.Voters,
-            Random,
-            loss
-        );
+        RaftOptions coreOptions = options.Core with { CommittedBefore = promises.Current.Committed };
+        core = new RaftCore(coreOptions, promises.Current.Election, recovery.Log, recovery.Voters, Random, loss);
         if (core.IsOnlyVoter && loss == default && recovery.Log is { EndOffset: 0, LatestSnapshot: null })
             RequireNewNode(store);
         if (

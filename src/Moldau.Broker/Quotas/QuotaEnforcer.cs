@@ -22,13 +22,9 @@ internal sealed class QuotaEnforcer : IMetadataObserver
         Fetch = new RateQuota(windows);
         // As in Kafka: a slow request does not silence its client for longer than a window.
         RequestTime = new RateQuota(windows, (int)Math.Min(windows.SizeMs, int.MaxValue));
-        Mutations = new MutationQuotaLimiter(
-            new QuotaWindows(
-                values.Get(QuotaKeys.ControllerQuotaWindowNum),
-                values.Get(QuotaKeys.ControllerQuotaWindowSizeSeconds) * 1000L
-            ),
-            () => NowMs
-        );
+        long mutationWindowMs = values.Get(QuotaKeys.ControllerQuotaWindowSizeSeconds) * 1000L;
+        var mutationWindows = new QuotaWindows(values.Get(QuotaKeys.ControllerQuotaWindowNum), mutationWindowMs);
+        Mutations = new MutationQuotaLimiter(mutationWindows, () => NowMs);
     }
 
     /// <summary>Gets the quota for bytes in Produce requests.</summary>

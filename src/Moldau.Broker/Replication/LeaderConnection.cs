@@ -28,11 +28,12 @@ internal sealed class LeaderConnection(
 {
     private const short FirstVersionWithReplicaState = 15;
 
-    private readonly PeerConnection peer = new(transport, scheduler, () =>
-        PeerConnection.OptionsOf($"broker-{options.NodeId}-fetcher-{number}", options.SocketTimeoutMs) with
-        {
-            Security = options.Security(),
-        }
+    private readonly PeerConnection peer = new(
+        transport,
+        scheduler,
+        $"broker-{options.NodeId}-fetcher-{number}",
+        options.SocketTimeoutMs,
+        options.Security
     );
 
     /// <summary>Gets the node id of the leader.</summary>

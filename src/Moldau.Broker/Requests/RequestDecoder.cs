@@ -54,13 +54,8 @@ internal sealed class RequestDecoder(HandlerTable handlers, ListenerKind listene
         RequestContext context = handlers.Find((short)ApiKey.SaslAuthenticate, listener)!.Rent(connection);
         context.RequestMessage.Reset();
         ((SaslAuthenticateRequest)context.RequestMessage).AuthBytes = frame.ToArray();
-        (context.Version, context.CorrelationId, context.ClientId, context.FrameBytes, context.IsRawToken) = (
-            0,
-            0,
-            null,
-            frame.Length,
-            true
-        );
+        (context.Version, context.CorrelationId, context.ClientId) = (0, 0, null);
+        (context.FrameBytes, context.IsRawToken) = (frame.Length, true);
         return context;
     }
 

@@ -16,7 +16,6 @@ internal static class ResponseEncoder
             return;
         }
 
-        short version = context.IsUnknownApiVersion ? (short)0 : context.Version;
-        MessageFrame.WriteResponse(writer, context.ResponseMessage, version, context.CorrelationId);
+        MessageFrame.WriteResponse(writer, context.ResponseMessage, context.Version, context.CorrelationId);
     }
 }

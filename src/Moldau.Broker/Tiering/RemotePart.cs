@@ -20,15 +20,10 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
 
     public long? HighestOffset => partition.View?.Chain.End is { } end ? Math.Min(end, partition.Log.LogEndOffset) - 1 : null;
 
-    public async ValueTask<RemoteRead> ReadAsync(
-        long offset,
-        long endOffset,
-        int maxBytes,
-        bool atLeastOneBatch,
-        bool withAborted,
-        CancellationToken cancellation
-    )
+    public async ValueTask<RemoteRead> ReadAsync(ReadRange range, CancellationToken cancellation)
     {
+        long offset = range.From;
+        bool withAborted = range.Aborted != AbortedLookup.None;
         ColdBatches batches = new(RecordBytes.Empty, offset);
         bool isHandedOver = false;
         try
@@ -36,7 +31,7 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
             RemoteChain chain = await ChainAsync(cancellation);
             if (offset < chain.FirstAvailable(partition.Log.LogStartOffset, partition.Log.LocalStartOffset))
                 return Refused(ErrorCode.OffsetOutOfRange);
-            batches = await ReadAsync(chain, offset, endOffset, maxBytes, atLeastOneBatch, cancellation);
+            batches = await ReadAsync(chain, range, cancellation);
             IReadOnlyList<AbortedTransaction> aborted =
                 withAborted && batches.Records.Length > 0 ? await AbortedAsync(offset, batches.NextOffset, cancellation) : [];
             partition.Counts.Fetches.Succeeded(batches.Records.Length);
@@ -111,15 +106,9 @@ internal sealed class RemotePart(TieredPartition partition) : IRemotePart
     }
 
     // A log that was compacted before it was tiered has offsets without records, also at the end of a segment.
-    private async ValueTask<ColdBatches> ReadAsync(
-        RemoteChain chain,
-        long offset,
-        long endOffset,
-        int maxBytes,
-        bool atLeastOneBatch,
-        CancellationToken cancellation
-    )
+    private async ValueTask<ColdBatches> ReadAsync(RemoteChain chain, ReadRange range, CancellationToken cancellation)
     {
+        (long offset, long endOffset, int maxBytes, bool atLeastOneBatch, _) = range;
         for (int i = chain.IndexAfter(offset); i < chain.Spans.Length && chain.Spans[i].From <= offset && offset < endOffset; i++)
         {
             RemoteSpan span = chain.Spans[i];

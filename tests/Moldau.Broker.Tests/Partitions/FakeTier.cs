@@ -53,15 +53,9 @@ internal sealed class FakeTier(PartitionLog log, IScheduler scheduler) : IRemote
         return tier;
     }
 
-    public async ValueTask<RemoteRead> ReadAsync(
-        long offset,
-        long endOffset,
-        int maxBytes,
-        bool atLeastOneBatch,
-        bool withAborted,
-        CancellationToken cancellation
-    )
+    public async ValueTask<RemoteRead> ReadAsync(ReadRange range, CancellationToken cancellation)
     {
+        (long offset, long endOffset, int maxBytes, bool atLeastOneBatch, AbortedLookup lookup) = range;
         Reads++;
         await DelayAsync(cancellation);
         byte[][] found = [.. batches.Where(batch => batch.Last >= offset && batch.First < endOffset).Select(static batch => batch.Bytes)];
@@ -70,7 +64,7 @@ internal sealed class FakeTier(PartitionLog log, IScheduler scheduler) : IRemote
         byte[] bytes = [.. found.SelectMany(static batch => batch).Take(Math.Max(maxBytes, found[0].Length))];
         OpenRegions++;
         var region = new FileRegion(new MemoryFile(this, bytes), 0, bytes.Length);
-        return new RemoteRead(ErrorCode.None, new RecordBytes(region), withAborted ? Aborted : []);
+        return new RemoteRead(ErrorCode.None, new RecordBytes(region), lookup == AbortedLookup.None ? [] : Aborted);
     }
 
     public async Task<FoundOffset> FindByTimeAsync(long timestampMs, CancellationToken cancellation)

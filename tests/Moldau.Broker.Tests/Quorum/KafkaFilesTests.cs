@@ -154,9 +154,7 @@ public sealed class KafkaFilesTests : IDisposable
             )
         )
         {
-            foreach (MetadataRecord record in reader.Records())
-                writer.Append(record);
-            writer.Complete();
+            writer.Complete(reader.Records());
         }
 
         byte[] ours = File.ReadAllBytes(Path.Join(copy, name));

@@ -76,8 +76,6 @@ internal static class MetadataLies
             reader.Voters,
             reader.LastContainedLogTimestampMs
         );
-        foreach (MetadataRecord record in records)
-            writer.Append(record);
-        writer.Complete();
+        writer.Complete(records);
     }
 }

@@ -109,11 +109,7 @@ internal sealed record RestoredSettings(int Node, string? Cluster, IReadOnlyList
             from fact in facts
             where fact.Value is not null
             select KeyValuePair.Create(fact.Key, fact.Value);
-        AtomicFile.Write(
-            files,
-            directory,
-            FileName,
-            $"# Defaults of 'moldau start' for this directory.\n{PropertiesLines.Of(known.Concat(Keys))}"
-        );
+        string text = $"# Defaults of 'moldau start' for this directory.\n{PropertiesLines.Of(known.Concat(Keys))}";
+        AtomicFile.Write(files, directory, FileName, text);
     }
 }

@@ -57,12 +57,8 @@ internal sealed class LogAudit(BackupReader reader, SegmentObjects objects, Stor
         }
         catch (Exception failure) when (IsFault(failure))
         {
-            faults.Add(
-                FaultOf(failure, 0, log.Tail is [var first, ..] ? first.StartOffset : log.EndOffset) with
-                {
-                    CatalogOf = log.Version,
-                }
-            );
+            long tailStart = log.Tail is [var first, ..] ? first.StartOffset : log.EndOffset;
+            faults.Add(FaultOf(failure, 0, tailStart) with { CatalogOf = log.Version });
         }
 
         foreach (SavedSegment each in catalog.Where(each => each.StartOffset < log.EndOffset && each.EndOffset > log.StartOffset))

@@ -30,24 +30,17 @@ internal sealed class GroupCoordinator
     {
         this.scheduler = scheduler;
         Config = options.Groups;
-        Shards = new(
-            new CoordinatorServices<GroupShard>(
-                options.Runtime with
-                {
-                    OnAppended = Counters.Count,
-                    OnEvent = occurrence =>
-                    {
-                        Counters.Count(occurrence);
-                        events?.Add(occurrence);
-                    },
-                },
-                context => new GroupShard(options.Groups, context),
-                questions ?? NoQuestions.Instance,
-                scheduler,
-                purgatory,
-                logger
-            )
-        );
+        CoordinatorOptions runtime = options.Runtime with
+        {
+            OnAppended = Counters.Count,
+            OnEvent = occurrence =>
+            {
+                Counters.Count(occurrence);
+                events?.Add(occurrence);
+            },
+        };
+        questions ??= NoQuestions.Instance;
+        Shards = new(new(runtime, context => new GroupShard(options.Groups, context), questions, scheduler, purgatory, logger));
     }
 
     public GroupConfig Config { get; }

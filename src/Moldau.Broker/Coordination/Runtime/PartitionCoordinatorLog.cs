@@ -50,14 +50,8 @@ internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpo
                 return new CoordinatorAppend(ErrorCode.NotLeaderOrFollower, Offset.None);
             if (!partition.HasEnoughInSync(partition.MinInSyncReplicas))
                 return new CoordinatorAppend(ErrorCode.NotEnoughReplicas, Offset.None);
-            AppendResult result = partition.Append(
-                batch,
-                new AppendContext(epoch, AppendOrigin.Coordinator, ProduceVersion)
-                {
-                    Guard = guard,
-                    TransactionVersion = transactionVersion,
-                }
-            );
+            var context = new AppendContext(epoch, AppendOrigin.Coordinator, ProduceVersion);
+            AppendResult result = partition.Append(batch, context with { Guard = guard, TransactionVersion = transactionVersion });
             if (result.Error != ErrorCode.NotLeaderOrFollower || partition.Leadership.Epoch == epoch)
                 return new CoordinatorAppend(result.Error, result.BaseOffset);
         }

@@ -45,7 +45,7 @@ internal sealed class ShardLoader(ICoordinatorShard shard, ICoordinatorLog log, 
                 // Compaction may have removed the last records of the log.
                 if (read.Batches.IsEmpty)
                     return ErrorCode.None;
-                ReplayNext(read.Batches);
+                Replay(read.Batches);
             }
             finally
             {
@@ -56,17 +56,9 @@ internal sealed class ShardLoader(ICoordinatorShard shard, ICoordinatorLog log, 
         return ErrorCode.None;
     }
 
-    private void ReplayNext(ReadOnlyMemory<byte> batches)
-    {
-        long before = next;
-        Replay(batches);
-        // The checksum does not cover the offset: a corrupt one must not make the loader read a batch again.
-        if (next <= before)
-            throw new RecordFormatException(RecordFormatError.Batch, $"no whole batch at offset {before}");
-    }
-
     private void Replay(ReadOnlyMemory<byte> batches)
     {
+        long before = next;
         var walk = new RecordBatchEnumerator(batches.Span);
         while (walk.MoveNext())
         {
@@ -77,6 +69,10 @@ internal sealed class ShardLoader(ICoordinatorShard shard, ICoordinatorLog log, 
             next = header.LastOffset + 1;
             End = Math.Max(End, next);
         }
+
+        // The checksum does not cover the offset: a corrupt one must not make the loader read a batch again.
+        if (next <= before)
+            throw new RecordFormatException(RecordFormatError.Batch, $"no whole batch at offset {before}");
     }
 
     private void ReplayBatch(RecordBatchHeader header, ReadOnlyMemory<byte> batch)

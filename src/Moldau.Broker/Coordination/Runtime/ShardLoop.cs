@@ -61,15 +61,8 @@ internal sealed class ShardLoop<TShard> : IShardContext, IShardServices
         this.cluster = cluster;
         this.reload = reload;
         Name = $"{services.Options.Topic.Name}-{leadership.Partition}";
-        loop = new EventLoop(
-            Name,
-            services.Scheduler,
-            services.Purgatory,
-            new LoopTimers(() => timers.NextDeadlineMs ?? long.MaxValue, FireTimers, Report)
-        )
-        {
-            Discard = Discard,
-        };
+        var loopTimers = new LoopTimers(() => timers.NextDeadlineMs ?? long.MaxValue, FireTimers, Report);
+        loop = new EventLoop(Name, services.Scheduler, services.Purgatory, loopTimers) { Discard = Discard };
         commits = new ShardCommits(leadership.Log, services.Options.WriteTimeout, work => loop.Post(work), ReportCommits, Complete);
         memory = new ShardMemory(services.Options, leadership.Log);
         shard = services.NewShard(this);

@@ -1,6 +1,7 @@
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
@@ -11,9 +12,6 @@ namespace Moldau.Broker.Coordination.Sharing;
 /// </summary>
 internal sealed class LatestOffsets(PartitionFinder partitions, BrokerChannel brokers, BrokerId self)
 {
-    private const long Latest = -1;
-    private const int Consumer = -1;
-
     /// <summary>Returns the high watermarks. Partitions whose leader does not answer are missing.</summary>
     public async Task<IReadOnlyDictionary<(Uuid TopicId, int Partition), long>> FindAsync(IEnumerable<(Uuid TopicId, int Partition)> wanted)
     {
@@ -49,31 +47,25 @@ internal sealed class LatestOffsets(PartitionFinder partitions, BrokerChannel br
         Dictionary<(Uuid TopicId, int Partition), long> found
     )
     {
-        var request = new ListOffsetsRequest { ReplicaId = Consumer };
+        List<(TopicPartition Name, int Epoch)> asked = [];
         var ids = new Dictionary<string, Uuid>(StringComparer.Ordinal);
         foreach (var topic in wanted.GroupBy(static partition => partition.TopicId))
         {
             if (partitions.NameOf(topic.Key) is not { } name)
                 continue;
             ids[name] = topic.Key;
-            ListOffsetsRequest.ListOffsetsTopic entry = request.Topics.Add();
-            entry.Name = name;
-            foreach ((_, int partition) in topic)
-                entry.Partitions.Add(new() { PartitionIndex = partition, Timestamp = Latest });
+            asked.AddRange(topic.Select(each => (new TopicPartition(name, each.Partition), -1)));
         }
 
         try
         {
-            ListOffsetsResponse response = await brokers.SendAsync(leader, request);
-            foreach (ListOffsetsResponse.ListOffsetsTopicResponse topic in response.Topics)
+            ListOffsetsResponse response = await brokers.SendAsync(leader, OffsetQuestions.For(SpecialOffsets.Latest, asked));
+            foreach ((TopicPartition name, long offset) in OffsetQuestions.Found(response))
             {
-                foreach (ListOffsetsResponse.ListOffsetsPartitionResponse partition in topic.Partitions)
-                {
-                    if (partition.ErrorCode != (short)ErrorCode.None || !ids.TryGetValue(topic.Name, out Uuid id))
-                        continue;
-                    lock (found)
-                        found[(id, partition.PartitionIndex)] = partition.Offset;
-                }
+                if (!ids.TryGetValue(name.Topic, out Uuid id))
+                    continue;
+                lock (found)
+                    found[(id, name.Partition)] = offset;
             }
         }
         catch (KafkaException)

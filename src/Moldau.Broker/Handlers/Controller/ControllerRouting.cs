@@ -2,6 +2,7 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Requests;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 
@@ -26,15 +27,8 @@ internal static class ControllerRouting
         if (context.MayBeAbandoned)
             return new ControllerAnswer<TResponse>(ErrorCode.NotController, null);
         IControllerChannel channel = routes.Of(servesControllerOnly: context.Connection.Listener.Kind == ListenerKind.Controller);
-        ControllerAnswer<TResponse> answer = await channel.SendAsync(
-            request,
-            context.Version,
-            context.Access with
-            {
-                ClientId = context.ClientId ?? "",
-            },
-            () => context.Connection.HasClientLeft
-        );
+        Access caller = context.Access with { ClientId = context.ClientId ?? "" };
+        var answer = await channel.SendAsync(request, context.Version, caller, () => context.Connection.HasClientLeft);
         context.IsRefusedByController = answer.Error == ErrorCode.NotController;
         return answer;
     }

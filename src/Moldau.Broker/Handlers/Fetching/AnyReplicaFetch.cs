@@ -38,25 +38,13 @@ internal sealed class AnyReplicaFetch(StoredReplicas replicas, int nodeId)
                 if (name is not null && id != Uuid.Zero)
                 {
                     int room = (int)Math.Max(0, Math.Min(asked.PartitionMaxBytes, maxBytes - bytes));
-                    var range = new ReplicaRange(
-                        new TopicPartition(name, asked.Partition),
-                        id,
-                        asked.FetchOffset,
-                        asked.LastFetchedEpoch,
-                        room
-                    );
+                    var partition = new TopicPartition(name, asked.Partition);
+                    var range = new ReplicaRange(partition, id, asked.FetchOffset, asked.LastFetchedEpoch, room);
                     read = await replicas.ReadAsync(range, atLeastOneBatch: bytes == 0);
                 }
 
-                Fill(
-                    answer.Partitions.Add(),
-                    asked.Partition,
-                    read with
-                    {
-                        IsUncompared = replicas.IsUncompared(id, asked.Partition),
-                    },
-                    version
-                );
+                read = read with { IsUncompared = replicas.IsUncompared(id, asked.Partition) };
+                Fill(answer.Partitions.Add(), asked.Partition, read, version);
                 bytes += read.Records.Length;
             }
         }

@@ -163,7 +163,8 @@ internal sealed class FetchHandler(
             Rack: selectsByRack && replica < 0 && request.RackId.Length > 0 ? request.RackId : null,
             listener,
             request.ReplicaState.ReplicaEpoch,
-            Access: AccessOf(access, isFollower)
+            Access: AccessOf(access, isFollower),
+            ById: version >= FirstVersionWithTopicIds
         );
     }
 
@@ -183,21 +184,20 @@ internal sealed class FetchHandler(
         if (quota.LimitsFetches && !origin.IsFollower)
             maxBytes = Math.Min(maxBytes, quota.LargestFetch(context));
         int minBytes = Math.Min(context.Request.MinBytes, maxBytes);
-        bool byId = context.Version >= 13;
-        bool isReady = await ReadAllAsync(plan, byId, maxBytes, minBytes, origin);
+        bool isReady = await ReadAllAsync(plan, maxBytes, minBytes, origin);
         if (!isReady && !plan.HasCold && context.Request.MaxWaitMs > 0 && !plan.IsEmpty && TryHold(plan, origin, out MemoryLease lease))
         {
             using MemoryLease held = lease;
             DropRecords(plan);
             origin = origin with { IsRepeated = true };
             await wait.WaitAsync(plan, origin, minBytes, TimeSpan.FromMilliseconds(context.Request.MaxWaitMs), context.Cancellation);
-            await ReadAllAsync(plan, byId, maxBytes, minBytes, origin);
+            await ReadAllAsync(plan, maxBytes, minBytes, origin);
         }
 
         if (plan.HasCold)
-            await ReadColdAsync(plan, byId, maxBytes, minBytes, origin, context.Cancellation);
+            await ReadColdAsync(plan, maxBytes, minBytes, origin, context.Cancellation);
         if (plan.HasBeyondEnd)
-            await reader.ConfirmEndsAsync(plan, byId, context.Cancellation);
+            await reader.ConfirmEndsAsync(plan, origin.ById, context.Cancellation);
     }
 
     // A session has the memory of its partitions already. Without room, a consumer is answered at once.
@@ -214,14 +214,7 @@ internal sealed class FetchHandler(
 
     // All partitions are read again after the wait: their leaders and starts may have changed, and the others get the bytes of the reads
     // that are late.
-    private async Task ReadColdAsync(
-        FetchPlan plan,
-        bool byId,
-        int maxBytes,
-        int minBytes,
-        FetchOrigin origin,
-        CancellationToken cancellation
-    )
+    private async Task ReadColdAsync(FetchPlan plan, int maxBytes, int minBytes, FetchOrigin origin, CancellationToken cancellation)
     {
         var reads = new Watchers();
         try
@@ -229,7 +222,7 @@ internal sealed class FetchHandler(
             ColdTargets.Begin(plan, origin.Isolation, maxBytes, ColdCache.ReadsAllowed(ColdTargets.ReadsPerFetch), reads);
             DropRecords(plan);
             await wait.WaitForTierAsync(plan, origin, minBytes, reads, cancellation);
-            await ReadAllAsync(plan, byId, maxBytes, minBytes, origin);
+            await ReadAllAsync(plan, maxBytes, minBytes, origin);
         }
         finally
         {
@@ -238,14 +231,14 @@ internal sealed class FetchHandler(
     }
 
     // Returns whether the response can be sent now: there are enough bytes, or a partition has an error or a preferred replica.
-    private async ValueTask<bool> ReadAllAsync(FetchPlan plan, bool byId, int maxBytes, int minBytes, FetchOrigin origin)
+    private async ValueTask<bool> ReadAllAsync(FetchPlan plan, int maxBytes, int minBytes, FetchOrigin origin)
     {
         long bytes = 0;
         bool isUrgent = false;
         plan.HasCold = plan.HasBeyondEnd = false;
         for (FetchTarget? target = plan.First; target is not null; target = target.Next)
         {
-            await reader.ReadAsync(target, byId, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0, origin, threads);
+            await reader.ReadAsync(target, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0, origin, threads);
             if (target.Result.IsCold)
             {
                 plan.HasCold = true;

@@ -33,6 +33,7 @@ internal enum FetchIsolation
 /// meanwhile and have sent a newer request.
 /// </param>
 /// <param name="Access">Decides which topics the sender may read; null if it may read all.</param>
+/// <param name="ById">Whether it sends topic ids instead of names.</param>
 internal readonly record struct FetchOrigin(
     int ReplicaId,
     FetchIsolation Isolation,
@@ -41,7 +42,8 @@ internal readonly record struct FetchOrigin(
     string Listener = "",
     long BrokerEpoch = -1,
     bool IsRepeated = false,
-    Access? Access = null
+    Access? Access = null,
+    bool ById = false
 )
 {
     /// <summary>Gets whether the sender is a broker that replicates the partition.</summary>
@@ -59,23 +61,15 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     /// <see cref="FetchTarget.DropRecords"/> is called.
     /// </summary>
     /// <param name="target">The partition.</param>
-    /// <param name="byId">Whether the request has topic ids instead of names.</param>
     /// <param name="maxBytes">The bytes left for the response. If negative, nothing can be read; as in Kafka, that is an error unless the
     /// fetch offset is at the end.</param>
     /// <param name="atLeastOneBatch">Whether to return the first batch even if it is larger than <paramref name="maxBytes"/>, so that the
     /// client can always make progress.</param>
     /// <param name="origin">The sender of the request.</param>
     /// <param name="threads">The share of fetches in the threads that wait for disks.</param>
-    public ValueTask ReadAsync(
-        FetchTarget target,
-        bool byId,
-        int maxBytes,
-        bool atLeastOneBatch,
-        in FetchOrigin origin,
-        DirectoryThreads threads
-    )
+    public ValueTask ReadAsync(FetchTarget target, int maxBytes, bool atLeastOneBatch, in FetchOrigin origin, DirectoryThreads threads)
     {
-        if (Admit(target, byId, origin, out LeaderEpoch epoch) is not { } partition)
+        if (Admit(target, origin, out LeaderEpoch epoch) is not { } partition)
             return ValueTask.CompletedTask;
         long readableEnd = ReadableEnd(partition, origin.Isolation);
         if (origin.Rack is { } rack && partition.FollowerInRack(rack, origin.Listener, target.FetchOffset) is { } near)
@@ -99,7 +93,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         var begun = new BegunRead(partition, epoch, readableEnd, HasNegativeSize: bytes < 0);
         ValueTask<PartitionRead> reading = partition.ReadAsync(range, threads);
         if (!reading.IsCompletedSuccessfully)
-            return CompleteAsync(target, byId, origin, begun, reading);
+            return CompleteAsync(target, origin, begun, reading);
         Complete(target, origin, begun, reading.Result);
         return ValueTask.CompletedTask;
     }
@@ -135,12 +129,12 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     }
 
     // Returns null, and sets the result, if the sender may not read the partition here.
-    private IPartition? Admit(FetchTarget target, bool byId, in FetchOrigin origin, out LeaderEpoch epoch)
+    private IPartition? Admit(FetchTarget target, in FetchOrigin origin, out LeaderEpoch epoch)
     {
-        ErrorCode error = byId
+        ErrorCode error = origin.ById
             ? partitions.Find(target.TopicId, target.Partition, out IPartition? partition)
             : partitions.Find(target.Topic!, target.Partition, out partition);
-        if (origin.Access is not null && Check(origin.Access, target, byId, partition) is not ErrorCode.None and var refusal)
+        if (origin.Access is not null && Check(origin.Access, target, origin.ById, partition) is not ErrorCode.None and var refusal)
             error = refusal;
         epoch = error == ErrorCode.None && !origin.IsFollower ? partition!.Leadership.Epoch : LeaderEpoch.None;
         if (error == ErrorCode.None)
@@ -151,21 +145,15 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             return partition;
         target.Result = FetchResult.Empty(error);
         if (error is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch)
-            AddLeader(target, byId);
+            AddLeader(target, origin.ById);
         return null;
     }
 
-    private async ValueTask CompleteAsync(
-        FetchTarget target,
-        bool byId,
-        FetchOrigin origin,
-        BegunRead begun,
-        ValueTask<PartitionRead> reading
-    )
+    private async ValueTask CompleteAsync(FetchTarget target, FetchOrigin origin, BegunRead begun, ValueTask<PartitionRead> reading)
     {
         PartitionRead read = await reading;
         // While the read waited for the disk, another leader may have replaced the records.
-        if (Admit(target, byId, origin, out _) is null)
+        if (Admit(target, origin, out _) is null)
             read.Release();
         else
             Complete(target, origin, begun, read);
@@ -242,7 +230,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
 
     // A follower that is in sync is never delayed, or the throttle would remove it from the ISR (KIP-73).
     private bool MustWait(IPartition partition, int follower) =>
-        throttle is not null && throttle.Includes(partition.Name) && throttle.Delay > TimeSpan.Zero && !partition.IsInSync(follower);
+        throttle is not null && throttle.IsDelayed(partition.Name) && !partition.IsInSync(follower);
 
     // The rest of the result is sent, so that the follower learns the high watermark.
     private static void Withhold(FetchTarget target)

@@ -35,12 +35,8 @@ internal sealed class OffsetCommitHandler(
         }
 
         var response = new OffsetCommitAnswer(context.Response);
-        OffsetCommitRequest existing = filter.SelectExisting(
-            context.Access,
-            context.Request,
-            byId: context.Version >= GroupTopics.ByIdSince,
-            response
-        );
+        bool byId = context.Version >= GroupTopics.ByIdSince;
+        OffsetCommitRequest existing = filter.SelectExisting(context.Access, context.Request, byId, response);
         if (existing.Topics.Count == 0)
             return;
         context.Connection.Usage?.Commits(existing.GroupId);

@@ -97,16 +97,10 @@ internal sealed class OffsetFetchHandler(
         if (asked.Topics is null)
             return request;
         request.Topics = [];
+        bool byId = context.Version >= GroupTopics.ByIdSince;
         foreach (OffsetFetchRequest.OffsetFetchRequestTopics topic in asked.Topics)
         {
-            ErrorCode error = topics.Find(
-                context.Access,
-                Key,
-                context.Version >= GroupTopics.ByIdSince,
-                topic.Name,
-                topic.TopicId,
-                out TopicImage? found
-            );
+            ErrorCode error = topics.Find(context.Access, Key, byId, topic.Name, topic.TopicId, out TopicImage? found);
             // As in Kafka, a name without a topic can have offsets.
             if (error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition))
             {

@@ -1,6 +1,5 @@
 using Moldau.Broker.Coordination.Transactions;
 using Moldau.Broker.Partitions;
-using Moldau.Broker.Requests;
 using Moldau.Coordinators.Transactions;
 using Moldau.Metadata;
 using Moldau.Protocol;
@@ -24,7 +23,7 @@ internal sealed class ProduceVerification(PartitionFinder partitions, Transactio
     private const short IsAbortableSince = 11;
 
     /// <summary>Returns the guards with which the records of a request can be appended, or the errors that prevent it.</summary>
-    public async ValueTask<VerifiedPartitions> VerifyAsync(RequestContext<ProduceRequest, ProduceResponse> context)
+    public async ValueTask<VerifiedPartitions> VerifyAsync(ProduceHandler.Context context)
     {
         short version = context.Version;
         bool adds = version >= AddsPartitionsSince;
@@ -35,14 +34,14 @@ internal sealed class ProduceVerification(PartitionFinder partitions, Transactio
             return verified;
         List<TopicPartition> unknown = [];
         TransactionalBatch? first = null;
-        foreach ((TopicPartition partition, IPartition hosted, TransactionalBatch batch) in TransactionalBatches(context))
+        foreach ((IPartition hosted, TransactionalBatch batch) in TransactionalBatches(context))
         {
             first ??= batch;
-            verified.Examined(partition);
+            verified.Examined(hosted.Name);
             if ((batch.Producer, batch.Epoch) != (first.Value.Producer, first.Value.Epoch))
-                verified.Refuse(partition, ErrorCode.InvalidProducerIdMapping);
-            else if (verified.IsRequired && Begin(hosted, batch, adds, verified, partition))
-                unknown.Add(partition);
+                verified.Refuse(hosted.Name, ErrorCode.InvalidProducerIdMapping);
+            else if (verified.IsRequired && Begin(hosted, batch, adds, verified))
+                unknown.Add(hosted.Name);
         }
 
         if (unknown.Count == 0)
@@ -58,9 +57,7 @@ internal sealed class ProduceVerification(PartitionFinder partitions, Transactio
         return verified;
     }
 
-    private IEnumerable<(TopicPartition Partition, IPartition Hosted, TransactionalBatch Batch)> TransactionalBatches(
-        RequestContext<ProduceRequest, ProduceResponse> context
-    )
+    private IEnumerable<(IPartition Hosted, TransactionalBatch Batch)> TransactionalBatches(ProduceHandler.Context context)
     {
         foreach (ProduceRequest.TopicProduceData topic in context.Request.TopicData)
         {
@@ -80,25 +77,19 @@ internal sealed class ProduceVerification(PartitionFinder partitions, Transactio
                     && !TopicNames.IsInternal(hosted.Name.Topic)
                     && context.Check(ResourceType.Topic, hosted.Name.Topic) == ErrorCode.None;
                 if (isAccepted)
-                    yield return (hosted!.Name, hosted, batch);
+                    yield return (hosted!, batch);
             }
         }
     }
 
     // Returns whether the coordinator has to be asked.
-    private static bool Begin(
-        IPartition hosted,
-        in TransactionalBatch batch,
-        bool adds,
-        VerifiedPartitions verified,
-        TopicPartition partition
-    )
+    private static bool Begin(IPartition hosted, in TransactionalBatch batch, bool adds, VerifiedPartitions verified)
     {
         ErrorCode error = hosted.BeginVerification(batch.Producer, batch.Epoch, batch.Sequence, adds, out VerificationGuard guard);
         if (error != ErrorCode.None)
-            verified.Refuse(partition, error);
+            verified.Refuse(hosted.Name, error);
         else if (guard != VerificationGuard.None)
-            verified.Guard(partition, guard);
+            verified.Guard(hosted.Name, guard);
         return guard != VerificationGuard.None;
     }
 

@@ -67,18 +67,11 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsetEditor offsets
         {
             if (metadata.Image.Topics.Find(topic.Key) is not { } known || (wanted is null && Hides(context, known.Name)))
                 continue;
-            Add(
-                group,
-                known.Name,
-                topic.Key,
-                topic.Select(state =>
-                    (
-                        state.Key.Partition,
-                        state.Answer,
-                        LagOf(state.Answer.State, ends.GetValueOrDefault((topic.Key, state.Key.Partition), -1))
-                    )
-                )
-            );
+            IEnumerable<(int, ShareStateAnswer, long)> partitions =
+                from state in topic
+                let end = ends.GetValueOrDefault((topic.Key, state.Key.Partition), -1)
+                select (state.Key.Partition, state.Answer, LagOf(state.Answer.State, end));
+            Add(group, known.Name, topic.Key, partitions);
         }
 
         return error;

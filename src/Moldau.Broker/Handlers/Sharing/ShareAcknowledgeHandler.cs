@@ -54,19 +54,13 @@ internal sealed class ShareAcknowledgeHandler(
     {
         ShareAcknowledgeRequest request = context.Request;
         session = null;
+        (string memberId, int epoch) = (request.MemberId!, request.ShareSessionEpoch);
         // Only a fetch begins a session.
         ErrorCode error =
-            request.ShareSessionEpoch == 0
+            epoch == 0
                 ? ErrorCode.InvalidShareSessionEpoch
-                : sessions.Use(
-                    request.GroupId!,
-                    request.MemberId!,
-                    request.ShareSessionEpoch,
-                    static _ => { },
-                    context.Cancellation,
-                    out session
-                );
-        return new ApiError(error, ShareErrors.OfSession(error, request.MemberId!, request.ShareSessionEpoch));
+                : sessions.Use(request.GroupId!, memberId, epoch, static _ => { }, context.Cancellation, out session);
+        return new ApiError(error, ShareErrors.OfSession(error, memberId, epoch));
     }
 
     private static List<Acknowledgement> Read(ShareAcknowledgeRequest.AcknowledgePartition partition) =>

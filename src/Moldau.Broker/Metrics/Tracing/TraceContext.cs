@@ -51,15 +51,9 @@ internal static class TraceContext
             {
                 foreach (RecordHeader field in record.Headers)
                 {
-                    if (
-                        field.Key.Span.SequenceEqual("traceparent"u8)
-                        && ActivityContext.TryParse(
-                            Encoding.ASCII.GetString(field.Value.Span),
-                            null,
-                            isRemote: true,
-                            out ActivityContext parent
-                        )
-                    )
+                    if (!field.Key.Span.SequenceEqual("traceparent"u8))
+                        continue;
+                    if (ActivityContext.TryParse(Encoding.ASCII.GetString(field.Value.Span), null, isRemote: true, out var parent))
                         return parent;
                 }
 

@@ -36,20 +36,12 @@ internal sealed class AuditLog(IAuditTarget target, bool includesAllowed, ISched
             return;
         }
 
-        queue.Enqueue(
-            new AuditEntry(
-                Scheduler.Time.GetUtcNow(),
-                ClientNames.Cut(caller.Principal.Text),
-                caller.Host,
-                operation,
-                type,
-                ClientNames.Cut(name),
-                isAllowed
-            )
-            {
-                Detail = caller.AuditDetail is var (field, value) ? (field, ClientNames.Cut(value)) : null,
-            }
-        );
+        string principal = ClientNames.Cut(caller.Principal.Text);
+        var entry = new AuditEntry(Scheduler.Time.GetUtcNow(), principal, caller.Host, operation, type, ClientNames.Cut(name), isAllowed)
+        {
+            Detail = caller.AuditDetail is var (field, value) ? (field, ClientNames.Cut(value)) : null,
+        };
+        queue.Enqueue(entry);
         Wake();
     }
 

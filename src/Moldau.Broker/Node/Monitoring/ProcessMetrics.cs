@@ -20,19 +20,7 @@ internal static class ProcessMetrics
     /// <param name="state">Returns how far the node is.</param>
     public static IEnumerable<MetricFamily> Create(NodeOptions options, NodeRoles roles, Func<NodeState> state) =>
         [
-            Gauge("moldau.node.info", "1", "Always 1; the labels describe the node.", sink => sink.Add(
-                    1,
-                    [
-                        new("node_id", options.NodeId.ToString(CultureInfo.InvariantCulture)),
-                        new(
-                            "roles",
-                            roles.IsBrokerAlone ? "broker"
-                                : roles.IsControllerAlone ? "controller"
-                                : "broker,controller"
-                        ),
-                        new("version", Version),
-                    ]
-                )),
+            Gauge("moldau.node.info", "1", "Always 1; the labels describe the node.", sink => AddInfo(sink, options, roles)),
             Gauge($"{Server}BrokerState", "1", "State of the node: 1 starting, 3 running, 7 stopping.", () => (int)state()),
             // Sums, but gauges for Kafka and so in existing dashboards.
             Gauge($"{Server}linux_disk_read_bytes", "By", "Bytes that the process has read from disks since its start.", static () =>
@@ -62,6 +50,15 @@ internal static class ProcessMetrics
     /// <summary>Gets the release.</summary>
     public static string Version =>
         typeof(ProcessMetrics).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "";
+
+    private static void AddInfo(MetricSink sink, NodeOptions options, NodeRoles roles)
+    {
+        string names =
+            roles.IsBrokerAlone ? "broker"
+            : roles.IsControllerAlone ? "controller"
+            : "broker,controller";
+        sink.Add(1, [new("node_id", options.NodeId.ToString(CultureInfo.InvariantCulture)), new("roles", names), new("version", Version)]);
+    }
 
     private static double? OfProcess(Func<Process, double> value)
     {

@@ -2,7 +2,6 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Requests;
-using Moldau.Client;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Node.Parts;
@@ -59,9 +58,6 @@ internal sealed class ControllerChannelPart(NodeContext node, QuorumPart quorum,
                 : Task.FromResult<long?>(null);
     }
 
-    private PeerConnection Connection(int timeoutMs)
-    {
-        ClientOptions options = PeerConnection.OptionsOf($"{node.Options.NodeId}", timeoutMs);
-        return new PeerConnection(node.Transport, node.Scheduler, () => options with { Security = node.PeerSecurity.ToControllers });
-    }
+    private PeerConnection Connection(int timeoutMs) =>
+        new(node.Transport, node.Scheduler, $"{node.Options.NodeId}", timeoutMs, () => node.PeerSecurity.ToControllers);
 }

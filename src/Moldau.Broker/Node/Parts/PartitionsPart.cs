@@ -41,13 +41,9 @@ internal sealed class PartitionsPart(
         {
             var finder = new PartitionFinder(storage.Partitions, node.Metadata, node.Options.NodeId);
             var replicas = new StoredReplicas(storage.Store, storage.Partitions, node.Metadata, node.Scheduler);
-            var sessions = new FetchSessionLookup(
-                fetchSessions = new FetchSessionCache(
-                    node.Scheduler,
-                    node.Options.Values.Get(ReplicationKeys.MaxIncrementalFetchSessionCacheSlots),
-                    node.Memory.FetchSessions
-                )
-            );
+            int slots = node.Options.Values.Get(ReplicationKeys.MaxIncrementalFetchSessionCacheSlots);
+            fetchSessions = new FetchSessionCache(node.Scheduler, slots, node.Memory.FetchSessions);
+            var sessions = new FetchSessionLookup(fetchSessions);
             return
             [
                 new ProduceHandler(

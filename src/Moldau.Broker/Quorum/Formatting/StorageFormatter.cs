@@ -52,15 +52,8 @@ public sealed class StorageFormatter(IFileSystem files, IScheduler scheduler)
             return set;
         if (set.Formatted.Count > 0)
             set.Require(options.MetadataDirectory);
-        await FormatAsync(
-            options with
-            {
-                ClusterId = set.ClusterId ?? options.NewClusterId ?? NewId().ToString(),
-                IgnoreFormatted = true,
-                RequireEmpty = true,
-                SkipUnusable = true,
-            }
-        );
+        string clusterId = set.ClusterId ?? options.NewClusterId ?? NewId().ToString();
+        await FormatAsync(options with { ClusterId = clusterId, IgnoreFormatted = true, RequireEmpty = true, SkipUnusable = true });
         set = Load(options);
         set.Verify(options.NodeId);
         return set;
@@ -146,9 +139,7 @@ public sealed class StorageFormatter(IFileSystem files, IScheduler scheduler)
             FormatRules.VotersOf(options, directoryId),
             nowMs
         );
-        foreach (MetadataRecord record in records)
-            writer.Append(record);
-        writer.Complete();
+        writer.Complete(records);
     }
 
     // An interrupted format leaves a checkpoint without meta.properties. Other files are data.

@@ -127,9 +127,7 @@ internal sealed class MetadataRecovery
         var id = new OffsetAndEpoch(end.Offset + lost + ContinuedMetadata.OffsetJump, epoch);
         VoterSet? voters = hasDynamicVoters ? new VoterSet([options.Core.LocalVoter]) : null;
         using var writer = new SnapshotWriter(files, options.Folder, id, nowMs, (short)(hasDynamicVoters ? 1 : 0), voters, nowMs);
-        foreach (MetadataRecord record in metadata.Records(id.Offset, lost, $"{Loss} were given up, and the log continues at {id.Offset}"))
-            writer.Append(record);
-        writer.Complete();
+        writer.Complete(metadata.Records(id.Offset, lost, $"{Loss} were given up, and the log continues at {id.Offset}"));
     }
 
     private string[] OlderDirectories()

@@ -39,12 +39,7 @@ internal sealed class ClusterInquiry(
     private readonly Dictionary<int, int> pauses = [];
     private readonly Dictionary<int, PeerConnection> connections = others.ToDictionary(
         static voter => voter.Id,
-        _ => new PeerConnection(transport, scheduler, () =>
-            PeerConnection.OptionsOf($"cluster-inquiry-{local.Id}", timeoutMs) with
-            {
-                Security = security(),
-            }
-        )
+        _ => new PeerConnection(transport, scheduler, $"cluster-inquiry-{local.Id}", timeoutMs, security)
     );
 
     /// <summary>Returns the answers of the voters that can be reached and belong to a cluster.</summary>
@@ -94,11 +89,7 @@ internal sealed class ClusterInquiry(
             .Where(static answer => answer.LeaderId >= 0)
             .Select(static answer => answer.ClusterId)
             .Min(StringComparer.Ordinal)
-            ?? answers
-                .Select(static answer => (string?)answer.ClusterId)
-                .Append(own)
-                .Where(static id => id is not null)
-                .Min(StringComparer.Ordinal);
+            ?? answers.Select(static answer => (string?)answer.ClusterId).Append(own).Min(StringComparer.Ordinal);
         return chosen is null ? null : new FoundCluster(chosen, ClusterMembership.Proposed);
     }
 

@@ -19,7 +19,7 @@ internal sealed class VoterConnections(RaftNodeOptions options, ITransport trans
 
     // The replicas that were reported, with the refusal or an empty text if they could not be reached.
     private readonly Dictionary<VoterEndpoint, string> reported = [];
-    private readonly ClientOptions client = PeerConnection.OptionsOf($"raft-client-{options.NodeId}", options.RequestTimeoutMs);
+    private readonly string clientId = $"raft-client-{options.NodeId}";
     private bool isClosed;
 
     /// <summary>Gets why a replica that runs cannot be used; null if there is none.</summary>
@@ -109,12 +109,7 @@ internal sealed class VoterConnections(RaftNodeOptions options, ITransport trans
             if (isClosed)
                 return null;
             if (!connections.TryGetValue(voter, out PeerConnection? connection))
-                connections[voter] = connection = new PeerConnection(transport, scheduler, () =>
-                    client with
-                    {
-                        Security = options.Security(),
-                    }
-                );
+                connections[voter] = connection = new(transport, scheduler, clientId, options.RequestTimeoutMs, options.Security);
             return connection;
         }
     }

@@ -47,9 +47,7 @@ internal sealed class SnapshotCreation(
                 voters,
                 clock.UtcMs
             );
-            foreach (MetadataRecord record in records)
-                writer.Append(record);
-            return writer.Complete();
+            return writer.Complete(records);
         }
     }
 

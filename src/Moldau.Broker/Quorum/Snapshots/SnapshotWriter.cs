@@ -70,25 +70,12 @@ internal sealed class SnapshotWriter : IDisposable
         builder.Reset(MetadataBatches.Options(offset, id.Epoch));
     }
 
-    /// <summary>Appends a record.</summary>
-    /// <exception cref="MetadataBatchTooLargeException">The record exceeds the size of a batch.</exception>
-    public void Append(MetadataRecord record)
+    /// <summary>Writes the records and the footer, flushes the file and renames it. Returns its size.</summary>
+    /// <exception cref="MetadataBatchTooLargeException">A record exceeds the size of a batch.</exception>
+    public long Complete(IEnumerable<MetadataRecord> records)
     {
-        byte[] value = MetadataBatches.Frame(writer, record);
-        if (value.Length > Raft.Limits.BatchBytes)
-            throw new MetadataBatchTooLargeException(1);
-        if (!builder.HasRoomFor(Raft.Limits.BatchBytes, nowMs, NullableBytes.Null, value))
-        {
-            WriteBatch();
-            builder.Reset(MetadataBatches.Options(offset, id.Epoch));
-        }
-
-        builder.Append(nowMs, NullableBytes.Null, value);
-    }
-
-    /// <summary>Writes the footer, flushes the file and renames it. Returns its size.</summary>
-    public long Complete()
-    {
+        foreach (MetadataRecord record in records)
+            Append(record);
         if (builder.Count > 0)
             WriteBatch();
         builder.Reset(ControlRecordCodec.Options(offset, id.Epoch));
@@ -119,6 +106,20 @@ internal sealed class SnapshotWriter : IDisposable
             files.DeleteFile(Path.Join(folder, SnapshotNames.PartOf(id)));
         }
         catch (IOException) { }
+    }
+
+    private void Append(MetadataRecord record)
+    {
+        byte[] value = MetadataBatches.Frame(writer, record);
+        if (value.Length > Raft.Limits.BatchBytes)
+            throw new MetadataBatchTooLargeException(1);
+        if (!builder.HasRoomFor(Raft.Limits.BatchBytes, nowMs, NullableBytes.Null, value))
+        {
+            WriteBatch();
+            builder.Reset(MetadataBatches.Options(offset, id.Epoch));
+        }
+
+        builder.Append(nowMs, NullableBytes.Null, value);
     }
 
     private void AppendControl(ControlRecordType type, IMessage message) => ControlRecordCodec.Append(builder, nowMs, type, message);

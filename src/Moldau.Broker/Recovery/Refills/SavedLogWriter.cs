@@ -164,17 +164,8 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
     private void Abort(ProducerInfo open, long timeMs)
     {
         (short epoch, int coordinator) = ((short)Math.Min(open.ProducerEpoch + 1, short.MaxValue), Math.Max(0, open.CoordinatorEpoch));
-        Write(
-            ControlBatch.EndTxnMarker(
-                open.ProducerId,
-                epoch,
-                false,
-                coordinator,
-                timeMs,
-                replicas[0].LogEndOffset,
-                (LeaderEpoch)source.LeaderEpoch
-            )
-        );
+        var leaderEpoch = (LeaderEpoch)source.LeaderEpoch;
+        Write(ControlBatch.EndTxnMarker(open.ProducerId, epoch, false, coordinator, timeMs, replicas[0].LogEndOffset, leaderEpoch));
         Aborted++;
     }
 

@@ -43,16 +43,12 @@ internal sealed class RemoteDamage(TieredPartition partition, RemoteSegment segm
         };
 
     /// <summary>Returns the entry for offsets of which no source has a copy.</summary>
-    public DamageStatus EntryOf(MissingRecords missing) =>
-        EntryOf(
-            unreadable.First(each => each.Overlaps(missing.From, missing.To)) with
-            {
-                From = missing.From,
-                To = missing.To,
-            },
-            missing.IsCertain ? DamageState.Lost : DamageState.Waiting,
-            missing.Reason
-        );
+    public DamageStatus EntryOf(MissingRecords missing)
+    {
+        DamagedRange range = unreadable.First(each => each.Overlaps(missing.From, missing.To));
+        DamageState state = missing.IsCertain ? DamageState.Lost : DamageState.Waiting;
+        return EntryOf(range with { From = missing.From, To = missing.To }, state, missing.Reason);
+    }
 
     /// <summary>Replaces the entries.</summary>
     public void List(IEnumerable<DamageStatus> entries)

@@ -119,15 +119,9 @@ internal sealed class StagedTarget(StagedSegment staged, IReadOnlyList<long> bou
         // Without a neighbour, a batch with another base offset may be the object of another segment.
         if (range is { Kind: DamageKind.Offsets, Position: 0 } && range.EndPosition == staged.Segment.SizeBytes)
             range = range with { Kind = DamageKind.Foreign };
-        return new SalvagedBatches(
-            staged.Scratch.Content,
-            range with
-            {
-                EndPosition = Math.Min(range.EndPosition, staged.StagedBytes),
-            },
-            range.Kind is DamageKind.Epoch or DamageKind.Header ? EpochAt(range.From) : LeaderEpoch.None,
-            () => wasCompacted
-        );
+        range = range with { EndPosition = Math.Min(range.EndPosition, staged.StagedBytes) };
+        LeaderEpoch epoch = range.Kind is DamageKind.Epoch or DamageKind.Header ? EpochAt(range.From) : LeaderEpoch.None;
+        return new SalvagedBatches(staged.Scratch.Content, range, epoch, () => wasCompacted);
     }
 
     private void Add(FileRegion region)

@@ -38,15 +38,10 @@ internal sealed class DamageAccount(PartitionLog log, DamageTable table, TimePro
             DamageStatus? known = Open.FirstOrDefault(each => each.Range.From <= range.From && range.To <= each.Range.To);
             long foundMs = known?.FoundMs ?? time.GetUtcNow().ToUnixTimeMilliseconds();
             string path = Path.Join(log.FolderPath, range.FileName);
-            open.Add(
-                known is not null && IsSame(known.Range, range)
-                    ? known with
-                    {
-                        Range = range,
-                        Path = path,
-                    }
-                    : new DamageStatus(log.Partition, path, range, DamageState.Repairing, "", foundMs)
-            );
+            if (known is not null && IsSame(known.Range, range))
+                open.Add(known with { Range = range, Path = path });
+            else
+                open.Add(new DamageStatus(log.Partition, path, range, DamageState.Repairing, "", foundMs));
             if (known is null)
                 found.Add(open[^1]);
         }

@@ -485,10 +485,7 @@ internal sealed class ClientConnection : IResponseOwner
     private async Task AnswerInPlainTextAsync()
     {
         using var deadline = new CancellationTokenSource(Limits.RefusedClientTime, parts.Scheduler.Time);
-        using CancellationTokenRegistration closing = deadline.Token.UnsafeRegister(
-            static client => ((ClientConnection)client!).Close(),
-            this
-        );
+        using CancellationTokenRegistration closing = deadline.Token.UnsafeRegister(_ => Close(), null);
         try
         {
             await connection.SendAsync([new WireSegment(NoTls)], CancellationToken.None);

@@ -18,10 +18,7 @@ internal sealed class TlsHandshakes(ServerParts parts)
     public async Task<bool> RunAsync(ClientConnection client, TlsConnection connection)
     {
         using var deadline = new CancellationTokenSource(Limits.TlsHandshakeTime, parts.Scheduler.Time);
-        using CancellationTokenRegistration closing = deadline.Token.UnsafeRegister(
-            static client => ((ClientConnection)client!).Close(),
-            client
-        );
+        using CancellationTokenRegistration closing = deadline.Token.UnsafeRegister(_ => client.Close(), null);
         CertificateProblem? problem = null;
         try
         {

@@ -76,23 +76,17 @@ internal static class RefusalEvents
 
     // A member that cannot leave, which is what a negative epoch asks for, has no problem. Nor has a process that has died while its request
     // was parked, and is fenced by its own restart.
-    private static Occurrence? OfMember(RequestContext context, ErrorCode error) =>
-        (context.RequestMessage, context.ResponseMessage) switch
+    private static Occurrence? OfMember(RequestContext context, ErrorCode error)
+    {
+        bool isFenced = error == ErrorCode.FencedInstanceId;
+        return (context.RequestMessage, context.ResponseMessage) switch
         {
-            _ when error == ErrorCode.FencedInstanceId && context.Connection.HasClientLeft => null,
+            _ when isFenced && context.Connection.HasClientLeft => null,
             (JoinGroupRequest join, _) => Refused(join.GroupId, ReasonOfJoin(join, error), join.GroupInstanceId),
-            (SyncGroupRequest sync, _) when error == ErrorCode.FencedInstanceId => Refused(sync.GroupId, Taken, sync.GroupInstanceId),
-            (HeartbeatRequest beat, _) when error == ErrorCode.FencedInstanceId => Refused(beat.GroupId, Taken, beat.GroupInstanceId),
-            (OffsetCommitRequest commit, _) when error == ErrorCode.FencedInstanceId => Refused(
-                commit.GroupId,
-                Taken,
-                commit.GroupInstanceId
-            ),
-            (TxnOffsetCommitRequest commit, _) when error == ErrorCode.FencedInstanceId => Refused(
-                commit.GroupId,
-                Taken,
-                commit.GroupInstanceId
-            ),
+            (SyncGroupRequest sync, _) when isFenced => Refused(sync.GroupId, Taken, sync.GroupInstanceId),
+            (HeartbeatRequest beat, _) when isFenced => Refused(beat.GroupId, Taken, beat.GroupInstanceId),
+            (OffsetCommitRequest commit, _) when isFenced => Refused(commit.GroupId, Taken, commit.GroupInstanceId),
+            (TxnOffsetCommitRequest commit, _) when isFenced => Refused(commit.GroupId, Taken, commit.GroupInstanceId),
             (ConsumerGroupHeartbeatRequest { MemberEpoch: >= 0 } beat, ConsumerGroupHeartbeatResponse answer) => Refused(
                 beat.GroupId,
                 answer.ErrorMessage,
@@ -110,6 +104,7 @@ internal static class RefusalEvents
             ),
             _ => null,
         };
+    }
 
     private static string? ReasonOfJoin(JoinGroupRequest join, ErrorCode error) =>
         error switch

@@ -1,5 +1,6 @@
 using Moldau.Broker.Peers;
 using Moldau.Client;
+using Moldau.Client.Admin;
 using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -13,10 +14,6 @@ namespace Moldau.Broker.Tiering.Metadata;
 /// <remarks>A broker answers the requests of a connection in order, so polls, reads and writes have a connection each.</remarks>
 internal sealed class RemoteLogLeader(BrokerId broker, Uuid topicId, BrokerChannel channel)
 {
-    /// <summary>The timestamps of ListOffsets for the committed end of a log and for its start.</summary>
-    public const long Latest = -1,
-        Earliest = -2;
-
     /// <summary>How long a poll waits for records. A partition that is added meanwhile is in the next one.</summary>
     public static readonly TimeSpan PollWait = TimeSpan.FromSeconds(3);
 
@@ -45,11 +42,8 @@ internal sealed class RemoteLogLeader(BrokerId broker, Uuid topicId, BrokerChann
     /// </summary>
     public async Task<long> FindOffsetAsync(int partition, int leaderEpoch, long timestamp)
     {
-        var request = new ListOffsetsRequest { ReplicaId = -1 };
-        ListOffsetsRequest.ListOffsetsTopic topic = request.Topics.Add();
-        topic.Name = TopicNames.RemoteLogMetadata;
-        ListOffsetsRequest.ListOffsetsPartition asked = topic.Partitions.Add();
-        (asked.PartitionIndex, asked.CurrentLeaderEpoch, asked.Timestamp) = (partition, leaderEpoch, timestamp);
+        var name = new TopicPartition(TopicNames.RemoteLogMetadata, partition);
+        ListOffsetsRequest request = OffsetQuestions.For(timestamp, (name, leaderEpoch));
         if ((await SendAsync(Reads, request)).Topics is not [{ Partitions: [var result] }])
             throw Malformed();
         ThrowIfError(partition, result.ErrorCode);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
+using Moldau.Broker.Partitions;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -92,7 +93,7 @@ internal sealed class RemoteLogShard(int number, RemoteLogShardTable owner, ISch
     {
         if ((ErrorCode)answer.ErrorCode == ErrorCode.OffsetOutOfRange)
         {
-            long start = await from.Broker.FindOffsetAsync(number, from.Epoch, RemoteLogLeader.Earliest);
+            long start = await from.Broker.FindOffsetAsync(number, from.Epoch, SpecialOffsets.Earliest);
             if (start <= fetchOffset)
                 throw Diverged(from);
             await ReplayAsync(start, default);
@@ -109,7 +110,7 @@ internal sealed class RemoteLogShard(int number, RemoteLogShardTable owner, ISch
     private async Task ReadToEndAsync(ShardLeader from)
     {
         long known = progress.Next,
-            end = await from.Broker.FindOffsetAsync(number, from.Epoch, RemoteLogLeader.Latest);
+            end = await from.Broker.FindOffsetAsync(number, from.Epoch, SpecialOffsets.Latest);
         // After an election only a fetch shows whether the log still has the records that were read.
         bool isConfirmed = known == 0 || (end >= known && progress.LastEpoch == from.Epoch);
         while (progress.Next < end || !isConfirmed)

@@ -70,15 +70,9 @@ internal sealed class GroupLagCalculator(
         [
             .. shards.SelectMany(static shard => shard).Select(group => (group, PlacesOf(group, image))),
         ];
-        Dictionary<Place, Following> found = await FindHereAsync(wanted.SelectMany(static each => each.Places));
-        await leaders.FindAsync(
-            [
-                .. wanted
-                    .SelectMany(static each => each.Places)
-                    .Where(place => !found.ContainsKey(place) && place.Registration.Leader != nodeId),
-            ],
-            found
-        );
+        IEnumerable<Place> places = wanted.SelectMany(static each => each.Places);
+        Dictionary<Place, Following> found = await FindHereAsync(places);
+        await leaders.FindAsync([.. places.Where(place => !found.ContainsKey(place) && place.Registration.Leader != nodeId)], found);
         long nowMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
         GroupLag[] groupLags =
         [

@@ -88,14 +88,9 @@ internal sealed class LeaderLookups(Func<BrokerId, LeaderConnection> connect, IS
         try
         {
             ends = await FindOffsetsAsync(leader, places.Select(static place => place.Partition).Distinct(), SpecialOffsets.Latest);
-            await FindTimesAsync(
-                leader,
-                [
-                    .. places.Where(place =>
-                        ends.TryGetValue(place.Partition, out long end) && searches[place].Until(end).NextRecordMs is null
-                    ),
-                ]
-            );
+            bool LacksTime(Place place) =>
+                ends.TryGetValue(place.Partition, out long end) && searches[place].Until(end).NextRecordMs is null;
+            await FindTimesAsync(leader, [.. places.Where(LacksTime)]);
         }
         catch (Exception e) when (e is KafkaException or OperationCanceledException)
         {
