@@ -529,6 +529,10 @@ public sealed class LogStore
     /// </summary>
     public bool IsOffline(TopicPartition partition) => offline.ContainsKey(partition);
 
+    /// <summary>Returns whether the start has found a log of a partition, or a copy of it, and has not opened it.</summary>
+    public bool HasClosedLog(TopicPartition partition) =>
+        IsOffline(partition) || Untouched.Find(partition) is not null || AbandonedCopies.Exists(copy => copy.Partition == partition);
+
     /// <summary>Returns whether a partition without an open log may have one: it is left untouched, or a directory is offline.</summary>
     public bool MayHaveClosedLog(TopicPartition partition) =>
         Untouched.Find(partition) is not null || OnlineDirectories < Directories.Count;

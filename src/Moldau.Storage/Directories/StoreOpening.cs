@@ -105,7 +105,11 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     private void NoteLostFolders(JournalReplay replay)
     {
         LogDirectory directory = replay.Directory;
-        KeyValuePair<TopicPartition, ProvenEnd>[] lost = [.. replay.Ends.Where(static each => each.Value.LostTopicId != Uuid.Zero)];
+        // The copy of an interrupted move may have become the log.
+        KeyValuePair<TopicPartition, ProvenEnd>[] lost =
+        [
+            .. replay.Ends.Where(each => each.Value.LostTopicId is var id && id != Uuid.Zero && id != store.Find(each.Key)?.TopicId),
+        ];
         if (lost.Length == 0 || directory.IsOffline || !checkpoints.TryGetValue(directory, out var checkpointsOf))
             return;
         foreach ((TopicPartition partition, (long end, Uuid topicId)) in lost)
@@ -170,7 +174,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                 directory.Attempt(() => directory.Checkpoints.WriteGuardedRecoveryPoints());
         }
 
-        Remove(directory => Array.Exists(replays, replay => replay.Directory == directory && replay.HasStoredEnds), ProvenEnds.Remove);
+        Remove(directory => Array.Exists(replays, replay => replay.Directory == directory && replay.HasStoredEnds), ProvenEndFile.Remove);
     }
 
     private Task InspectAsync() =>

@@ -20,7 +20,7 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
     /// <summary>Gets what the journal proves about the ends of logs.</summary>
     public Dictionary<TopicPartition, ProvenEnd> Ends { get; private set; } = [];
 
-    /// <summary>Gets whether the directory has <see cref="ProvenEnds"/>, which the caller removes when the logs are open.</summary>
+    /// <summary>Gets whether the directory has <see cref="ProvenEndFile"/>, which the caller removes when the logs are open.</summary>
     public bool HasStoredEnds { get; private set; }
 
     public LogDirectory Directory => directory;
@@ -30,11 +30,11 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
     {
         try
         {
-            HasStoredEnds = ProvenEnds.Exist(directory.Files, directory.Path);
+            HasStoredEnds = ProvenEndFile.Exist(directory.Files, directory.Path);
             // After a clean stop, another program has recovered the logs.
             if (HasStoredEnds && !directory.WasClean)
             {
-                Ends = ProvenEnds.Read(directory.Files, directory.Path);
+                Ends = ProvenEndFile.Read(directory.Files, directory.Path);
                 directory.MayHaveLostRecords |= directory.HasLostJournal;
             }
 
@@ -91,7 +91,7 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
     private void StoreEnds()
     {
         HasStoredEnds = true;
-        ProvenEnds.Write(directory.Files, directory.Path, Ends);
+        ProvenEndFile.Write(directory.Files, directory.Path, Ends);
     }
 
     private void ForgetRegistration()

@@ -25,7 +25,7 @@ internal sealed class JournalRestore(
 {
     private readonly Lock gate = new();
 
-    // Another program may have truncated logs since the crash.
+    // Another program may have truncated or replaced logs since the crash.
     private readonly bool isOfLastRun = !wasClean && !OffsetCheckpointFile.AreForeign(files, directory);
 
     // The marks of the logs that the node itself has deleted, moved or put aside.
@@ -63,7 +63,7 @@ internal sealed class JournalRestore(
             List<JournalEntry> own = entries.FindAll(entry => marks.Contains(entry.Log.Mark) || !entry.Log.TopicId.IsOtherThan(topicId));
             // A log in another directory has no mark if the node itself has moved or created it there.
             bool isHere = folder == Path.Join(directory, partition.ToString());
-            isLost &= isHere && own.Count == 0;
+            isLost &= isHere && own.Count == 0 && isOfLastRun;
             if (own.Count > 0)
                 Restore(folder, marks, own, isHere);
         }

@@ -22,12 +22,12 @@ internal static class JournalCheck
                     continue;
                 isAny = true;
                 bool wasClean = CleanShutdownFile.Exists(disk, directory);
-                Dictionary<TopicPartition, ProvenEnd> ends = ProvenEnds.Read(disk, directory);
+                Dictionary<TopicPartition, ProvenEnd> ends = ProvenEndFile.Read(disk, directory);
                 var restore = new JournalRestore(replayed, directory, content, wasClean, ends);
                 foreach (TopicPartition partition in content.Partitions)
                     restore.Run(partition, directories.Select(each => Path.Join(each, partition.ToString())).Where(disk.DirectoryExists));
                 // For the forecast of the start, which finds no journal any more.
-                ProvenEnds.Write(replayed, directory, ends);
+                ProvenEndFile.Write(replayed, directory, ends);
                 JournalNames.Delete(replayed, directory, content.OlderFile);
                 if (!wasClean)
                     findings.AddRange(restore.Damage.Select(static each => new RawFinding(each, true, Corrupt)));

@@ -10,6 +10,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Simulation;
+using Moldau.Simulation.Disk;
 using Moldau.Storage;
 using Moldau.Storage.Files;
 
@@ -349,26 +350,24 @@ public sealed class TailRecoveryTests : TailScenario
         });
 
     [Theory]
-    [InlineData(2, true, false, false)]
-    [InlineData(3, true, false, true)]
-    [InlineData(3, false, false, true)]
-    [InlineData(3, false, true, false)]
-    public void A_log_lacks_what_a_replica_has_committed_after_their_divergence(
-        int highWatermark,
-        bool isInSync,
-        bool isUnclean,
-        bool lacks
-    ) =>
+    [InlineData(2, "in sync", false)]
+    [InlineData(3, "in sync", true)]
+    [InlineData(3, "out of sync", true)]
+    [InlineData(3, "unclean election", false)]
+    [InlineData(3, "own end committed", false)]
+    public void A_log_lacks_what_a_replica_has_committed_after_their_divergence(int highWatermark, string state, bool lacks) =>
         Run(async () =>
         {
             await CreateAndWriteAsync(1, records: 3, 1, 2, 3);
             PartitionRegistration later = Registration(0) with
             {
                 LeaderEpoch = 1,
-                Isr = isInSync ? [1, 2] : [1],
-                RecoveryState = isUnclean ? LeaderRecoveryState.Recovering : LeaderRecoveryState.Recovered,
+                Isr = state == "in sync" ? [1, 2] : [1],
+                RecoveryState = state == "unclean election" ? LeaderRecoveryState.Recovering : LeaderRecoveryState.Recovered,
             };
-            var tail = new LogTail(Cluster.Replica(1, "t")!.Log, later, [2]);
+            PartitionLog log = Cluster.Replica(1, "t")!.Log;
+            log.SetHighWatermark((Offset)(state == "own end committed" ? 3 : 2));
+            var tail = new LogTail(log, later, [2]);
             var answer = new ReplicaRecords(ErrorCode.None, LogStart: 0, highWatermark) { Divergence = new(tail.LastEpoch, 2) };
 
             TailVerdict verdict = tail.Judge(2, answer, hadRoom: true);
@@ -444,6 +443,27 @@ public sealed class TailRecoveryTests : TailScenario
             ("moldau.journal.bytes", "0"),
             ("min.insync.replicas", "1")
         );
+
+    [Fact]
+    public void The_only_candidate_refuses_to_start_while_it_cannot_create_such_a_log() =>
+        Run(async () =>
+        {
+            await CreateAndWriteAsync(1, records: 5, 1, 2);
+            await OnBrokerAsync(async node =>
+            {
+                LogStore store = await LogStore.OpenAsync(new() { Directories = ["/empty"] }, Disk, node.Scheduler, NullLogger.Instance);
+                var missing = new MissingLog(new("t", 0), Cluster.Replica(1, "t")!.TopicId, Registration(0) with { Isr = [1] }, [2]);
+                missing.TryJudge(2, new ReplicaRecords(ErrorCode.None, LogStart: 0, HighWatermark: 5));
+                DiskFaults faults = Cluster.Machines[0].Disk.Faults;
+                faults.Rule = static each => each.Path.StartsWith("/empty/t-0", StringComparison.Ordinal) ? DiskFailure.Full : null;
+
+                NodeStartException refusal = await Assert.ThrowsAsync<NodeStartException>(() => missing.CreateIfNeededAsync(node, store));
+
+                Assert.Contains("its log is missing, and cannot be created", refusal.Message, StringComparison.Ordinal);
+                faults.Rule = null;
+                Assert.True((await missing.CreateIfNeededAsync(node, store))!.LacksCommitted);
+            });
+        });
 
     [Theory]
     [InlineData(true)]

@@ -29,14 +29,14 @@ internal enum TailVerdict
 }
 
 /// <summary>Represents the end of a log while it is compared with the other replicas of its partition.</summary>
-internal sealed class LogTail(PartitionLog log, PartitionRegistration registration, IEnumerable<int> brokers)
+internal sealed class LogTail(PartitionLog log, PartitionRegistration registration, IEnumerable<int> brokers, long committedEnd = 0)
     : ComparedReplica(log.Partition, log.TopicId, registration, brokers)
 {
     private const int PartitionBytes = 1024 * 1024;
 
     private readonly List<int> damaged = [];
     private readonly Dictionary<int, long> starts = [];
-    private long committedEnd;
+    private long committedEnd = committedEnd;
 
     public PartitionLog Log { get; } = log;
 
@@ -162,10 +162,18 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
         && Log.MayLackEpochAt(Log.LogEndOffset.Value - 1);
 
     // Other records after the divergence were not committed without this replica, unless an unclean election has left their owner behind.
+    // Its winner has stored a later epoch, and has committed the end of this log.
     private bool IsFromBeforeCut(int broker, in ReplicaRecords answer) =>
         answer.HighWatermark > answer.Divergence?.StartOffset
         && LastEpoch < Epoch
-        && (IsEligible(broker) || (Log.LatestEpoch == LastEpoch && Registration.RecoveryState != LeaderRecoveryState.Recovering));
+        && (
+            IsEligible(broker)
+            || !(
+                Registration.RecoveryState == LeaderRecoveryState.Recovering
+                || Log.LatestEpoch > LastEpoch
+                || Log.HighWatermark == Log.LogEndOffset
+            )
+        );
 
     private TailVerdict JudgeError(in ReplicaRecords answer) =>
         answer.Error switch

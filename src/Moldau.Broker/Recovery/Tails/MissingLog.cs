@@ -1,5 +1,6 @@
 using Moldau.Broker.Configuration;
 using Moldau.Broker.Partitions;
+using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
@@ -15,6 +16,7 @@ internal sealed class MissingLog(TopicPartition name, Uuid topicId, PartitionReg
     : ComparedReplica(name, topicId, registration, brokers)
 {
     private readonly int[] witnesses = brokers;
+    private long committedEnd;
     private bool isNeeded;
 
     /// <summary>Gets a range that is beyond an empty log.</summary>
@@ -34,8 +36,10 @@ internal sealed class MissingLog(TopicPartition name, Uuid topicId, PartitionReg
     /// <summary>Judges the answer of a broker. Returns false if it has to be asked again.</summary>
     public bool TryJudge(int broker, in ReplicaRecords answer)
     {
-        isNeeded =
-            answer.LogStart > 0 || answer.Error is ErrorCode.None or ErrorCode.CorruptMessage or ErrorCode.OffsetMovedToTieredStorage;
+        committedEnd = Math.Max(answer.HighWatermark, answer.LogStart);
+        bool hasRecords = answer.Error is ErrorCode.None or ErrorCode.CorruptMessage or ErrorCode.OffsetMovedToTieredStorage;
+        // After a crash, only the running leader knows what is committed.
+        isNeeded = committedEnd > 0 || (hasRecords && !(answer.LeadsIn >= Epoch));
         if (isNeeded || answer.LeadsIn >= Epoch)
             CloseAll();
         else if (answer.Error == ErrorCode.OffsetOutOfRange || HasNoLog(answer.Error))
@@ -44,6 +48,7 @@ internal sealed class MissingLog(TopicPartition name, Uuid topicId, PartitionReg
     }
 
     /// <summary>Creates the log if another replica has records. It is then as in a copy from just after its creation.</summary>
+    /// <exception cref="NodeStartException">That fails, and the broker would lead with an empty log.</exception>
     public async Task<LogTail?> CreateIfNeededAsync(TailServices node, LogStore store)
     {
         if (!isNeeded)
@@ -55,12 +60,18 @@ internal sealed class MissingLog(TopicPartition name, Uuid topicId, PartitionReg
             return await node.Scheduler.ComputeOn(assigned?.Path ?? "", () =>
             {
                 store.PutAside(Name);
-                return new LogTail(store.Create(Name, TopicId, config, assigned?.Id), Registration, witnesses);
+                PartitionLog log = store.Create(Name, TopicId, config, assigned?.Id);
+                // The backup may have more than the replicas.
+                if (node.Options.Values.Get(BackupConfigKeys.Enable))
+                    store.Returned.Mark(TopicId, log);
+                return new LogTail(log, Registration, witnesses, committedEnd);
             });
         }
         catch (IOException failure)
         {
-            Lack = $"its log cannot be created: {failure.Message}";
+            Lack = $"its log is missing, and cannot be created: {failure.Message}";
+            if (committedEnd > 0 && Registration.IsOnlyCandidate(node.Options.NodeId))
+                throw new NodeStartException($"only this broker could lead {Name}, which has records on another one, but {Lack}");
             return null;
         }
     }
@@ -68,11 +79,15 @@ internal sealed class MissingLog(TopicPartition name, Uuid topicId, PartitionReg
     // The opening of a replica has other verdicts for a lost disk, an unclean election, a refill, unidentified records and a vanished folder.
     private bool WouldBeginEmpty(LogStore store, Uuid? directory) =>
         (store.Directories.Any(each => each.Id == directory && !each.IsOffline) || (IsAnywhere(directory) && !store.MayHaveClosedLog(Name)))
-        && !store.IsOffline(Name)
-        && !store.UntouchedPartitions.Contains(Name)
+        && !store.HasClosedLog(Name)
         && Registration.RecoveryState != LeaderRecoveryState.Recovering
         && store.Refills.Find(TopicId, Name.Partition) is null
-        && (store.Find(Name) is not { } other || other.TopicId != Uuid.Zero || other.LogEndOffset == Offset.Zero)
+        && (
+            store.Find(Name) is not { } other
+            || other.LogEndOffset == Offset.Zero
+            || (other.TopicId != Uuid.Zero && other.Damage.Count == 0)
+        )
+        && !store.Vanished.IsOf(Name, TopicId)
         && store.Vanished.Find(Name, TopicId, LogConfig.Default, directory)?.IsCertain != true;
 
     private static bool IsAnywhere(Uuid? directory) => directory == Uuid.UnassignedDirectory || directory == Uuid.MigratingDirectory;

@@ -57,6 +57,8 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
 
         await copies;
         Report([], []);
+        foreach (LogTail tail in tails.OfType<LogTail>().Where(static tail => tail.IsUncompared && tail.LacksCommitted))
+            tail.Lack ??= "a broker with later committed records has stopped answering";
         foreach (PartitionLog log in Array.FindAll(targets, static each => each.TryTakeStart()).Select(static each => each.Tail.Log))
             await threads.RunAsync(log.Directory.Path, () => log.PersistLogStart());
         List<LogTail> grown = [.. targets.Where(static each => each.HasGrown).Select(static each => each.Tail)];

@@ -128,10 +128,11 @@ internal sealed class TailRecovery(
         {
             if (IsDurable)
                 await new LastReplicaWait(node, Array.FindAll(tails, static tail => tail.IsEndUnknown), sources).RunAsync(cancellation);
-            await new TailComparison(node, sources, new TailLimits(node, isDamaged)).RunAsync(all, cancellation);
+            var limits = new TailLimits(node, isDamaged);
+            await new TailComparison(node, sources, limits).RunAsync(all, cancellation);
             LogTail?[] created = await Task.WhenAll(all.OfType<MissingLog>().Select(missing => missing.CreateIfNeededAsync(node, store)));
             if (created.OfType<LogTail>().ToArray() is [_, ..] empty)
-                await new TailComparison(node, sources, new TailLimits(node, isDamaged)).RunAsync(empty, cancellation);
+                await new TailComparison(node, sources, limits).RunAsync(empty, cancellation);
             all = [.. all, .. created.OfType<LogTail>()];
         }
         finally

@@ -13,7 +13,7 @@ internal readonly record struct ProvenEnd(long Offset, Uuid LostTopicId = defaul
 /// Represents the file that takes the place of a journal that could not be replayed completely, until the logs are recovered. Without it, a
 /// start after another crash would take the holes in their segments for torn tails, and would not notice missing folders.
 /// </summary>
-internal static class ProvenEnds
+internal static class ProvenEndFile
 {
     private const string Name = "moldau.proven-ends";
 
