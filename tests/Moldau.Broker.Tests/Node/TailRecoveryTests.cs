@@ -10,7 +10,6 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
 using Moldau.Simulation;
-using Moldau.Simulation.Disk;
 using Moldau.Storage;
 using Moldau.Storage.Files;
 
@@ -445,23 +444,22 @@ public sealed class TailRecoveryTests : TailScenario
         );
 
     [Fact]
-    public void The_only_candidate_refuses_to_start_while_it_cannot_create_such_a_log() =>
+    public void Such_a_log_lacks_the_committed_records_if_it_cannot_be_created() =>
         Run(async () =>
         {
             await CreateAndWriteAsync(1, records: 5, 1, 2);
             await OnBrokerAsync(async node =>
             {
                 LogStore store = await LogStore.OpenAsync(new() { Directories = ["/empty"] }, Disk, node.Scheduler, NullLogger.Instance);
-                var missing = new MissingLog(new("t", 0), Cluster.Replica(1, "t")!.TopicId, Registration(0) with { Isr = [1] }, [2]);
+                var missing = new MissingLog(node, store, new("t", 0), Cluster.Replica(1, "t")!.TopicId, Registration(0));
                 missing.TryJudge(2, new ReplicaRecords(ErrorCode.None, LogStart: 0, HighWatermark: 5));
-                DiskFaults faults = Cluster.Machines[0].Disk.Faults;
-                faults.Rule = static each => each.Path.StartsWith("/empty/t-0", StringComparison.Ordinal) ? DiskFailure.Full : null;
+                Cluster.Machines[0].Disk.Faults.Rule = static each =>
+                    each.Path.StartsWith("/empty/t-0", StringComparison.Ordinal) ? DiskFailure.Full : null;
 
-                NodeStartException refusal = await Assert.ThrowsAsync<NodeStartException>(() => missing.CreateIfNeededAsync(node, store));
+                Assert.Null(await missing.CreateIfNeededAsync());
 
-                Assert.Contains("its log is missing, and cannot be created", refusal.Message, StringComparison.Ordinal);
-                faults.Rule = null;
-                Assert.True((await missing.CreateIfNeededAsync(node, store))!.LacksCommitted);
+                Assert.True(missing.LacksCommitted);
+                Assert.Contains("cannot be created", missing.Lack, StringComparison.Ordinal);
             });
         });
 

@@ -1,5 +1,6 @@
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
+using Moldau.Storage;
 
 namespace Moldau.Broker.Recovery.Tails;
 
@@ -33,6 +34,12 @@ internal abstract class ComparedReplica
 
     /// <summary>Gets the brokers whose replicas may still have what this one lacks.</summary>
     public IReadOnlyList<int> Open => open;
+
+    /// <summary>Gets the log directory that has the replica, or should have it.</summary>
+    public abstract LogDirectory Directory { get; }
+
+    /// <summary>Gets whether another replica has committed records which this one still lacks.</summary>
+    public abstract bool LacksCommitted { get; }
 
     /// <summary>Gets or sets why it lacks records of another replica; null if it is not known to.</summary>
     public string? Lack { get; set; }

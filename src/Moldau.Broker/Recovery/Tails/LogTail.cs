@@ -44,8 +44,11 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
     public bool IsEndUnknown =>
         Log.Directory.HasLostJournal || Log.Directory.IsOutdated || Log.Damage.Any(range => range.To >= Log.LogEndOffset);
 
-    /// <summary>Gets whether a replica that continues the log has committed records which it still lacks.</summary>
-    public bool LacksCommitted => Log.LogEndOffset < committedEnd;
+    /// <inheritdoc/>
+    public override LogDirectory Directory => Log.Directory;
+
+    /// <inheritdoc/>
+    public override bool LacksCommitted => Log.LogEndOffset < committedEnd;
 
     /// <summary>Gets the epoch with which the log is compared. Not its latest one, which may have no record.</summary>
     public LeaderEpoch LastEpoch => AskedWithoutEpoch < 0 ? EpochBefore(Log.LogEndOffset) : LeaderEpoch.None;

@@ -15,7 +15,7 @@ internal sealed partial class OutdatedDirectories
 {
     private readonly TailServices node;
     private readonly IReadOnlyList<LogDirectory> directories = [];
-    private readonly List<PartitionLog> lacking = [];
+    private readonly List<ComparedReplica> lacking = [];
 
     public OutdatedDirectories(TailServices node, LogStore store)
     {
@@ -38,7 +38,7 @@ internal sealed partial class OutdatedDirectories
 
     /// <summary>Returns the logs with which the broker could be elected, and against which the cluster knows nothing.</summary>
     public IEnumerable<PartitionLog> Trusted(LogStore store) =>
-        Electable(store).Except(lacking).Where(static log => !log.Directory.IsOutdated);
+        Electable(store).Except(lacking.OfType<LogTail>().Select(static tail => tail.Log)).Where(static log => !log.Directory.IsOutdated);
 
     /// <summary>Returns the logs with which the broker could be elected, and which are not marked for a comparison with the backup.</summary>
     public IEnumerable<PartitionLog> Electable(LogStore store) =>
@@ -50,8 +50,8 @@ internal sealed partial class OutdatedDirectories
         where store.Returned.Find(log.TopicId, log.Partition.Partition) is null
         select log;
 
-    /// <summary>Adds logs that lack committed records of another replica. Only that shows a copy from within the last run.</summary>
-    public void AddLacking(IEnumerable<PartitionLog> logs) => lacking.AddRange(logs);
+    /// <summary>Adds replicas that lack committed records of another one. Only that shows a copy from within the last run.</summary>
+    public void AddLacking(IEnumerable<ComparedReplica> replicas) => lacking.AddRange(replicas);
 
     /// <summary>Throws if such a log, or a replica in these directories, is the only one that the controller could elect.</summary>
     /// <exception cref="NodeStartException">There is such a replica, and neither its topic nor the broker allows unclean elections.</exception>
@@ -70,10 +70,10 @@ internal sealed partial class OutdatedDirectories
             where partition.Value.DirectoryOf(self) == directory.Id && partition.Value.IsOnlyCandidate(self)
             where !settings.AllowsUncleanElection(image, topic.Name)
             select (directory.Path, $"{topic.Name}-{partition.Key}"),
-            .. from log in lacking
-            where !directories.Contains(log.Directory) && !settings.AllowsUncleanElection(image, log.Partition.Topic)
-            where TailRecovery.RegistrationOf(image, log) is { } partition && partition.IsOnlyCandidate(self)
-            select (log.Directory.Path, log.Partition.ToString()),
+            .. from replica in lacking
+            where !directories.Contains(replica.Directory) && !settings.AllowsUncleanElection(image, replica.Name.Topic)
+            where image.Topics.Partition(replica.TopicId, replica.Name.Partition)?.IsOnlyCandidate(self) == true
+            select (replica.Directory.Path, replica.Name.ToString()),
         ];
         if (needed is [var first, ..])
             throw new NodeStartException(

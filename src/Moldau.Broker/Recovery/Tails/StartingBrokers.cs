@@ -20,7 +20,7 @@ internal sealed class StartingBrokers(TailServices node, TailLimits limits)
         int[] starting = fetches.Length == 0 ? silent : [.. silent.Intersect(Running(fetches))];
         if (starting.Length == 0)
         {
-            limits.NobodyIsStarting();
+            limits.IsNobodyStarting = true;
             return;
         }
 

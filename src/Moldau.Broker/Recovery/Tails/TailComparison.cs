@@ -27,6 +27,8 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
     /// <summary>Compares the logs, and completes when the copied records are flushed.</summary>
     public async Task RunAsync(ComparedReplica[] tails, CancellationToken cancellation)
     {
+        // An earlier comparison with these limits may have awaited other brokers.
+        limits.IsNobodyStarting = false;
         TailTarget[] targets =
         [
             .. from tail in tails.OfType<LogTail>() select new TailTarget(node, tail, limits, threads, each => Failed(tail, each)),

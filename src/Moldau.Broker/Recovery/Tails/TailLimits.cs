@@ -24,7 +24,6 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
         ? LongWait.Ticks
         : Math.Min(LongWait.Ticks, TimeSpan.TicksPerMillisecond * node.Options.Values.Get(NodeKeys.BrokerSessionTimeoutMs) / 6);
     private long copiedBytes;
-    private volatile bool isNobodyStarting;
 
     /// <summary>Gets the time since the comparison began.</summary>
     public TimeSpan Elapsed => node.Scheduler.Time.GetElapsedTime(began);
@@ -32,8 +31,15 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
     /// <summary>Gets how much longer a broker is waited for that gives no answer, or an error, unless one is starting.</summary>
     public TimeSpan WaitLeft => TimeSpan.FromTicks(Volatile.Read(ref waitTicks)) - Elapsed;
 
+    /// <summary>Gets or sets whether the wait has ended, because no awaited broker that has not answered is starting.</summary>
+    public bool IsNobodyStarting
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Gets whether such a broker is left out.</summary>
-    public bool IsWaitOver => isNobodyStarting || Elapsed >= LongWait;
+    public bool IsWaitOver => IsNobodyStarting || Elapsed >= LongWait;
 
     /// <summary>Gets whether all brokers are left out.</summary>
     public bool IsTimeOver => Elapsed >= 2 * LongWait;
@@ -47,9 +53,6 @@ internal sealed class TailLimits(TailServices node, bool isDamaged)
         if (!isDamaged)
             Volatile.Write(ref waitTicks, Math.Min(waitTicks, (Elapsed + ShortWait).Ticks));
     }
-
-    /// <summary>Ends the wait, because no broker that has not answered is starting.</summary>
-    public void NobodyIsStarting() => isNobodyStarting = true;
 
     /// <summary>Counts bytes that are to be copied. Returns false if no more may be.</summary>
     public bool TryCopy(int bytes)

@@ -83,7 +83,7 @@ internal sealed class TailRecovery(
 
         // Without flushes, a crash may take committed records.
         if (IsDurable || node.IsStrict)
-            outdated.AddLacking(from tail in tails.OfType<LogTail>() where tail.LacksCommitted select tail.Log);
+            outdated.AddLacking(tails.Where(static tail => tail.LacksCommitted));
         outdated.RefuseToLead();
         bool isWhole = store.PreviousBrokerEpoch >= 0;
         if (backup is not null && !outdated.IsLossAccepted)
@@ -130,7 +130,7 @@ internal sealed class TailRecovery(
                 await new LastReplicaWait(node, Array.FindAll(tails, static tail => tail.IsEndUnknown), sources).RunAsync(cancellation);
             var limits = new TailLimits(node, isDamaged);
             await new TailComparison(node, sources, limits).RunAsync(all, cancellation);
-            LogTail?[] created = await Task.WhenAll(all.OfType<MissingLog>().Select(missing => missing.CreateIfNeededAsync(node, store)));
+            LogTail?[] created = await Task.WhenAll(all.OfType<MissingLog>().Select(static missing => missing.CreateIfNeededAsync()));
             if (created.OfType<LogTail>().ToArray() is [_, ..] empty)
                 await new TailComparison(node, sources, limits).RunAsync(empty, cancellation);
             all = [.. all, .. created.OfType<LogTail>()];
