@@ -224,14 +224,16 @@ public sealed class SegmentValidator : IDisposable
             return false;
         if (bounds.NextOffset != long.MaxValue)
             return last.LastOffset + 1 != bounds.NextOffset;
+        int bytes = last.Position - Position;
         return kind != DamageKind.Offsets
             && reader.Window(Position, RecordBatchLayout.HeaderBytes) is { Length: >= RecordBatchLayout.HeaderBytes } stored
             && new RecordBatchHeader(stored) is { IsLegacy: false } before
-            && last.Position - Position == before.SizeInBytes
             && before.Count == before.LastOffsetDelta + 1
             && last.BaseOffset != before.LastOffset + 1
             && last.BaseOffset != NextOffset + before.Count
-            && last.LastOffset + 1 != bounds.GapsEnd;
+            && last.LastOffset + 1 != bounds.GapsEnd
+            // Either the length or the checksum, which does not cover it, shows that the damage is this one batch.
+            && (bytes == before.SizeInBytes || reader.Verify(last with { Position = Position, Size = bytes }) is null);
     }
 
     private PlacedBatch? FindResumption(DamageKind kind, in PlacedBatch damaged)

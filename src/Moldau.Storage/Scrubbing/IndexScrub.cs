@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
 using Moldau.Storage.Inspection;
@@ -27,7 +28,7 @@ internal sealed class IndexScrub(LogState log, LogSegment segment)
     private IndexComparison Comparison =>
         comparison ??= new IndexComparison(
             segment.BaseOffset,
-            Read(segment.Offsets.File.Path, offsets, OffsetIndex.EntryBytes, IndexReading.Offsets),
+            ReadOffsets(),
             Read(segment.Times.File.Path, times, TimeIndex.EntryBytes, IndexReading.Times)
         );
 
@@ -73,6 +74,16 @@ internal sealed class IndexScrub(LogState log, LogSegment segment)
                     log.Flush.HasNewNames = log.Touched = true;
                 });
             }
+    }
+
+    // The offset of an entry may be that of any batch before the next one, which may still be in memory.
+    private (string, IReadOnlyList<OffsetIndexEntry>) ReadOffsets()
+    {
+        (string path, var entries) = Read(segment.Offsets.File.Path, offsets, OffsetIndex.EntryBytes, IndexReading.Offsets);
+        ReadOnlySpan<byte> pending = offsets.PendingBytes(OffsetIndex.EntryBytes);
+        if (entries is [.., var last] && !pending.IsEmpty && last.RelativeOffset >= BinaryPrimitives.ReadInt32BigEndian(pending))
+            damage ??= new FileDamage(path, (entries.Count - 1L) * OffsetIndex.EntryBytes, $"entry {entries.Count - 1} is out of order");
+        return (path, entries);
     }
 
     // Entries that were written after the view was taken belong to batches that are not read.

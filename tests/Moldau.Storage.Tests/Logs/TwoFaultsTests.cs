@@ -65,6 +65,24 @@ public sealed class TwoFaultsTests
         Assert.Equal((2, 3), (damage.From, damage.To));
     }
 
+    [Theory]
+    [InlineData(Value, 0)]
+    [InlineData(RecordBatchLayout.Length + 3, 0)]
+    [InlineData(RecordBatchLayout.Length + 3, 1)]
+    [InlineData(RecordBatchLayout.Length + 1, 0)]
+    [InlineData(RecordBatchLayout.Length, 7)]
+    public async Task A_damaged_batch_refutes_the_offset_of_the_last_one_also_if_its_length_is_wrong(int at, int bit)
+    {
+        await WriteAsync();
+        Flip(0, 2, at, bit);
+        Flip(0, 3, BaseOffset - 1, bit: 7);
+        var bounds = new SegmentBounds(0, long.MaxValue, 4 * BatchBytes) { IsCompacted = false };
+
+        DamagedRange damage = SegmentValidator.FindDamage(new MemoryFile(disk.Damage.Read(PathOf(0))), bounds)!;
+
+        Assert.Equal((2, 4 * BatchBytes), (damage.From, damage.EndPosition));
+    }
+
     [Fact]
     public async Task The_last_batch_of_a_segment_is_not_believed_after_damage_if_it_ends_too_early()
     {
