@@ -41,6 +41,13 @@ public static class FetchedBatches
         return false;
     }
 
+    /// <summary>Returns whether the first batch belongs to an earlier epoch than that of the leader.</summary>
+    public static bool BeginBefore(ReadOnlyMemory<byte> records, LeaderEpoch leaderEpoch)
+    {
+        var batches = new RecordBatchEnumerator(records.Span);
+        return batches.MoveNext() && batches.Current.LeaderEpoch < leaderEpoch;
+    }
+
     /// <summary>Returns whether the first batch belongs to a later epoch than that of the leader.</summary>
     public static bool BeginAfter(ReadOnlyMemory<byte> records, LeaderEpoch leaderEpoch)
     {

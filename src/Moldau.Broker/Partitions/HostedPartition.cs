@@ -279,6 +279,9 @@ internal sealed class HostedPartition : IPartition
     /// </summary>
     public bool IsFreshCopy => isFreshCopy;
 
+    /// <summary>Gets whether this replica could be elected, as far as its metadata tell.</summary>
+    public bool IsCandidate => applied?.IsCandidate(self) != false;
+
     /// <summary>Called when the log is empty, and is copied from the leader of an epoch. Ignored if a later epoch has begun.</summary>
     public void CopyBegins(LeaderEpoch leaderEpoch)
     {

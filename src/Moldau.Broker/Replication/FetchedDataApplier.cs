@@ -200,7 +200,7 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
             partition.CopyBegins(followed.Epoch);
         if (
             !partition.IsFreshCopy
-            && partition.Log.LogEndOffset < data.HighWatermark
+            && IsBehind(followed, data.HighWatermark, records)
             && FetchedBatches.HaveGap(records, partition.Log.LogEndOffset, partition.Log.Config.Compact)
             && await Truncations.MayMissDeletionsAsync(partition.Log, scheduler)
         )
@@ -234,7 +234,13 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         return error;
     }
 
-    // No election counts on the records that are dropped: a replica whose log ends below the high watermark is in neither ISR nor ELR.
+    // Returns whether a replica is in neither ISR nor ELR, and is not about to join. The high watermark of a new leader may be old, but it
+    // admits no replica that lacks records of earlier epochs.
+    private static bool IsBehind(FollowedPartition followed, long highWatermark, ReadOnlyMemory<byte> records) =>
+        followed.Partition.Log.LogEndOffset < highWatermark
+        || (!followed.Partition.IsCandidate && FetchedBatches.BeginBefore(records, followed.Epoch));
+
+    // No election counts on the records that are dropped.
     private async Task<ErrorCode> CopyAfreshAsync(FollowedPartition followed, Offset leaderStart)
     {
         PartitionLog log = followed.Partition.Log;
