@@ -12,14 +12,13 @@ namespace Moldau.Broker.Recovery.Tails;
 /// </remarks>
 internal abstract class ComparedReplica
 {
-    private readonly int[] eligible;
     private volatile int[] open = [];
 
     protected ComparedReplica(TopicPartition name, Uuid topicId, PartitionRegistration registration, IEnumerable<int> brokers)
     {
         (Name, TopicId, Registration) = (name, topicId, registration);
         Reopen(brokers);
-        eligible = [.. open.Where(broker => registration.IsCandidate(broker))];
+        Witnesses = open;
     }
 
     public TopicPartition Name { get; }
@@ -32,7 +31,10 @@ internal abstract class ComparedReplica
     /// <summary>Gets the leader epoch at that time. Leaders of later epochs have not counted on this replica.</summary>
     public LeaderEpoch Epoch => (LeaderEpoch)Registration.LeaderEpoch;
 
-    /// <summary>Gets the brokers whose replicas may still have what this one lacks.</summary>
+    /// <summary>Gets the brokers that are asked.</summary>
+    public IReadOnlyList<int> Witnesses { get; }
+
+    /// <summary>Gets those whose replicas may still have what this one lacks.</summary>
     public IReadOnlyList<int> Open => open;
 
     /// <summary>Gets the log directory that has the replica, or should have it.</summary>
@@ -48,7 +50,7 @@ internal abstract class ComparedReplica
     public bool IsUncompared { get; set; }
 
     /// <summary>Returns whether a broker could lead the partition.</summary>
-    public bool IsEligible(int broker) => eligible.Contains(broker);
+    public bool IsEligible(int broker) => Witnesses.Contains(broker) && Registration.IsCandidate(broker);
 
     /// <summary>Returns whether it is the turn of a broker.</summary>
     public virtual bool IsDue(int broker) => open.Contains(broker) && RankOf(broker) == RankOf(open[0]);
@@ -58,7 +60,7 @@ internal abstract class ComparedReplica
     /// </summary>
     public bool HasMajority(Func<int, bool> hasAnswered) =>
         2 * (1 + Registration.Replicas.Count(hasAnswered)) > Registration.Replicas.Length
-        && (eligible.Length == 0 || eligible.Any(hasAnswered));
+        && (!Witnesses.Any(IsEligible) || Witnesses.Where(IsEligible).Any(hasAnswered));
 
     /// <summary>Records that a broker is not asked again.</summary>
     public void Close(int broker) => open = Array.FindAll(open, each => each != broker);

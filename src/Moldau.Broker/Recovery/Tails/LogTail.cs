@@ -165,18 +165,14 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
         && Log.MayLackEpochAt(Log.LogEndOffset.Value - 1);
 
     // Other records after the divergence were not committed without this replica, unless an unclean election has left their owner behind.
-    // Its winner has stored a later epoch, and has committed the end of this log.
     private bool IsFromBeforeCut(int broker, in ReplicaRecords answer) =>
-        answer.HighWatermark > answer.Divergence?.StartOffset
-        && LastEpoch < Epoch
-        && (
-            IsEligible(broker)
-            || !(
-                Registration.RecoveryState == LeaderRecoveryState.Recovering
-                || Log.LatestEpoch > LastEpoch
-                || Log.HighWatermark == Log.LogEndOffset
-            )
-        );
+        answer.HighWatermark > answer.Divergence?.StartOffset && LastEpoch < Epoch && (IsEligible(broker) || !MayFollowUncleanElection());
+
+    // The winner stores a later epoch, and commits the end of the log.
+    private bool MayFollowUncleanElection() =>
+        Registration.RecoveryState == LeaderRecoveryState.Recovering
+        || Log.LatestEpoch > LastEpoch
+        || Log.HighWatermark == Log.LogEndOffset;
 
     private TailVerdict JudgeError(in ReplicaRecords answer) =>
         answer.Error switch

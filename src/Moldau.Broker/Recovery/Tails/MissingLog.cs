@@ -70,7 +70,7 @@ internal sealed class MissingLog(TailServices node, LogStore store, TopicPartiti
                 // The backup may have more than the replicas.
                 if (committedEnd > 0 && node.Options.Values.Get(BackupConfigKeys.Enable))
                     store.Returned.Mark(TopicId, log);
-                return new LogTail(log, Registration, node.WitnessesOf(Registration), committedEnd);
+                return new LogTail(log, Registration, Witnesses, committedEnd);
             });
         }
         catch (IOException failure)
