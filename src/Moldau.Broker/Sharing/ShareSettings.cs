@@ -1,7 +1,5 @@
 using Moldau.Coordinators.Sharing;
 using Moldau.Metadata.Configuration;
-using static Moldau.Metadata.Configuration.GroupConfigKeys;
-using static Moldau.Metadata.Configuration.ShareGroupKeys;
 
 namespace Moldau.Broker.Sharing;
 
@@ -26,20 +24,34 @@ internal sealed record ShareSettings(ShareLimits Limits, bool ReadsCommitted, st
     /// <param name="canHaveDeadLetters">Whether <c>share.version</c> has dead letter queues.</param>
     public static ShareSettings From(ConfigValues group, ConfigValues node, bool canHaveDeadLetters)
     {
-        string deadLetters = canHaveDeadLetters ? group.Get(ErrorsDeadletterqueueTopicName) ?? "" : "";
-        int Bounded(ConfigKey<int> key, ConfigKey<int> min, ConfigKey<int> max) => Math.Clamp(group.Get(key), node.Get(min), node.Get(max));
-        var limits = new ShareLimits
-        {
-            LockDurationMs = Bounded(ShareRecordLockDurationMs, GroupShareMinRecordLockDurationMs, GroupShareMaxRecordLockDurationMs),
-            DeliveryLimit = Bounded(ShareDeliveryCountLimit, GroupShareMinDeliveryCountLimit, GroupShareMaxDeliveryCountLimit),
-            RecordLocks = Bounded(SharePartitionMaxRecordLocks, GroupShareMinPartitionMaxRecordLocks, GroupShareMaxPartitionMaxRecordLocks),
-            CanRenew = group.Get(ShareRenewAcknowledgeEnable),
-            HasDeadLetters = deadLetters.Length > 0,
-        };
-        return new ShareSettings(limits, group.Get(ShareIsolationLevel) == "read_committed", group.Get(ShareAutoOffsetReset) ?? "latest")
+        string deadLetters = canHaveDeadLetters ? group.Get(GroupConfigKeys.ErrorsDeadletterqueueTopicName) ?? "" : "";
+        return new ShareSettings(
+            new ShareLimits
+            {
+                LockDurationMs = Math.Clamp(
+                    group.Get(GroupConfigKeys.ShareRecordLockDurationMs),
+                    node.Get(ShareGroupKeys.GroupShareMinRecordLockDurationMs),
+                    node.Get(ShareGroupKeys.GroupShareMaxRecordLockDurationMs)
+                ),
+                DeliveryLimit = Math.Clamp(
+                    group.Get(GroupConfigKeys.ShareDeliveryCountLimit),
+                    node.Get(ShareGroupKeys.GroupShareMinDeliveryCountLimit),
+                    node.Get(ShareGroupKeys.GroupShareMaxDeliveryCountLimit)
+                ),
+                RecordLocks = Math.Clamp(
+                    group.Get(GroupConfigKeys.SharePartitionMaxRecordLocks),
+                    node.Get(ShareGroupKeys.GroupShareMinPartitionMaxRecordLocks),
+                    node.Get(ShareGroupKeys.GroupShareMaxPartitionMaxRecordLocks)
+                ),
+                CanRenew = group.Get(GroupConfigKeys.ShareRenewAcknowledgeEnable),
+                HasDeadLetters = deadLetters.Length > 0,
+            },
+            group.Get(GroupConfigKeys.ShareIsolationLevel) == "read_committed",
+            group.Get(GroupConfigKeys.ShareAutoOffsetReset) ?? "latest"
+        )
         {
             DeadLetterTopic = deadLetters,
-            CopiesRecords = group.Get(ErrorsDeadletterqueueCopyRecordEnable),
+            CopiesRecords = group.Get(GroupConfigKeys.ErrorsDeadletterqueueCopyRecordEnable),
         };
     }
 }

@@ -6,10 +6,6 @@ using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
-using static Moldau.Metadata.Configuration.GroupConfigKeys;
-using static Moldau.Metadata.Configuration.GroupKeys;
-using static Moldau.Metadata.Configuration.ShareGroupKeys;
-using static Moldau.Metadata.Configuration.StreamsGroupKeys;
 
 namespace Moldau.Broker.Coordination.Groups;
 
@@ -40,10 +36,10 @@ internal sealed record GroupCoordinatorOptions
         {
             Groups = new GroupConfig
             {
-                MinSessionTimeoutMs = values.Get(GroupMinSessionTimeoutMs),
-                MaxSessionTimeoutMs = values.Get(GroupMaxSessionTimeoutMs),
-                InitialRebalanceDelayMs = values.Get(GroupInitialRebalanceDelayMs),
-                MaxSize = values.Get(GroupMaxSize),
+                MinSessionTimeoutMs = values.Get(GroupKeys.GroupMinSessionTimeoutMs),
+                MaxSessionTimeoutMs = values.Get(GroupKeys.GroupMaxSessionTimeoutMs),
+                InitialRebalanceDelayMs = values.Get(GroupKeys.GroupInitialRebalanceDelayMs),
+                MaxSize = values.Get(GroupKeys.GroupMaxSize),
                 Consumers = ConsumersOf(values, settings),
                 Shares = SharesOf(values, settings),
                 Streams = StreamsOf(values, settings),
@@ -62,86 +58,113 @@ internal sealed record GroupCoordinatorOptions
                 WriteTimeout = TimeSpan.FromMilliseconds(values.Get(OffsetKeys.OffsetsCommitTimeoutMs)),
                 LoadBufferBytes = values.Get(OffsetKeys.OffsetsLoadBufferSize),
                 Compression = (CompressionType)values.Get(OffsetKeys.OffsetsTopicCompressionCodec),
-                CachedBufferBytes = () => current().Get(GroupCoordinatorCachedBufferMaxBytes),
+                CachedBufferBytes = () => current().Get(GroupKeys.GroupCoordinatorCachedBufferMaxBytes),
             },
         };
 
     private static ConsumerGroupConfig ConsumersOf(ConfigValues values, GroupSettings settings)
     {
-        string policy = values.Get(GroupConsumerMigrationPolicy)!.ToLowerInvariant();
+        string policy = values.Get(GroupKeys.GroupConsumerMigrationPolicy)!.ToLowerInvariant();
 
-        var session = new BoundedKey(values, ConsumerSessionTimeoutMs, GroupConsumerMinSessionTimeoutMs, GroupConsumerMaxSessionTimeoutMs);
+        // The limits may be narrower than when a group was configured.
+        int minSessionTimeoutMs = values.Get(GroupKeys.GroupConsumerMinSessionTimeoutMs);
+        int maxSessionTimeoutMs = values.Get(GroupKeys.GroupConsumerMaxSessionTimeoutMs);
         var pace = new GroupPaceOptions(
             values.Get(MoldauKeys.RebalanceHeartbeatIntervalMs),
-            new BoundedKey(values, ConsumerHeartbeatIntervalMs, GroupConsumerMinHeartbeatIntervalMs, GroupConsumerMaxHeartbeatIntervalMs),
-            new BoundedKey(values, ConsumerAssignmentIntervalMs, GroupConsumerMinAssignmentIntervalMs, GroupConsumerMaxAssignmentIntervalMs)
+            GroupConfigKeys.ConsumerHeartbeatIntervalMs,
+            (values.Get(GroupKeys.GroupConsumerMinHeartbeatIntervalMs), values.Get(GroupKeys.GroupConsumerMaxHeartbeatIntervalMs)),
+            GroupConfigKeys.ConsumerAssignmentIntervalMs,
+            (values.Get(GroupKeys.GroupConsumerMinAssignmentIntervalMs), values.Get(GroupKeys.GroupConsumerMaxAssignmentIntervalMs))
         );
         return new ConsumerGroupConfig
         {
-            MaxSize = values.Get(GroupConsumerMaxSize),
-            Assignors = AssignorsOf(values, GroupConsumerAssignors, "uniform", "range"),
+            MaxSize = values.Get(GroupKeys.GroupConsumerMaxSize),
+            Assignors = AssignorsOf(values, GroupKeys.GroupConsumerAssignors, "uniform", "range"),
             AllowsUpgrade = policy is "bidirectional" or "upgrade",
             AllowsDowngrade = policy is "bidirectional" or "downgrade",
-            RegexRefreshIntervalMs = values.Get(GroupConsumerRegexRefreshIntervalMs),
+            RegexRefreshIntervalMs = values.Get(GroupKeys.GroupConsumerRegexRefreshIntervalMs),
             Of = group =>
             {
                 ConfigValues own = settings.Of(group);
-                return new ConsumerGroupIntervals(session.Of(own), pace.Of(own));
+                return new ConsumerGroupIntervals(
+                    Math.Clamp(own.Get(GroupConfigKeys.ConsumerSessionTimeoutMs), minSessionTimeoutMs, maxSessionTimeoutMs),
+                    pace.Of(own)
+                );
             },
         };
     }
 
     private static ShareGroupConfig SharesOf(ConfigValues values, GroupSettings settings)
     {
-        var session = new BoundedKey(values, ShareSessionTimeoutMs, GroupShareMinSessionTimeoutMs, GroupShareMaxSessionTimeoutMs);
+        int minSessionTimeoutMs = values.Get(ShareGroupKeys.GroupShareMinSessionTimeoutMs);
+        int maxSessionTimeoutMs = values.Get(ShareGroupKeys.GroupShareMaxSessionTimeoutMs);
         var pace = new GroupPaceOptions(
             values.Get(MoldauKeys.RebalanceHeartbeatIntervalMs),
-            new BoundedKey(values, ShareHeartbeatIntervalMs, GroupShareMinHeartbeatIntervalMs, GroupShareMaxHeartbeatIntervalMs),
-            new BoundedKey(values, ShareAssignmentIntervalMs, GroupShareMinAssignmentIntervalMs, GroupShareMaxAssignmentIntervalMs)
+            GroupConfigKeys.ShareHeartbeatIntervalMs,
+            (values.Get(ShareGroupKeys.GroupShareMinHeartbeatIntervalMs), values.Get(ShareGroupKeys.GroupShareMaxHeartbeatIntervalMs)),
+            GroupConfigKeys.ShareAssignmentIntervalMs,
+            (values.Get(ShareGroupKeys.GroupShareMinAssignmentIntervalMs), values.Get(ShareGroupKeys.GroupShareMaxAssignmentIntervalMs))
         );
 
-        ConfigKey<IReadOnlyList<string>?> assignors = GroupShareAssignors;
+        ConfigKey<IReadOnlyList<string>?> assignors = ShareGroupKeys.GroupShareAssignors;
         if (AssignorsOf(values, assignors, "simple").Count > 1)
             throw new ConfigException(assignors.Name, string.Join(',', values.Get(assignors)!), "share groups have one assignor");
         return new ShareGroupConfig
         {
-            MaxSize = values.Get(GroupShareMaxSize),
+            MaxSize = values.Get(ShareGroupKeys.GroupShareMaxSize),
             Of = group =>
             {
                 ConfigValues own = settings.Of(group);
-                return new ShareGroupIntervals(session.Of(own), pace.Of(own));
+                return new ShareGroupIntervals(
+                    Math.Clamp(own.Get(GroupConfigKeys.ShareSessionTimeoutMs), minSessionTimeoutMs, maxSessionTimeoutMs),
+                    pace.Of(own)
+                );
             },
         };
     }
 
     private static StreamsGroupConfig StreamsOf(ConfigValues values, GroupSettings settings)
     {
-        IReadOnlyList<string> assignors = AssignorsOf(values, GroupStreamsAssignors, "sticky");
+        IReadOnlyList<string> assignors = AssignorsOf(values, StreamsGroupKeys.GroupStreamsAssignors, "sticky");
 
-        var session = new BoundedKey(values, StreamsSessionTimeoutMs, GroupStreamsMinSessionTimeoutMs, GroupStreamsMaxSessionTimeoutMs);
+        // The limits may be narrower than when a group was configured.
+        int minSessionTimeoutMs = values.Get(StreamsGroupKeys.GroupStreamsMinSessionTimeoutMs);
+        int maxSessionTimeoutMs = values.Get(StreamsGroupKeys.GroupStreamsMaxSessionTimeoutMs);
         var pace = new GroupPaceOptions(
             values.Get(MoldauKeys.RebalanceHeartbeatIntervalMs),
-            new BoundedKey(values, StreamsHeartbeatIntervalMs, GroupStreamsMinHeartbeatIntervalMs, GroupStreamsMaxHeartbeatIntervalMs),
-            new BoundedKey(values, StreamsAssignmentIntervalMs, GroupStreamsMinAssignmentIntervalMs, GroupStreamsMaxAssignmentIntervalMs)
+            GroupConfigKeys.StreamsHeartbeatIntervalMs,
+            (
+                values.Get(StreamsGroupKeys.GroupStreamsMinHeartbeatIntervalMs),
+                values.Get(StreamsGroupKeys.GroupStreamsMaxHeartbeatIntervalMs)
+            ),
+            GroupConfigKeys.StreamsAssignmentIntervalMs,
+            (
+                values.Get(StreamsGroupKeys.GroupStreamsMinAssignmentIntervalMs),
+                values.Get(StreamsGroupKeys.GroupStreamsMaxAssignmentIntervalMs)
+            )
         );
-        int minTaskOffsetIntervalMs = values.Get(GroupStreamsMinTaskOffsetIntervalMs);
-        int maxStandbyReplicas = values.Get(GroupStreamsMaxStandbyReplicas);
+        int minTaskOffsetIntervalMs = values.Get(StreamsGroupKeys.GroupStreamsMinTaskOffsetIntervalMs);
+        int maxStandbyReplicas = values.Get(StreamsGroupKeys.GroupStreamsMaxStandbyReplicas);
         return new StreamsGroupConfig
         {
-            MaxSize = values.Get(GroupStreamsMaxSize),
+            MaxSize = values.Get(StreamsGroupKeys.GroupStreamsMaxSize),
             Of = group =>
             {
                 ConfigValues own = settings.Of(group);
-                string? assignor = own.Get(StreamsAssignorName);
+                string? assignor = own.Get(GroupConfigKeys.StreamsAssignorName);
                 return new StreamsGroupSettings
                 {
-                    SessionTimeoutMs = session.Of(own),
+                    SessionTimeoutMs = Math.Clamp(
+                        own.Get(GroupConfigKeys.StreamsSessionTimeoutMs),
+                        minSessionTimeoutMs,
+                        maxSessionTimeoutMs
+                    ),
                     Pace = pace.Of(own),
-                    InitialRebalanceDelayMs = own.Get(StreamsInitialRebalanceDelayMs),
-                    StandbyReplicas = Math.Min(own.Get(StreamsNumStandbyReplicas), maxStandbyReplicas),
-                    RackAwareAssignmentTags = own.Get(StreamsRackAwareAssignmentTags) ?? [],
-                    TaskOffsetIntervalMs = Math.Max(own.Get(StreamsTaskOffsetIntervalMs), minTaskOffsetIntervalMs),
-                    AcceptableRecoveryLag = own.Get(StreamsAcceptableRecoveryLag),
+                    InitialRebalanceDelayMs = own.Get(GroupConfigKeys.StreamsInitialRebalanceDelayMs),
+                    StandbyReplicas = Math.Min(own.Get(GroupConfigKeys.StreamsNumStandbyReplicas), maxStandbyReplicas),
+                    RackAwareAssignmentTags = own.Get(GroupConfigKeys.StreamsRackAwareAssignmentTags) ?? [],
+                    TaskOffsetIntervalMs = Math.Max(own.Get(GroupConfigKeys.StreamsTaskOffsetIntervalMs), minTaskOffsetIntervalMs),
+                    AcceptableRecoveryLag = own.Get(GroupConfigKeys.StreamsAcceptableRecoveryLag),
                     Assignor = assignor is not null && assignors.Contains(assignor, StringComparer.Ordinal) ? assignor : assignors[0],
                 };
             },
