@@ -28,7 +28,7 @@ internal sealed class JournalRestore(
     // Another program may have truncated or replaced logs since the crash.
     private readonly bool isOfLastRun = !wasClean && !OffsetCheckpointFile.AreForeign(files, directory);
 
-    // The marks of the logs that the node itself has deleted, moved or put aside.
+    // The marks in the -delete and -stray folders, whose logs the node itself has removed.
     private readonly Lazy<HashSet<(long, long)>> removed = new(() =>
         [
             .. files
