@@ -5,6 +5,9 @@ using Moldau.Storage.Files;
 
 namespace Moldau.Storage.Checkpoints;
 
+/// <summary>Represents a line of an offset checkpoint. Its topic id is zero if the file does not tell.</summary>
+internal readonly record struct CheckpointEntry(TopicPartition Partition, long Offset, Uuid TopicId = default);
+
 /// <summary>
 /// Represents Kafka's offset checkpoints: version (0), count, and a line of <c>topic partition offset</c> for each partition. A log
 /// directory has four of them.
@@ -12,7 +15,8 @@ namespace Moldau.Storage.Checkpoints;
 /// <remarks>
 /// The first entry is <c>moldau:crc32c:CHECKSUM 0 0</c>, over the name of the file and the other entries. No topic has such a name, so Apache
 /// Kafka and earlier versions pass over it, and drop it when they write the file. A file without it is taken as it is. In the same way,
-/// <c>moldau@ID 0 0</c> has the topic id of the entries after it.
+/// <c>moldau@ID 0 0</c> has the topic id of the entries after it. A partition may have an entry for each of several topics with its name.
+/// The last one is its offset, as in Apache Kafka.
 /// </remarks>
 internal static class OffsetCheckpointFile
 {
@@ -40,10 +44,10 @@ internal static class OffsetCheckpointFile
         string directory,
         string name,
         IReadOnlyCollection<KeyValuePair<TopicPartition, long>> offsets
-    ) => WriteWithTopics(files, directory, name, [.. offsets.Select(static each => (each.Key, each.Value, Uuid.Zero))]);
+    ) => WriteWithTopics(files, directory, name, [.. offsets.Select(static each => new CheckpointEntry(each.Key, each.Value))]);
 
     /// <summary>Replaces the file, with the topic ids that are not zero. Blocking: flushes.</summary>
-    public static void WriteWithTopics(IFileSystem files, string directory, string name, List<(TopicPartition, long, Uuid)> offsets)
+    public static void WriteWithTopics(IFileSystem files, string directory, string name, List<CheckpointEntry> offsets)
     {
         var text = new StringBuilder(16 + offsets.Count * 32);
         Uuid last = Uuid.Zero;
@@ -62,14 +66,14 @@ internal static class OffsetCheckpointFile
         AtomicFile.Write(files, directory, name, head + entries);
     }
 
-    /// <summary>Reads the file, and adds its topic ids to a dictionary. Returns no offsets if it is absent or empty.</summary>
+    /// <summary>Reads the file, and adds its entries to a list. Returns no offsets if it is absent or empty.</summary>
     /// <exception cref="CheckpointException">The file is damaged.</exception>
     public static Dictionary<TopicPartition, long> Read(
         IFileSystem files,
         string directory,
         string name,
-        Dictionary<TopicPartition, Uuid>? topicIds = null
-    ) => Parse(Path.Join(directory, name), AtomicFile.Read(files, directory, name, Limits.CheckpointBytesMax), topicIds);
+        List<CheckpointEntry>? all = null
+    ) => Parse(Path.Join(directory, name), AtomicFile.Read(files, directory, name, Limits.CheckpointBytesMax), all);
 
     /// <summary>Returns whether another program has run in a directory last: one of the files that every run writes has no checksum.</summary>
     public static bool AreForeign(IFileSystem files, string directory) =>
@@ -98,7 +102,7 @@ internal static class OffsetCheckpointFile
 
     /// <summary>Parses the content of a file.</summary>
     /// <exception cref="CheckpointException">The content is damaged.</exception>
-    public static Dictionary<TopicPartition, long> Parse(string path, string? text, Dictionary<TopicPartition, Uuid>? topicIds = null)
+    public static Dictionary<TopicPartition, long> Parse(string path, string? text, List<CheckpointEntry>? all = null)
     {
         var offsets = new Dictionary<TopicPartition, long>();
         if (string.IsNullOrEmpty(text))
@@ -130,7 +134,7 @@ internal static class OffsetCheckpointFile
             if (topic.StartsWith(TopicPrefix, StringComparison.Ordinal) && Uuid.TryParse(topic[TopicPrefix.Length..], out topicId))
                 continue;
             offsets[new TopicPartition(topic, partition)] = offset;
-            topicIds?[new TopicPartition(topic, partition)] = topicId;
+            all?.Add(new(new TopicPartition(topic, partition), offset, topicId));
         }
 
         lines.End();

@@ -24,13 +24,9 @@ internal static class CheckpointCheck
     ];
 
     /// <summary>Reads a checkpoint of a directory that is being opened.</summary>
-    public static Dictionary<TopicPartition, long> Open(
-        LogDirectory directory,
-        string name,
-        Dictionary<TopicPartition, Uuid>? topicIds = null
-    )
+    public static Dictionary<TopicPartition, long> Open(LogDirectory directory, string name, List<CheckpointEntry>? all = null)
     {
-        Dictionary<TopicPartition, long> offsets = Read(directory, name, out string? problem, topicIds);
+        Dictionary<TopicPartition, long> offsets = Read(directory, name, out string? problem, all);
         if (name == OffsetCheckpointFile.LogStart)
             offsets = RestoreLogStarts(directory, offsets, problem);
         else if (problem is not null)
@@ -74,13 +70,13 @@ internal static class CheckpointCheck
         LogDirectory directory,
         string name,
         out string? problem,
-        Dictionary<TopicPartition, Uuid>? topicIds = null
+        List<CheckpointEntry>? all = null
     )
     {
         try
         {
             problem = null;
-            return OffsetCheckpointFile.Read(directory.Files, directory.Path, name, topicIds);
+            return OffsetCheckpointFile.Read(directory.Files, directory.Path, name, all);
         }
         catch (CheckpointException damaged)
         {

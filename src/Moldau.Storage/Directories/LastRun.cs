@@ -93,8 +93,12 @@ internal sealed class LastRun
         if (directory.HasLostJournal)
             MarkerFile.LostJournal.Remove(directory.Files, directory.Path);
         directory.HasLostJournal = false;
-        if (!directory.Files.FileExists(Path.Join(directory.Path, OffsetCheckpointFile.HighWatermark)))
+        // After a crash, foreign checkpoints would tell that another program has run since, so that the journal proves no ends.
+        if (directory.HasForeignCheckpoints)
+            directory.Checkpoints.WriteGuardedRecoveryPoints();
+        if (directory.HasForeignCheckpoints || !directory.Files.FileExists(Path.Join(directory.Path, OffsetCheckpointFile.HighWatermark)))
             directory.Checkpoints.WriteHighWatermarks();
+        directory.HasForeignCheckpoints = false;
         if (!directory.IsOffline)
             (registration with { Earlier = EarlierRuns(directory, registration) }).Write(directory.Files, directory.Path);
     }

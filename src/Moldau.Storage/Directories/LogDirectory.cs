@@ -115,6 +115,9 @@ public sealed class LogDirectory
     /// <summary>Gets whether the journal was corrupt or missing since the broker last registered, so that any log may have lost its end.</summary>
     public bool HasLostJournal { get; internal set; }
 
+    /// <summary>Gets or sets whether the checkpoints may still be those of another program.</summary>
+    internal bool HasForeignCheckpoints { get; set; }
+
     /// <summary>Gets all log directories of the node, including this one.</summary>
     public IReadOnlyList<LogDirectory> OfSameNode => store.AllDirectories;
 

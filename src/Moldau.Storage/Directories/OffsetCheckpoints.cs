@@ -180,17 +180,17 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
             if (name == OffsetCheckpointFile.LogStart)
                 directory.LogStartsChanged = false;
             List<LogState> logs = LogsIn(without);
-            List<(TopicPartition Partition, long Offset, Uuid TopicId)> entries = [];
+            List<CheckpointEntry> entries = [];
             foreach (LogState log in logs)
             {
                 if (OffsetFor(name, log) is { } offset)
-                    entries.Add((log.Partition, offset, log.TopicId));
+                    entries.Add(new(log.Partition, offset, log.TopicId));
             }
 
-            entries.AddRange(store.Untouched.EntriesOf(directory, name));
-            entries.AddRange(
-                store.Vanished.Logs.EntriesOf(directory, name).Where(entry => !logs.Exists(log => log.Partition == entry.Partition))
-            );
+            IEnumerable<FoundLog> vanished = store.Vanished.Logs.Where(lost => !logs.Exists(log => log.Partition == lost.Partition));
+            // The entries of logs that are not open stay. That of a vanished one is the only trace of it.
+            foreach (FoundLog log in store.Untouched.Logs.Concat(vanished).Where(IsNamed))
+                entries.Add(new(log.Partition, OffsetFor(name, log.Checkpoints), log.Checkpoints.TopicId));
             entries.RemoveAll(entry => entry.Partition == without);
             if (name != OffsetCheckpointFile.HighWatermark)
                 entries = entries.ConvertAll(static entry => entry with { TopicId = Uuid.Zero });
@@ -208,6 +208,9 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
             directory.Checkpointed[name] = [.. entries.Select(static entry => entry.Partition)];
             return logs;
         }
+
+        bool IsNamed(FoundLog log) =>
+            log.Directory == directory && directory.Checkpointed.GetValueOrDefault(name)?.Contains(log.Partition) == true;
     }
 
     private List<LogState> LogsIn(TopicPartition? without)
@@ -253,6 +256,15 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
         log.Directory.HighWatermarksChanged = true;
         return durable;
     }
+
+    private static long OffsetFor(string name, in LogCheckpoints stored) =>
+        name switch
+        {
+            OffsetCheckpointFile.RecoveryPoint => stored.RecoveryPoint,
+            OffsetCheckpointFile.HighWatermark => stored.HighWatermark,
+            OffsetCheckpointFile.Cleaner => stored.CleanedTo,
+            _ => stored.LogStartOffset,
+        };
 
     private static long? OffsetFor(string name, LogState log) =>
         name switch

@@ -16,7 +16,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 {
     private readonly List<FoundLog> work = [];
     private readonly LastRun lastRun = new();
-    private readonly OrderedDictionary<LogDirectory, Func<TopicPartition, LogCheckpoints>> checkpoints = [];
+    private readonly Dictionary<LogDirectory, Func<TopicPartition, LogCheckpoints>> checkpoints = [];
+    private readonly List<(LogDirectory Directory, CheckpointEntry Entry)> committed = [];
     private int opened;
 
     /// <summary>Gets all directories. Failed ones are offline.</summary>
@@ -39,16 +40,18 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
-        NoteVanished();
+        HashSet<TopicPartition> found = [.. work.Select(static log => log.Partition)];
+        foreach ((LogDirectory directory, CheckpointEntry entry) in committed.Where(each => !found.Contains(each.Entry.Partition)))
+            NoteVanished(directory, entry);
         DiscardForeignManifests();
         await InspectAsync();
         JournalReplay[] replays = await ReplayJournalsAsync();
         NoteOffline();
         new InterruptedMoves(store).Resolve(work);
+        Array.ForEach(replays, TakeProvenEnds);
         LeaveTieredLogs();
         store.Memory.State.Producers.Expect(work.Count);
         await Task.WhenAll(Directories.Select(OpenAllAsync));
-        Array.ForEach(replays, NoteLostFolders);
         NoteOffline();
         DoubtCleanStop();
         store.LastRegistration = store.MayHaveLostRecords ? null : lastRun.Find(store);
@@ -61,7 +64,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                 BrokerEpochFile.Remove
             );
         Remove(static directory => directory.HasFailedBefore, MarkerFile.FailedFlush.Remove);
-        KeepProvenEnds(replays);
+        Array.ForEach(replays, Checkpoint);
         foreach (LogDirectory directory in Directories.Where(static directory => !directory.IsOffline))
             LogMessages.DirectoryOpened(
                 store.Logger,
@@ -90,42 +93,32 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         );
     }
 
-    private void NoteVanished()
+    private void NoteVanished(LogDirectory directory, CheckpointEntry lost)
     {
-        HashSet<TopicPartition> found = [.. work.Select(static log => log.Partition)];
-        foreach ((LogDirectory directory, Func<TopicPartition, LogCheckpoints> checkpointsOf) in checkpoints)
-        foreach (TopicPartition partition in directory.IsOffline ? [] : directory.Checkpointed[OffsetCheckpointFile.HighWatermark])
-        {
-            if (!found.Contains(partition) && checkpointsOf(partition) is { HighWatermark: > 0 } stored)
-                store.Vanished.Add(directory, partition, stored, IsAbsenceExplained(partition));
-        }
-    }
-
-    // The journal has later ends than the checkpoint, and logs that got their first records after it. The checkpoint takes them over.
-    private void NoteLostFolders(JournalReplay replay)
-    {
-        LogDirectory directory = replay.Directory;
-        // The copy of an interrupted move may have become the log.
-        KeyValuePair<TopicPartition, ProvenEnd>[] lost =
-        [
-            .. replay.Ends.Where(each => each.Value.LostTopicId is var id && id != Uuid.Zero && id != store.Find(each.Key)?.TopicId),
-        ];
-        if (lost.Length == 0 || directory.IsOffline || !checkpoints.TryGetValue(directory, out var checkpointsOf))
+        if (lost.Offset == 0 || directory.IsOffline || !checkpoints.TryGetValue(directory, out var checkpointsOf))
             return;
-        foreach ((TopicPartition partition, (long end, Uuid topicId)) in lost)
-        {
-            LogCheckpoints stored = checkpointsOf(partition);
-            stored = stored with { HighWatermark = Math.Max(stored.HighWatermark, end), TopicId = topicId };
-            store.Vanished.Add(directory, partition, stored, IsAbsenceExplained(partition));
-            directory.Checkpointed[OffsetCheckpointFile.HighWatermark].Add(partition);
-        }
-
-        directory.Attempt(directory.Checkpoints.WriteHighWatermarks);
+        LogCheckpoints stored = checkpointsOf(lost.Partition);
+        long end = stored.TopicId.IsOtherThan(lost.TopicId) ? lost.Offset : Math.Max(stored.HighWatermark, lost.Offset);
+        // A directory that is offline may have any log, and an entry may be older than the removal of its log.
+        bool isExplained = lastRun.WasRemoved(lost.Partition) || Directories.Exists(static each => each.IsOffline);
+        store.Vanished.Add(directory, lost.Partition, stored with { HighWatermark = end, TopicId = lost.TopicId }, isExplained);
+        directory.Checkpointed[OffsetCheckpointFile.HighWatermark].Add(lost.Partition);
     }
 
-    // A directory that is offline may have any log, and an entry may be older than the removal of its log.
-    private bool IsAbsenceExplained(TopicPartition partition) =>
-        lastRun.WasRemoved(partition) || Directories.Exists(static directory => directory.IsOffline);
+    // The journal has later ends than the checkpoints, and logs that got their first records after them. This follows the moves, because a
+    // copy may have become the log. A lost folder may also have been put back since an interrupted start.
+    private void TakeProvenEnds(JournalReplay replay)
+    {
+        Dictionary<TopicPartition, int> places = work.Index().ToDictionary(static each => each.Item.Partition, static each => each.Index);
+        foreach ((TopicPartition partition, (long end, Uuid lostId)) in replay.Ends)
+        {
+            FoundLog? log = places.TryGetValue(partition, out int at) ? work[at] : null;
+            if (lostId != Uuid.Zero && (log is null || lostId != ManifestFile.TopicIdOf(store.Files, log.Value.Folder)))
+                NoteVanished(replay.Directory, new(partition, end, lostId));
+            else if (end > log?.Checkpoints.ProvenEnd)
+                work[at] = work[at] with { Checkpoints = work[at].Checkpoints with { ProvenEnd = end } };
+        }
+    }
 
     // The marker of a clean stop does not vouch for a log that has vanished since. With an empty one, the node could lead and have the
     // other replicas truncated.
@@ -145,36 +138,18 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         ILookup<TopicPartition, FoundLog> logs = work.Where(static log => !log.IsFuture).ToLookup(static log => log.Partition);
         JournalReplay[] replays = [.. Directories.Where(static each => !each.IsOffline).Select(each => new JournalReplay(each, logs))];
         await Task.WhenAll(replays.Select(static replay => replay.RunAsync()));
-        foreach (JournalReplay replay in replays)
-        {
-            for (int i = 0; i < work.Count; i++)
-            {
-                FoundLog log = work[i];
-                (long end, Uuid lostTopicId) = replay.Ends.GetValueOrDefault(log.Partition);
-                // A lost folder may have been put back since an interrupted start.
-                if (log.IsFuture || (lostTopicId != Uuid.Zero && lostTopicId != ManifestFile.TopicIdOf(store.Files, log.Folder)))
-                    continue;
-                if (lostTopicId != Uuid.Zero)
-                    replay.Ends[log.Partition] = new ProvenEnd(end);
-                if (end > log.Checkpoints.ProvenEnd)
-                    work[i] = log with { Checkpoints = log.Checkpoints with { ProvenEnd = end } };
-            }
-        }
-
         return replays;
     }
 
-    // The recovery points take over what only the journal has proved. Otherwise the next start would truncate a log at its damage.
-    private void KeepProvenEnds(JournalReplay[] replays)
+    // The checkpoints take over what only the journal has proved: the next start would truncate a log at its damage, or miss a lost folder.
+    private void Checkpoint(JournalReplay replay)
     {
-        foreach (JournalReplay replay in replays.Where(static each => !each.Directory.IsOffline))
-        {
-            LogDirectory directory = replay.Directory;
-            if (directory.MayHaveLostRecords && replay.Ends.Count > 0)
-                directory.Attempt(() => directory.Checkpoints.WriteGuardedRecoveryPoints());
-        }
-
-        Remove(directory => Array.Exists(replays, replay => replay.Directory == directory && replay.HasStoredEnds), ProvenEndFile.Remove);
+        LogDirectory directory = replay.Directory;
+        if (!directory.IsOffline && replay.HasLostFolders)
+            directory.Attempt(directory.Checkpoints.WriteHighWatermarks);
+        if (!directory.IsOffline && directory.MayHaveLostRecords && replay.Ends.Count > 0)
+            directory.Attempt(directory.Checkpoints.WriteGuardedRecoveryPoints);
+        Remove(each => each == directory && replay.HasStoredEnds, ProvenEndFile.Remove);
     }
 
     private Task InspectAsync() =>
@@ -363,11 +338,18 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
     private Func<TopicPartition, LogCheckpoints> ReadCheckpoints(LogDirectory directory)
     {
-        bool isForeign = OffsetCheckpointFile.AreForeign(store.Files, directory.Path);
+        bool isForeign = directory.HasForeignCheckpoints = OffsetCheckpointFile.AreForeign(store.Files, directory.Path);
         Dictionary<TopicPartition, long> recoveryPoints = CheckpointCheck.Open(directory, OffsetCheckpointFile.RecoveryPoint);
         Dictionary<TopicPartition, long> starts = CheckpointCheck.Open(directory, OffsetCheckpointFile.LogStart);
+        List<CheckpointEntry> entries = [];
+        Dictionary<TopicPartition, long> watermarks = CheckpointCheck.Open(directory, OffsetCheckpointFile.HighWatermark, entries);
         Dictionary<TopicPartition, Uuid> topicIds = [];
-        Dictionary<TopicPartition, long> watermarks = CheckpointCheck.Open(directory, OffsetCheckpointFile.HighWatermark, topicIds);
+        foreach (CheckpointEntry entry in entries.Where(each => watermarks.ContainsKey(each.Partition)))
+        {
+            topicIds[entry.Partition] = entry.TopicId;
+            committed.Add((directory, entry));
+        }
+
         Dictionary<TopicPartition, long> cleaned = CheckpointCheck.Open(directory, OffsetCheckpointFile.Cleaner);
         directory.HadRecoveryPoints = recoveryPoints.Count > 0;
         lastRun.AddCommitted(watermarks);

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Moldau.Protocol;
-using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
 
@@ -12,6 +11,8 @@ internal sealed class UnopenedLogs
     private readonly ConcurrentDictionary<TopicPartition, FoundLog> logs = new();
 
     public ICollection<TopicPartition> Partitions => logs.Keys;
+
+    public ICollection<FoundLog> Logs => logs.Values;
 
     /// <summary>Returns the log of a partition; null if there is none.</summary>
     public FoundLog? Find(TopicPartition partition) => logs.TryGetValue(partition, out FoundLog log) ? log : null;
@@ -39,21 +40,4 @@ internal sealed class UnopenedLogs
     /// program would not recover them.
     /// </summary>
     public bool AreClean(LogDirectory directory) => logs.Values.All(log => log.Directory != directory || log.Checkpoints.Clean);
-
-    /// <summary>Returns their entries in a checkpoint file. Called with <see cref="LogDirectory.CheckpointGate"/> held.</summary>
-    public IEnumerable<(TopicPartition Partition, long Offset, Uuid TopicId)> EntriesOf(LogDirectory directory, string file) =>
-        directory.Checkpointed.TryGetValue(file, out HashSet<TopicPartition>? named)
-            ? logs
-                .Values.Where(log => log.Directory == directory && named.Contains(log.Partition))
-                .Select(log => (log.Partition, OffsetIn(file, log.Checkpoints), log.Checkpoints.TopicId))
-            : [];
-
-    private static long OffsetIn(string file, in LogCheckpoints offsets) =>
-        file switch
-        {
-            OffsetCheckpointFile.RecoveryPoint => offsets.RecoveryPoint,
-            OffsetCheckpointFile.HighWatermark => offsets.HighWatermark,
-            OffsetCheckpointFile.Cleaner => offsets.CleanedTo,
-            _ => offsets.LogStartOffset,
-        };
 }

@@ -23,6 +23,9 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
     /// <summary>Gets whether the directory has <see cref="ProvenEndFile"/>, which the caller removes when the logs are open.</summary>
     public bool HasStoredEnds { get; private set; }
 
+    /// <summary>Gets whether one of these logs had no folder.</summary>
+    public bool HasLostFolders => Ends.Values.Any(static end => end.LostTopicId != Uuid.Zero);
+
     public LogDirectory Directory => directory;
 
     /// <summary>Replays the journal if there is one. A directory that fails goes offline, and keeps its journal.</summary>
@@ -64,7 +67,7 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
 
         if (!directory.WasClean && restore.Damage.Count > 0)
             NoteCorruption(restore.Damage);
-        else if (restore.Stale.Exists(Ends.ContainsKey) || Ends.Values.Any(static end => end.LostTopicId != Uuid.Zero))
+        else if (restore.Stale.Exists(Ends.ContainsKey) || HasLostFolders)
             directory.Attempt(StoreEnds);
         directory.ThrowIfFailed();
         JournalNames.Delete(directory.Files, directory.Path, content.OlderFile);

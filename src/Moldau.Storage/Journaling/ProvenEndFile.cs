@@ -25,10 +25,9 @@ internal static class ProvenEndFile
     {
         try
         {
-            Dictionary<TopicPartition, Uuid> lost = [];
-            return OffsetCheckpointFile
-                .Read(files, directory, Name, lost)
-                .ToDictionary(static each => each.Key, each => new ProvenEnd(each.Value, lost[each.Key]));
+            List<CheckpointEntry> all = [];
+            OffsetCheckpointFile.Read(files, directory, Name, all);
+            return all.ToDictionary(static each => each.Partition, static each => new ProvenEnd(each.Offset, each.TopicId));
         }
         catch (CheckpointException)
         {
@@ -42,7 +41,7 @@ internal static class ProvenEndFile
             files,
             directory,
             Name,
-            [.. from end in ends select (end.Key, end.Value.Offset, end.Value.LostTopicId)]
+            [.. from end in ends select new CheckpointEntry(end.Key, end.Value.Offset, end.Value.LostTopicId)]
         );
 
     /// <summary>Removes the file durably, before a log can be truncated. Blocking.</summary>

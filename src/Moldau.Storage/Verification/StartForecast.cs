@@ -70,8 +70,7 @@ internal sealed class StartForecast(DryRunFileSystem files)
     public long? EndOffset(TopicPartition partition) => store?.Find(partition)?.LogEndOffset.Value;
 
     /// <summary>Gets the logs that had committed records, and whose folders are in none of the directories.</summary>
-    public IEnumerable<FoundLog> Vanished =>
-        store is null ? [] : store.Vanished.Logs.Partitions.Select(store.Vanished.Logs.Find).OfType<FoundLog>();
+    public IEnumerable<FoundLog> Vanished => store?.Vanished.Logs ?? [];
 
     /// <summary>Returns what the start and the scrubber would find in a log whose intact segments have some checksums.</summary>
     public IEnumerable<(string Path, DamagedRange Range)> DamageOf(TopicPartition partition, Dictionary<long, SegmentChecksum> checksums)

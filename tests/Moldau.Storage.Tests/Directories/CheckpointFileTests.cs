@@ -53,24 +53,15 @@ public sealed class CheckpointFileTests
     {
         var disk = new SimulatedDisk(1);
         var id = new Uuid(1, 1);
-        (TopicPartition Partition, long Offset, Uuid Id)[] entries =
-        [
-            (new("t", 0), 5, id),
-            (new("t", 1), 6, id),
-            (new("u", 0), 7, Uuid.Zero),
-        ];
-        Dictionary<TopicPartition, Uuid> ids = [];
+        List<CheckpointEntry> entries = [new(new("t", 0), 5, id), new(new("t", 1), 6, id), new(new("t", 0), 7)],
+            read = [];
 
-        OffsetCheckpointFile.WriteWithTopics(disk, "/", OffsetCheckpointFile.HighWatermark, [.. entries]);
+        OffsetCheckpointFile.WriteWithTopics(disk, "/", OffsetCheckpointFile.HighWatermark, entries);
 
         string[] lines = AtomicFile.Read(disk, "/", OffsetCheckpointFile.HighWatermark, 1000)!.Split('\n');
-        Assert.Equal(["0", "6", lines[2], $"moldau@{id} 0 0", "t 0 5", "t 1 6", $"moldau@{Uuid.Zero} 0 0", "u 0 7", ""], lines);
-        Assert.Equal(
-            entries,
-            OffsetCheckpointFile
-                .Read(disk, "/", OffsetCheckpointFile.HighWatermark, ids)
-                .Select(each => (each.Key, each.Value, ids[each.Key]))
-        );
+        Assert.Equal(["0", "6", lines[2], $"moldau@{id} 0 0", "t 0 5", "t 1 6", $"moldau@{Uuid.Zero} 0 0", "t 0 7", ""], lines);
+        Assert.Equal(7, OffsetCheckpointFile.Read(disk, "/", OffsetCheckpointFile.HighWatermark, read)[new("t", 0)]);
+        Assert.Equal(entries, read);
     }
 
     [Fact]

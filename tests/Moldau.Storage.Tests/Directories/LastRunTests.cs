@@ -184,7 +184,7 @@ public sealed class LastRunTests
 
         Assert.Equal(!hasStray, store.Logs.Vanished.IsUnexplained(name, LogConfig.Default, IdOf(1)));
         Assert.Equal((1, true), store.Logs.Vanished.Find(name, new Uuid(1, 1), LogConfig.Default, IdOf(1)));
-        Assert.Equal((1, false), store.Logs.Vanished.Find(name, new Uuid(2, 2), LogConfig.Default, IdOf(1)));
+        Assert.Null(store.Logs.Vanished.Find(name, new Uuid(2, 2), LogConfig.Default, IdOf(1)));
         Assert.Equal(1, store.Logs.Vanished.OpenAsDamaged(name, new Uuid(1, 1), LogConfig.Default).LogEndOffset.Value);
         Assert.Empty(store.Logs.Vanished.Partitions);
     }

@@ -163,8 +163,10 @@ public sealed class JournalTests
         Assert.Equal((Records, 0), (store["a", 0].LogEndOffset.Value, store.Logs.Vanished.Partitions.Count()));
     }
 
-    [Fact]
-    public async Task What_is_left_of_an_earlier_topic_does_not_hide_a_lost_folder()
+    [Theory]
+    [InlineData("/one")]
+    [InlineData("/two")]
+    public async Task What_is_left_of_an_earlier_topic_does_not_hide_a_lost_folder(string directory)
     {
         PartitionLog log = (await WriteAsync())["a", 0];
         CutPower(log);
@@ -172,7 +174,10 @@ public sealed class JournalTests
         disk.CreateDirectory("/one/a-0.1-stray");
         disk.CreateDirectory("/two");
         var earlier = new Uuid(7, 7);
-        OffsetCheckpointFile.WriteWithTopics(disk, "/two", OffsetCheckpointFile.HighWatermark, [(log.Partition, 9, earlier)]);
+        OffsetCheckpointFile.WriteWithTopics(disk, directory, OffsetCheckpointFile.HighWatermark, [new(log.Partition, 9, earlier)]);
+
+        // A run that has ended before it got the metadata.
+        await (await TestStore.Open(disk, "/one,/two")).DisposeAsync();
 
         await using TestStore store = await TestStore.Open(disk, "/one,/two");
 
@@ -216,14 +221,7 @@ public sealed class JournalTests
         for (int operations = 0; isInterrupted; operations++)
         {
             disk = new SimulatedDisk((ulong)operations);
-            PartitionLog log = (await WriteAsync())["a", 0];
-            Copy("/one/a-0", "/copy");
-            log.TruncateTo((Offset)(Records - 1));
-            for (int i = 0; i < 4; i++)
-                log.AppendAsLeader(TestBatch.Sized(200), Client);
-            disk.PowerCut();
-            disk.DeleteDirectory("/one/a-0");
-            Copy("/copy", "/one/a-0");
+            await PutBackFolderFromBeforeTruncationAsync();
             isInterrupted = await InterruptStartAsync(operations);
 
             await using TestStore store = await TestStore.Open(disk, "/one");
@@ -231,6 +229,17 @@ public sealed class JournalTests
             Assert.Equal((Records + 3, -1), (store["a", 0].LogEndOffset.Value, store.Logs.PreviousBrokerEpoch));
             Assert.Equal(Records + 3, Assert.Single(store["a", 0].Damage).To);
         }
+    }
+
+    [Fact]
+    public async Task An_older_folder_keeps_the_later_offsets_also_right_after_an_adoption()
+    {
+        disk.CreateDirectory("/one");
+        AtomicFile.Write(disk, "/one", OffsetCheckpointFile.RecoveryPoint, "0\n0\n");
+        AtomicFile.Write(disk, "/one", OffsetCheckpointFile.HighWatermark, "0\n0\n");
+        await PutBackFolderFromBeforeTruncationAsync();
+
+        Assert.Equal(Records + 3, await EndAfterStartAsync());
     }
 
     [Theory]
@@ -353,6 +362,18 @@ public sealed class JournalTests
             log.AppendAsLeader(TestBatch.Sized(200), Client);
         Assert.Equal((1, Records), (log.State.Flush.InPlace.Offset, log.FlushedOffset.Value));
         return store;
+    }
+
+    private async Task PutBackFolderFromBeforeTruncationAsync()
+    {
+        PartitionLog log = (await WriteAsync())["a", 0];
+        Copy("/one/a-0", "/copy");
+        log.TruncateTo((Offset)(Records - 1));
+        for (int i = 0; i < 4; i++)
+            log.AppendAsLeader(TestBatch.Sized(200), Client);
+        disk.PowerCut();
+        disk.DeleteDirectory("/one/a-0");
+        Copy("/copy", "/one/a-0");
     }
 
     private async Task CrashAsync() => CutPower((await WriteAsync())["a", 0]);
