@@ -62,6 +62,19 @@ public sealed class ReplicaOpeningTests
             static steps => Assert.True(steps[^1] == Verdict.Intact && steps.TrueForAll(static each => each.Notice == Notice.None))
         );
 
+    [Fact]
+    public void The_other_replicas_are_asked_about_each_log_that_is_created_without_a_sign_of_a_loss()
+    {
+        foreach (ReplicaFacts facts in AllFacts.Where(static each => each.Backup == BackupCopy.NotKept))
+        {
+            Verdict verdict = ReplicaOpening.Decide(facts);
+            if (ReplicaOpening.BeginsWithoutTrace(facts))
+                Assert.Equal(OpeningAction.Create, verdict.Action);
+            else if (facts is { IsElectionUnclean: false, Refill: RefillStage.None })
+                Assert.NotEqual(Verdict.New, verdict);
+        }
+    }
+
     [Theory]
     [InlineData(LocalLog.Missing, BackupCopy.RestorePending)]
     [InlineData(LocalLog.Missing, BackupCopy.Ahead)]

@@ -254,11 +254,11 @@ internal sealed class PartitionApplier(
         Uuid directory = hosted.Log.Directory.Id;
         PartitionRegistration known = change.After!;
         // ReplicaSuspension reports the directory when the replica returns.
-        if (directory != Uuid.Zero && known.DirectoryOf(options.NodeId) != directory && !opener.IsSuspended(known, hosted.Log))
+        if (directory != Uuid.Zero && known.DirectoryOf(options.NodeId) != directory && !opener.Survey.IsSuspended(known, hosted.Log))
             assignments.Assign(
                 (change.TopicId, change.Partition),
                 directory,
-                isRescued: !hosted.IsReplacement && opener.IsDirectoryGone(known)
+                isRescued: !hosted.IsReplacement && opener.Survey.IsDirectoryGone(known)
             );
     }
 
@@ -307,7 +307,7 @@ internal sealed class PartitionApplier(
             MinInSyncReplicas = minInSync,
             IsOfRegistry = RegistryTopic.IsGuarded(name.Topic, options.Values),
             // Also if an earlier attempt or run has created the log, and the controller does not know yet.
-            IsReplacement = log.LogEndOffset == Offset.Zero && opener.IsDirectoryGone(change.After!),
+            IsReplacement = log.LogEndOffset == Offset.Zero && opener.Survey.IsDirectoryGone(change.After!),
             ReturnMark = store.Returned.Find(change.TopicId, change.Partition),
             Uncompared = store.Uncompared,
         };

@@ -8,13 +8,11 @@ using Moldau.Storage;
 using Moldau.Storage.Files;
 using Moldau.Storage.Recovery;
 using Moldau.Storage.Repairs;
+using static Moldau.Broker.Partitions.ReplicaSurvey;
 
 namespace Moldau.Broker.Partitions;
 
-/// <summary>
-/// Gathers the facts about a replica for <see cref="ReplicaOpening"/>, and carries out its verdicts on the logs (docs/adr/0039). Blocking,
-/// and used by the metadata publisher only.
-/// </summary>
+/// <summary>Carries out the verdicts of <see cref="ReplicaOpening"/> (docs/adr/0039). Blocking, and used by the metadata publisher only.</summary>
 /// <param name="store">The logs.</param>
 /// <param name="backup">The backup; null if the node keeps none.</param>
 /// <param name="nodeId">The id of this node.</param>
@@ -23,10 +21,9 @@ namespace Moldau.Broker.Partitions;
 internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int nodeId, IScheduler scheduler, ILogger logger)
 {
     private readonly LogCreations creations = new(store, scheduler);
-
-    // The store knows names only: a topic that is created later under one of them is new.
-    private readonly HashSet<Uuid> topicsAtStart = [];
     private readonly HashSet<(Uuid TopicId, int Partition)> waiting = [];
+
+    public ReplicaSurvey Survey { get; } = new(store, backup, nodeId);
 
     /// <summary>Puts aside the logs, and forgets the marks, of replicas that this node has ceased to have while it was down.</summary>
     public void Start(TopicsImage topics)
@@ -43,7 +40,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
             if (
                 IsAssigned(log.Partition)
                 && log.MayDisplaceLogOf(topic!.Id)
-                && CandidacyOf(topic.Partition(log.Partition.Partition)!) >= Candidacy.Last
+                && Survey.CandidacyOf(topic.Partition(log.Partition.Partition)!) >= Candidacy.Last
             )
                 store.Vanished.AddDisplacedBy(log);
             if (!IsAssigned(log.Partition) || (log.TopicId != Uuid.Zero && log.TopicId != topic!.Id))
@@ -58,7 +55,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
             else
                 store.Vanished.Forget(name);
         Array.ForEach(store.Marks, marks => marks.Retain(HasReplica));
-        topicsAtStart.UnionWith(topics.All.Select(static topic => topic.Id));
+        Survey.TopicsAtStart.UnionWith(topics.All.Select(static topic => topic.Id));
     }
 
     /// <summary>Forgets what is recorded about a replica that this node no longer has.</summary>
@@ -68,14 +65,6 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
         store.Vanished.Forget(NameOf(change));
         Array.ForEach(store.Marks, marks => marks.Find(change.TopicId, change.Partition)?.Remove());
     }
-
-    /// <summary>Returns whether the metadata place a replica in a directory that this node no longer has.</summary>
-    public bool IsDirectoryGone(PartitionRegistration known) =>
-        known.DirectoryOf(nodeId) is { } id && id != Uuid.UnassignedDirectory && id != Uuid.MigratingDirectory && Assigned(known) is null;
-
-    /// <summary>Returns whether a replica has been given up for lack of space (<see cref="ReplicaSuspension"/>), and still lacks it.</summary>
-    public bool IsSuspended(PartitionRegistration known, PartitionLog log) =>
-        known.DirectoryOf(nodeId) == Uuid.LostDirectory && !log.CanStoreRecords;
 
     /// <summary>Prepares the log of a replica that is not served yet, and returns the last verdict.</summary>
     /// <exception cref="IOException">The directory fails, or resources are missing. The call can be repeated.</exception>
@@ -94,7 +83,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
 
         while (true)
         {
-            Verdict verdict = ReplicaOpening.Decide(FactsOf(change, config));
+            Verdict verdict = ReplicaOpening.Decide(Survey.FactsOf(change, store.Find(name), config));
             CarryOut(verdict, change, config);
             if (verdict.Fills || verdict.Action is OpeningAction.Serve or OpeningAction.Wait or OpeningAction.Refuse)
                 return verdict;
@@ -103,7 +92,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
 
     /// <summary>Returns the verdict on a replica that is served and about to lead. Its directory is present, whatever the metadata say.</summary>
     public Verdict Judge(PartitionChange change, LogConfig config) =>
-        ReplicaOpening.Decide(FactsOf(change, config) with { IsDirectoryGone = false });
+        ReplicaOpening.Decide(Survey.FactsOf(change, store.Find(NameOf(change)), config) with { IsDirectoryGone = false });
 
     /// <summary>Logs a verdict, and does what it says to the logs.</summary>
     /// <exception cref="IOException">The directory fails, or resources are missing. The call can be repeated.</exception>
@@ -150,73 +139,9 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
         Log(verdict, change);
     }
 
-    private static TopicPartition NameOf(PartitionChange change) => new(change.Topic, change.Partition);
-
-    private ReplicaFacts FactsOf(PartitionChange change, LogConfig config)
-    {
-        PartitionRegistration known = change.After!;
-        PartitionLog? log = store.Find(NameOf(change));
-        // Before the log is looked at, which a refill changes until it has ended.
-        RefillStage refill = log is null || backup is null ? RefillStage.None : backup.StageOf(log);
-        (LocalLog local, long end) = log is null ? FindTraces(change, config) : (KindOf(log, change.TopicId), log.LogEndOffset.Value);
-        bool isMarked = store.Refills.Find(change.TopicId, change.Partition) is not null,
-            hasReturned = store.Returned.Find(change.TopicId, change.Partition) is not null;
-        // A log that has just been refilled, or opened as damaged, may lack saved records too, but is not replaced for that.
-        PartitionLog? returned = hasReturned && local == LocalLog.Records && refill != RefillStage.Done ? log : null;
-        return new ReplicaFacts
-        {
-            Log = local,
-            IsDirectoryGone = IsDirectoryGone(known) && (log is null || !IsSuspended(known, log)),
-            HasReturned = hasReturned,
-            IsEndUnknown = local == LocalLog.Vanished && store.Vanished.FollowsCrash(NameOf(change)),
-            Candidacy = CandidacyOf(known),
-            Leads = known.Leader == nodeId,
-            IsElectionUnclean = known.RecoveryState == LeaderRecoveryState.Recovering,
-            IsFirstEpoch = known.LeaderEpoch == 0,
-            Refill = refill == RefillStage.None && isMarked ? RefillStage.Begun : refill,
-            Backup = backup?.Compare(change, end, returned) ?? BackupCopy.NotKept,
-        };
-    }
-
-    private static LocalLog KindOf(PartitionLog log, Uuid topicId) =>
-        log.TopicId == topicId ? (log.LogEndOffset == Offset.Zero ? LocalLog.Empty : LocalLog.Records)
-        : log.TopicId != Uuid.Zero ? LocalLog.OtherTopic
-        : log.LogEndOffset == Offset.Zero || (log.SizeInBytes == 0 && log.Damage.Count > 0) ? LocalLog.Blank
-        : LocalLog.Unidentified;
-
-    private (LocalLog, long End) FindTraces(PartitionChange change, LogConfig config)
-    {
-        PartitionRegistration known = change.After!;
-        Uuid? directory = Assigned(known);
-        if (
-            directory is null
-            && known.DirectoryOf(nodeId) != Uuid.UnassignedDirectory
-            && store.Directories.Any(static each => each.IsOffline)
-        )
-            return (LocalLog.PerhapsOffline, 0);
-        if (store.IsOffline(NameOf(change)) && topicsAtStart.Contains(change.TopicId))
-            return (LocalLog.Offline, 0);
-        return store.Vanished.Find(NameOf(change), change.TopicId, config, directory) switch
-        {
-            null => (LocalLog.Missing, 0),
-            (long end, IsCertain: true) => (LocalLog.Vanished, end),
-            _ => (LocalLog.PerhapsVanished, 0),
-        };
-    }
-
-    private Candidacy CandidacyOf(PartitionRegistration known) =>
-        known.Replicas.Length == 1 ? Candidacy.Only
-        : known.IsOnlyCandidate(nodeId) ? Candidacy.Last
-        : known.IsCandidate(nodeId) ? Candidacy.Shared
-        : Candidacy.None;
-
-    // Returns the directory from the metadata if this node has it and it is online.
-    private Uuid? Assigned(PartitionRegistration known) =>
-        known.DirectoryOf(nodeId) is { } id && store.Directories.Any(each => each.Id == id && !each.IsOffline) ? id : null;
-
     private PartitionLog Create(PartitionChange change, LogConfig config)
     {
-        PartitionLog log = store.Create(NameOf(change), change.TopicId, config, Assigned(change.After!));
+        PartitionLog log = store.Create(NameOf(change), change.TopicId, config, Survey.Assigned(change.After!));
         // Coordinators write on threads that must not block.
         if (TopicNames.IsInternal(change.Topic))
             log.PrepareFirstAppend();
@@ -227,9 +152,9 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
     {
         TopicPartition name = NameOf(change);
         // The records of another candidate may be newer than the backup.
-        Invariant.That(change.After!.Leader == nodeId || CandidacyOf(change.After) >= Candidacy.Last);
+        Invariant.That(change.After!.Leader == nodeId || Survey.CandidacyOf(change.After) >= Candidacy.Last);
         PutAside(name);
-        PartitionLog created = store.Create(name, Uuid.Zero, config, Assigned(change.After!));
+        PartitionLog created = store.Create(name, Uuid.Zero, config, Survey.Assigned(change.After!));
         store.Refills.Mark(change.TopicId, created);
         ForgetVanished(change, config, "the log is filled from the backup");
         Fill(created, change);
@@ -251,7 +176,7 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
 
     private void ForgetVanished(PartitionChange change, LogConfig config, string remedy)
     {
-        bool isDamage = store.Vanished.IsUnexplained(NameOf(change), config, Assigned(change.After!));
+        bool isDamage = store.Vanished.IsUnexplained(NameOf(change), config, Survey.Assigned(change.After!));
         store.Vanished.Forget(NameOf(change), isDamage ? remedy : null);
     }
 

@@ -23,6 +23,19 @@ public static class ReplicaOpening
             _ => WithNothing(facts),
         };
 
+    /// <summary>
+    /// Returns whether an empty log is created although nothing records that the replica had another, or that the partition has lost records.
+    /// Only the other replicas can then tell that the directory is a copy from before the log.
+    /// </summary>
+    public static bool BeginsWithoutTrace(in ReplicaFacts facts) =>
+        facts
+            is {
+                Log: LocalLog.Missing or LocalLog.PerhapsVanished,
+                IsDirectoryGone: false,
+                IsElectionUnclean: false,
+                Refill: RefillStage.None
+            };
+
     private static Verdict WithOwnLog(in ReplicaFacts facts) =>
         facts switch
         {

@@ -1,3 +1,4 @@
+using Moldau.Broker.Recovery.Tails;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -90,6 +91,33 @@ public abstract class TailScenario
             machine.PowerCut();
         // Without a node, so that the test can change the disk.
         Cluster.Machines[0].Start();
+    }
+
+    private protected async Task RestartAsync(TimeSpan othersAfter, int[]? others = null)
+    {
+        Task first = Cluster.StartAsync(1);
+        await Cluster.StartAsync(Controller);
+        await PassAsync(othersAfter);
+        await Cluster.StartAllAsync(others ?? [2, 3]);
+        await first;
+    }
+
+    private protected Task OnBrokerAsync(Func<TailServices, Task> work)
+    {
+        var node = Cluster.Node(1).Context;
+        return node.Scheduler.Start("test", () =>
+            work(
+                new(
+                    node.Options,
+                    node.DynamicConfig,
+                    node.Metadata,
+                    node.Controllers.Active,
+                    new Storage.Directories.MarkedReplicas("unused."),
+                    node.Scheduler,
+                    node.Logger
+                )
+            )
+        );
     }
 
     private protected void Shorten(int records)

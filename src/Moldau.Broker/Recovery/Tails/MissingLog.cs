@@ -4,6 +4,7 @@ using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
+using Moldau.Replication.Opening;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Recovery.Tails;
@@ -15,6 +16,7 @@ namespace Moldau.Broker.Recovery.Tails;
 internal sealed class MissingLog(TailServices node, LogStore store, TopicPartition name, Uuid topicId, PartitionRegistration registration)
     : ComparedReplica(name, topicId, registration, node.WitnessesOf(registration))
 {
+    private readonly ReplicaSurvey survey = new(store, backup: null, node.Options.NodeId);
     private long committedEnd;
     private bool isNeeded;
 
@@ -22,23 +24,23 @@ internal sealed class MissingLog(TailServices node, LogStore store, TopicPartiti
     public ReplicaRange Question => new(Name, TopicId, From: 1, LeaderEpoch.None, MaxBytes: 1);
 
     /// <inheritdoc/>
-    public override LogDirectory Directory => Assigned ?? store.Directories[0];
+    public override LogDirectory Directory =>
+        store.Directories.FirstOrDefault(each => each.Id == survey.Assigned(Registration)) ?? store.Directories[0];
 
     /// <inheritdoc/>
     public override bool LacksCommitted => Lack is not null && committedEnd > 0;
 
-    private Uuid? DirectoryId => Registration.DirectoryOf(node.Options.NodeId);
-
-    private LogDirectory? Assigned => store.Directories.FirstOrDefault(each => each.Id == DirectoryId && !each.IsOffline);
+    private LogConfig Config => new TopicSettings(node.DynamicConfig).Of(node.Metadata.Image, Name.Topic).Log;
 
     /// <summary>Returns the missing logs of a broker.</summary>
     public static IEnumerable<MissingLog> FindAll(TailServices node, LogStore store) =>
         from topic in node.Metadata.Image.Topics.All
         from each in topic.Partitions
         let name = new TopicPartition(topic.Name, each.Key)
-        where each.Value.IsCandidate(node.Options.NodeId) && store.Find(name)?.TopicId != topic.Id
+        where each.Value.Replicas.Contains(node.Options.NodeId) && each.Value.IsCandidate(node.Options.NodeId)
+        where !store.HasClosedLog(name) && (store.Find(name) is not { } other || GivesWay(other, topic.Id))
         let missing = new MissingLog(node, store, name, topic.Id, each.Value)
-        where missing.Open.Count > 0 && missing.WouldBeginEmpty()
+        where missing.Open.Count > 0 && missing.BeginsWithoutTrace()
         select missing;
 
     /// <summary>Judges the answer of a broker. Returns false if it has to be asked again.</summary>
@@ -60,13 +62,12 @@ internal sealed class MissingLog(TailServices node, LogStore store, TopicPartiti
     {
         if (!isNeeded)
             return null;
-        LogConfig config = new TopicSettings(node.DynamicConfig).Of(node.Metadata.Image, Name.Topic).Log;
         try
         {
             return await node.Scheduler.ComputeOn(Directory.Path, () =>
             {
                 store.PutAside(Name);
-                PartitionLog log = store.Create(Name, TopicId, config, Assigned?.Id);
+                PartitionLog log = store.Create(Name, TopicId, Config, survey.Assigned(Registration));
                 // The backup may have more than the replicas.
                 if (committedEnd > 0 && node.Options.Values.Get(BackupConfigKeys.Enable))
                     store.Returned.Mark(TopicId, log);
@@ -80,19 +81,10 @@ internal sealed class MissingLog(TailServices node, LogStore store, TopicPartiti
         }
     }
 
-    // The opening of a replica has other verdicts for a lost disk, an unclean election, a refill, unidentified records and a vanished folder.
-    private bool WouldBeginEmpty() =>
-        (Assigned is not null || (IsAnywhere(DirectoryId) && !store.MayHaveClosedLog(Name)))
-        && !store.HasClosedLog(Name)
-        && Registration.RecoveryState != LeaderRecoveryState.Recovering
-        && store.Refills.Find(TopicId, Name.Partition) is null
-        && (
-            store.Find(Name) is not { } other
-            || other.LogEndOffset == Offset.Zero
-            || (other.TopicId != Uuid.Zero && other.Damage.Count == 0)
-        )
-        && !store.Vanished.IsOf(Name, TopicId)
-        && store.Vanished.Find(Name, TopicId, LogConfig.Default, DirectoryId)?.IsCertain != true;
+    // Records without a topic id may be those of the replica, and so may the offsets that the checkpoints have added to another topic's log.
+    private static bool GivesWay(PartitionLog log, Uuid topicId) =>
+        log.TopicId != topicId && (log.LogEndOffset == Offset.Zero || (log.TopicId != Uuid.Zero && log.Damage.Count == 0));
 
-    private static bool IsAnywhere(Uuid? directory) => directory == Uuid.UnassignedDirectory || directory == Uuid.MigratingDirectory;
+    private bool BeginsWithoutTrace() =>
+        ReplicaOpening.BeginsWithoutTrace(survey.FactsOf(new(Name.Topic, TopicId, Name.Partition, null, Registration), log: null, Config));
 }
