@@ -41,11 +41,13 @@ public static class FetchedBatches
         return false;
     }
 
-    /// <summary>Returns whether the first batch belongs to an earlier epoch than that of the leader.</summary>
-    public static bool BeginBefore(ReadOnlyMemory<byte> records, LeaderEpoch leaderEpoch)
+    /// <summary>Returns whether a batch belongs to another epoch than that of the leader.</summary>
+    public static bool HaveOtherEpoch(ReadOnlyMemory<byte> records, LeaderEpoch leaderEpoch)
     {
-        var batches = new RecordBatchEnumerator(records.Span);
-        return batches.MoveNext() && batches.Current.LeaderEpoch < leaderEpoch;
+        for (var batches = new RecordBatchEnumerator(records.Span); batches.MoveNext(); )
+            if (batches.Current.LeaderEpoch != leaderEpoch)
+                return true;
+        return false;
     }
 
     /// <summary>Returns whether the first batch belongs to a later epoch than that of the leader.</summary>

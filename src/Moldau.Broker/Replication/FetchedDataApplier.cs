@@ -200,7 +200,7 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
             partition.CopyBegins(followed.Epoch);
         if (
             !partition.IsFreshCopy
-            && IsBehind(followed, data.HighWatermark, records)
+            && IsBehind(followed, data)
             && FetchedBatches.HaveGap(records, partition.Log.LogEndOffset, partition.Log.Config.Compact)
             && await Truncations.MayMissDeletionsAsync(partition.Log, scheduler)
         )
@@ -235,10 +235,10 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
     }
 
     // Returns whether a replica is in neither ISR nor ELR, and is not about to join. The high watermark of a new leader may be old, but it
-    // admits no replica that lacks records of earlier epochs.
-    private static bool IsBehind(FollowedPartition followed, long highWatermark, ReadOnlyMemory<byte> records) =>
-        followed.Partition.Log.LogEndOffset < highWatermark
-        || (!followed.Partition.IsCandidate && FetchedBatches.BeginBefore(records, followed.Epoch));
+    // admits no replica that lacks records of earlier leaders. Their epochs are later ones if the epochs have started over.
+    private static bool IsBehind(FollowedPartition followed, FetchResponse.PartitionData data) =>
+        followed.Partition.Log.LogEndOffset < data.HighWatermark
+        || (!followed.Partition.IsCandidate && FetchedBatches.HaveOtherEpoch(data.Records.Memory, followed.Epoch));
 
     // No election counts on the records that are dropped.
     private async Task<ErrorCode> CopyAfreshAsync(FollowedPartition followed, Offset leaderStart)

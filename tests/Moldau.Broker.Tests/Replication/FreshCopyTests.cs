@@ -47,6 +47,23 @@ public sealed class FreshCopyTests
         Assert.Equal(6, log.Partition.Log.LogEndOffset.Value);
     }
 
+    /// <summary>The leader has epoch 2. Its records have a later one if the epochs have started over.</summary>
+    [Theory]
+    [InlineData(2, 2, 7)]
+    [InlineData(1, 2, 0)]
+    [InlineData(2, 3, 0)]
+    public async Task A_replica_that_lacks_records_of_another_leader_does_not_trust_the_high_watermark(
+        int first,
+        int second,
+        long expectedEnd
+    )
+    {
+        await using LedPartition log = await BeginCopyAsync();
+        log.Control(3, 2, 2, 3);
+        await ApplyAsync(log, Follow(log), [.. At(5, first), .. At(6, second)], highWatermark: 1);
+        Assert.Equal(expectedEnd, log.Partition.Log.LogEndOffset.Value);
+    }
+
     [Fact]
     public async Task A_damaged_batch_is_not_taken_for_a_compacted_one()
     {
@@ -88,11 +105,11 @@ public sealed class FreshCopyTests
     private static FollowedPartition Follow(LedPartition log) =>
         new(log.Partition, log.Partition.Leadership.Leader, log.Partition.Leadership.Epoch);
 
-    private static byte[] At(long offset)
+    private static byte[] At(long offset, int epoch = 1)
     {
         byte[] batch = Batches.Of(1000, "a");
         RecordBatch.SetBaseOffset(batch, new Offset(offset));
-        RecordBatch.SetLeaderEpoch(batch, new LeaderEpoch(1));
+        RecordBatch.SetLeaderEpoch(batch, new LeaderEpoch(epoch));
         return batch;
     }
 
