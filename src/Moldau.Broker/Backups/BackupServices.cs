@@ -26,13 +26,9 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     private readonly WarningLimiter warnings = new(scheduler.Time, Limits.RepeatedWarning, burst: 5);
     private long failures,
         writtenBytes,
-        turns,
-        pointsUpToMs;
+        turns;
     private volatile BackupFailure? lastFailure;
     private volatile Inheritance inheritance = new(null, []);
-    private volatile bool takesPoints;
-    private volatile bool mayHavePoints = true;
-    private volatile LostObjects lost = LostObjects.None;
 
     public required int NodeId { get; init; }
 
@@ -62,30 +58,30 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     /// <summary>Gets or sets whether all brokers take part in restore points, and so know all formats of this release.</summary>
     public bool TakesPoints
     {
-        get => takesPoints;
-        set => takesPoints = value;
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <inheritdoc cref="RoundHeader.PointsUpToMs"/>
     public long PointsUpToMs
     {
-        get => Volatile.Read(ref pointsUpToMs);
-        set => Volatile.Write(ref pointsUpToMs, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>Gets or sets whether the store may have restore points. They outlast a window of 0 by the delete delay.</summary>
     public bool MayHavePoints
     {
-        get => mayHavePoints;
-        set => mayHavePoints = value;
-    }
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = true;
 
     /// <summary>Gets or sets the objects that the last verification has found missing or damaged, and that leaders replace.</summary>
     public LostObjects Lost
     {
-        get => lost;
-        set => lost = value;
-    }
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = LostObjects.None;
 
     /// <summary>Gets the memory for what is being uploaded.</summary>
     public MemoryShare Memory { get; init; } = new MemoryBudget().Backup;
@@ -206,10 +202,17 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     public void FoundDamage(string reason, string remedy) =>
         Events.Add(EventCatalog.BackupDamaged.Of($"{NodeId}").With(EventField.Reason, reason).With(EventField.Remedy, remedy));
 
+    /// <summary>Reads the state for a node that starts. A damaged object does not hide the others, unless the node needs them all.</summary>
+    /// <inheritdoc cref="AskAtStartAsync" path="/exception"/>
+    public Task<BackupState?> ReadAtStartAsync() =>
+        AskAtStartAsync(late => RefreshAsync(BackupState.Empty, late, skipsDamaged: !options.IsNeededAtStart));
+
     /// <summary>Reads what is new in the store.</summary>
-    public async Task<BackupState> RefreshAsync(BackupState known, CancellationToken cancellation)
+    public async Task<BackupState> RefreshAsync(BackupState known, CancellationToken cancellation, bool skipsDamaged = false)
     {
-        BackupState state = await Reader.RefreshAsync(known, cancellation);
+        BackupState state = await (
+            skipsDamaged ? Reader.RefreshAsync(known, static (_, _) => { }, cancellation) : Reader.RefreshAsync(known, cancellation)
+        );
         // What another cluster has inherited says nothing about the logs of this one.
         if (state.Metadata?.ClusterId is not { } clusterId || clusterId == inheritance.ClusterId || IsForeign(state))
             return state;

@@ -66,7 +66,8 @@ internal sealed class BackupWitness(
             return;
         bool isCopy = rounds.Exists(key => BackupKeys.IsLaterRound(key, notedMs, services.NodeId));
         BackupState state = BackupState.Empty;
-        async Task ReadAsync() => state = isCopy ? await RefreshAsync(cancellation) : await services.AskAtStartAsync(RefreshAsync) ?? state;
+        async Task ReadAsync() =>
+            state = isCopy ? await services.RefreshAsync(state, cancellation) : await services.ReadAtStartAsync() ?? state;
         if (!await services.TryAsync("Comparing the directories with the backup", ReadAsync, CancellationToken.None))
             throw Refusal($"rounds of this broker. {services.LastFailure!.Message}");
         if (state.Metadata is not { } saved || services.IsForeign(state))
@@ -77,6 +78,9 @@ internal sealed class BackupWitness(
             await services.Scheduler.Delay(HistoryGuard.LagTime, cancellation);
         if (Behind() is { } behind)
             throw Refusal($"records of {behind.Partition}");
+        // Earlier metadata than those of the last round would contradict any broker.
+        if (!isCopy && state.LostMetadataOffset is not null)
+            return;
         // Offsets do not tell: a new metadata log overtakes the lost one. Settings that are still as noted must equal the saved ones.
         string later = SettingsOf(saved, withDefaults: isCopy);
         bool HasSettings(SavedMetadata own) => SettingsOf(own) != settings || SettingsOf(own, withDefaults: isCopy) == later;
@@ -96,7 +100,7 @@ internal sealed class BackupWitness(
     /// <exception cref="NodeStartException">A mark cannot be written.</exception>
     public async Task MarkShortenedAsync(IEnumerable<PartitionLog> logs)
     {
-        if (await services.AskAtStartAsync(RefreshAsync) is not { } state || services.IsForeign(state))
+        if (await services.ReadAtStartAsync() is not { } state || services.IsForeign(state))
             return;
         foreach (PartitionLog log in logs)
         {
@@ -111,8 +115,6 @@ internal sealed class BackupWitness(
                 throw Refusal($"records of {log.Partition}. {services.LastFailure!.Message}");
         }
     }
-
-    private Task<BackupState> RefreshAsync(CancellationToken cancellation) => services.RefreshAsync(BackupState.Empty, cancellation);
 
     // A hash of topics, settings, ACLs and producer ids. The defaults depend on the file of the broker that has saved them.
     private static string SettingsOf(SavedMetadata saved, bool withDefaults = true)

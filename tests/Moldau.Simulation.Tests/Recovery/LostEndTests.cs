@@ -2,6 +2,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Nodes;
+using Moldau.Tiering.Backups;
 using static Moldau.Simulation.Tests.Recovery.Incident;
 
 namespace Moldau.Simulation.Tests.Recovery;
@@ -36,6 +37,26 @@ public sealed class LostEndTests
             Assert.True(incident.HasLogged("lines-0 has lost its last records"));
             Assert.False(incident.HasLogged("gives up records"));
             Assert.All(brokers, broker => Assert.Empty(VolumeScenario.StrayNumbers(incident[broker])));
+        });
+
+    [Theory]
+    [InlineData(BackupKeys.Rounds)]
+    [InlineData(BackupKeys.AllMetadata)]
+    public void A_damaged_object_does_not_hide_the_lost_end_that_the_others_record(string prefix) =>
+        Play(async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true, PageCache);
+            await LoseSavedEndAsync(incident, [1]);
+            string key =
+                incident.Store.Memory.Keys.Where(each => each.StartsWith(prefix, StringComparison.Ordinal)).Max(StringComparer.Ordinal)
+                + "0";
+            await incident.Store.Inner.PutAsync(key, new byte[40], default);
+
+            await incident.StartAsync(1);
+
+            await incident.UntilLoggedAsync("The cluster goes on if it is deleted");
+            await incident.Store.Inner.DeleteAsync([key], default);
+            await incident.AssertGoesOnAndIsSavedAsync(40);
         });
 
     [Fact]
