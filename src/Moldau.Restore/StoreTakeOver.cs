@@ -66,7 +66,9 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
         if (source.Points is [.., var last])
         {
             // Without a newest state, a copy of the last point marks the take-over.
-            RestorePoint end = state.Cover() is null ? await reader.ReadPointAsync(last, cancellation) : RestorePoint.Of(state);
+            RestorePoint end = state.Cover() is null
+                ? await reader.ReadPointAsync(last, cancellation)
+                : RestorePoint.Of(state with { Metadata = await LatestMetadataAsync(last, cancellation) });
             bool isConsistent = !end.Metadata.HasTransactions || (source.Point is null && source.IsConsistent);
             var name = new PointName(source.EndMs, isConsistent, PointName.HistoryOf(end.Metadata.ClusterId));
             await store.PutAsync((name with { TakenOverMs = NowMs }).Key, BackupCodec.Encode(end), cancellation);
@@ -105,6 +107,24 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
         await StoreClaim.WriteOwnerAsync(store, next.ClusterId, cancellation);
         await store.PutAsync(BackupKeys.TakeOver(next.ClusterId), BackupCodec.Encode(logs), cancellation);
         await store.PutAsync(BackupKeys.Metadata(next.Offset, NowMs, nodeId: 0), BackupCodec.Encode(next), cancellation);
+    }
+
+    // If the newest metadata are lost, the last point may have later ones than the state. No point after it may go back behind them.
+    private async Task<SavedMetadata> LatestMetadataAsync(PointName last, CancellationToken cancellation)
+    {
+        SavedMetadata left = state.Metadata!;
+        try
+        {
+            SavedMetadata? other = state.LostMetadataOffset is null
+                ? null
+                : (await reader.ReadWholePointAsync(last, cancellation)).Metadata;
+            return other?.ClusterId == left.ClusterId && other.Offset > left.Offset ? other : left;
+        }
+        catch (BackupException)
+        {
+            // That point is lost too.
+            return left;
+        }
     }
 
     private static string SalvageKeyOf(string key) => BackupKeys.Salvage + key[BackupKeys.State.Length..];

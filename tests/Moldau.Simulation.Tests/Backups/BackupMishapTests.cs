@@ -1,4 +1,6 @@
+using System.Globalization;
 using Moldau.Broker;
+using Moldau.Broker.Backups;
 using Moldau.Client.Producing;
 using Moldau.Metadata.Configuration;
 using Moldau.Restore;
@@ -104,6 +106,56 @@ public sealed class BackupMishapTests
                 RestoreReport report = restored.Report;
                 Assert.Equal([("first", 5L)], report.Topics.Select(static topic => (topic.Name, topic.Offsets)));
                 Assert.Contains("latest changes", report.Warnings.Single(), StringComparison.Ordinal);
+            }
+        );
+
+    [Theory]
+    [InlineData("damaged metadata", false)]
+    [InlineData("damaged metadata", true)]
+    [InlineData("lost metadata", false)]
+    [InlineData("damaged round", true)]
+    [InlineData("lost rounds", false)]
+    [InlineData("lost rounds", true)]
+    public void Without_its_newest_state_a_backup_is_restored_at_the_time_that_the_refusal_names(string mishap, bool takesOver) =>
+        Play(
+            async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, KeepsGarbage, BackupChecks.LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 10);
+                await cluster.PointAsync();
+                await cluster.LoseAsync();
+                // Requests that were on their way arrive meanwhile.
+                await cluster.PauseAsync(SavedCluster.Age);
+                BackupState state = await SavedCluster.VerifyAsync(store.Memory);
+                await (
+                    mishap switch
+                    {
+                        "damaged metadata" => store.Inner.PutAsync(state.MetadataKey!, new byte[40], default),
+                        "lost metadata" => store.Inner.DeleteAsync([state.MetadataKey!], default),
+                        "damaged round" => store.Inner.PutAsync(state.Logs.Values.First().Round.Key, new byte[40], default),
+                        _ => store.Inner.DeleteAsync([.. state.Rounds.Keys], default),
+                    }
+                );
+                BackupException refusal = await Assert.ThrowsAsync<BackupException>(() => SavedCluster.RestoreAsync(world, store, "no", 1));
+                string advice = mishap == "lost rounds" ? "restores its last restore point" : "does not need that object";
+                Assert.EndsWith(advice, refusal.Message, StringComparison.Ordinal);
+                string advised = refusal.Message.Split("'--at ")[1].Split('\'')[0];
+                long advisedMs = DateTimeOffset.Parse(advised, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds();
+
+                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, AsAdvised);
+
+                await BackupChecks.AssertWritableAsync(restored, Enumerable.Range(0, 10));
+                if (takesOver)
+                {
+                    RestorePoint? end = await new BackupReader(store.Memory).ReadEndAsync(state.Metadata!.ClusterId, default);
+                    Assert.Equal(state.Metadata.Offset, end?.Metadata.Offset);
+                    await restored.SavedAsync();
+                    int[] all = [.. Enumerable.Range(0, 10), 1000, 1001];
+                    Assert.Equal(all, await BackupChecks.NumbersAsync(await SavedCluster.RestoreAsync(world, store, "drill", 1)));
+                }
+
+                RestoreOptions AsAdvised(RestoreOptions options) => options with { AtMs = advisedMs, TakesOver = takesOver };
             }
         );
 
