@@ -28,6 +28,7 @@ internal sealed class ColdReads : IAsyncDisposable
     private readonly IndexCache indexes;
     private readonly BlockCache blocks;
     private readonly SequentialReaders readers;
+    private readonly BackgroundLoop sweeper;
     private readonly ConcurrentDictionary<Uuid, DamagedRange[]> damaged = new();
     private long hits;
     private long misses;
@@ -46,7 +47,8 @@ internal sealed class ColdReads : IAsyncDisposable
         blocks = new BlockCache(new BlockLoader(objects, downloader, folder, options), downloader, folder, options, scheduler.Time, logger);
         readers = new SequentialReaders(options, scheduler.Time);
         Search = new ColdSearch(indexes, blocks, downloader, options);
-        downloader.Start(() => SweepAsync(scheduler));
+        downloader.Start(() => folder.RunAsync(folder.DeleteLeftovers));
+        sweeper = BackgroundLoop.Every(scheduler, "cold cache", static () => SweepInterval, _ => SweepAsync());
     }
 
     public CacheFolder Folder => blocks.Folder;
@@ -151,7 +153,7 @@ internal sealed class ColdReads : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         blocks.Close();
-        await downloader.StopAsync();
+        await Task.WhenAll(sweeper.StopAsync(), downloader.StopAsync());
         await blocks.Folder.DeleteDiscardedAsync();
     }
 
@@ -217,15 +219,11 @@ internal sealed class ColdReads : IAsyncDisposable
             blocks.ReadAhead(map, map.Positions.Find(offset), plan);
         });
 
-    private async Task SweepAsync(IScheduler scheduler)
+    private Task SweepAsync()
     {
-        await blocks.Folder.RunAsync(blocks.Folder.DeleteLeftovers);
-        while (await scheduler.PauseAsync(SweepInterval, downloader.Stopping))
-        {
-            readers.Sweep();
-            indexes.Sweep();
-            blocks.Sweep();
-            await blocks.Folder.DeleteDiscardedAsync();
-        }
+        readers.Sweep();
+        indexes.Sweep();
+        blocks.Sweep();
+        return blocks.Folder.DeleteDiscardedAsync();
     }
 }
