@@ -189,6 +189,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
     // Returns the position of the cut. Unwritten preallocated space is no damage.
     private int Cut(OpenFile file, DamagedRange tail)
     {
+        Invariant.That(tail.From >= checkpoints.ProvenEnd);
         int bytes = tail.EndPosition - tail.Position;
         Span<byte> header = stackalloc byte[RecordBatchLayout.HeaderBytes];
         if (file.Read(tail.Position, header) is > 0 and var read && !header[..read].ContainsAnyExcept((byte)0))

@@ -71,6 +71,8 @@ internal static class SegmentReplacement
             segment.Checksum = null;
             foreach (ReplacementPart part in replacement.Parts.Where(static part => part.HasProgress))
             {
+                // No intact byte is overwritten, and no damaged one stays.
+                Invariant.That(part.Fits);
                 FileCopy.Run(replacement.BatchesOf(part), file.File, part.Range.Position);
                 FileCopy.Run(replacement.BatchesOf(part), named, part.Range.Position);
             }

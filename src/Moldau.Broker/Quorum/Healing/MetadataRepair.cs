@@ -1,4 +1,5 @@
 using Moldau.Broker.Quorum.Snapshots;
+using Moldau.Protocol;
 using Moldau.Raft;
 using Moldau.Storage.Files;
 
@@ -130,9 +131,10 @@ internal sealed class MetadataRepair(
         demand.Raise(covered, isInLog || demand.IsOpen ? core.Log.EndOffset : covered);
     }
 
-    // The promises on the disk already say how far the log reached.
     private async Task DiscardAsync(Findings found)
     {
+        // Only the promises on the disk will say how far the log has reached.
+        Invariant.That(replica.Promises.Current.Acknowledged == core.Acknowledged);
         OffsetAndEpoch start = found.Snapshots.End;
         OffsetAndEpoch restorable = LogPiece.Chain(start, [.. found.Log.Pieces, .. replica.Salvage.Pieces]) is [.., var last]
             ? last.End
