@@ -39,8 +39,6 @@ internal sealed class NodeContext(
     Action<Exception> fatal
 ) : IDisposable
 {
-    private long brokerEpoch = -1;
-
     /// <summary>Gets the configuration that the node was started with.</summary>
     public NodeOptions Options => options;
 
@@ -181,9 +179,9 @@ internal sealed class NodeContext(
     /// <summary>Gets or sets the epoch of the broker's registration; -1 before the registration.</summary>
     public long BrokerEpoch
     {
-        get => Volatile.Read(ref brokerEpoch);
-        set => Volatile.Write(ref brokerEpoch, value);
-    }
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = -1;
 
     /// <summary>Returns connections of their own to the brokers, which the caller closes.</summary>
     /// <param name="name">The end of the client id.</param>

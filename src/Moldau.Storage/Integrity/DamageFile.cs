@@ -2,6 +2,7 @@ using System.Globalization;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Manifests;
 
 namespace Moldau.Storage.Integrity;
 
@@ -43,10 +44,9 @@ internal static class DamageFile
 
         if (lines is null)
             return (new OpeningDamage([]), exists ? new OffsetRange(0, long.MaxValue) : null, null);
-        ILookup<string, OffsetRange> ranges = lines
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(static line => line.Split(' '))
-            .ToLookup(static words => words[0], static words => new OffsetRange(Number(words[1]), Number(words[2])));
+        ILookup<string, OffsetRange> ranges = Manifest
+            .Lines(lines)
+            .ToLookup(static words => words[0], static words => new OffsetRange(Manifest.Number(words[1]), Manifest.Number(words[2])));
         KnownDamage[] known =
         [
             .. from kind in (string[])[Damaged, Missing]
@@ -107,6 +107,4 @@ internal static class DamageFile
         TextChecksum.Unseal(log.Partition.ToString(), FileHealing.ReadStoredText(log.Files, Path.Join(log.Folder, name)));
 
     private static string Line(string kind, long from, long to) => string.Create(CultureInfo.InvariantCulture, $"{kind} {from} {to}\n");
-
-    private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 }

@@ -24,21 +24,15 @@ internal static class EpochCheck
     /// <summary>Reads the epochs of a log that is being opened. Returns the damage of a file that cannot be used, or null.</summary>
     public static DamagedEpochs? Load(LogState log, Manifest recorded)
     {
-        try
-        {
-            EpochStart[] stored = LeaderEpochCheckpointFile.Read(log.Files, log.Folder);
-            var table = new EpochTable(stored);
-            if (table.Entries.Length != stored.Length)
-                return new DamagedEpochs("the epochs are out of order", recorded.Epochs);
-            if (!recorded.AgreesWith(stored))
-                return new DamagedEpochs("the epochs are not those in the manifest", recorded.EpochsContinuedBy(stored));
-            (log.Epochs, log.Damage.Opening!.StoredEpochs) = (table, stored);
-            return null;
-        }
-        catch (CheckpointException damaged)
-        {
-            return new DamagedEpochs(damaged.Reason, recorded.Epochs);
-        }
+        if (LeaderEpochCheckpointFile.Read(log.Files, log.Folder, out string? problem) is not { } stored)
+            return new DamagedEpochs(problem!, recorded.Epochs);
+        var table = new EpochTable(stored);
+        if (table.Entries.Length != stored.Length)
+            return new DamagedEpochs("the epochs are out of order", recorded.Epochs);
+        if (!recorded.AgreesWith(stored))
+            return new DamagedEpochs("the epochs are not those in the manifest", recorded.EpochsContinuedBy(stored));
+        (log.Epochs, log.Damage.Opening!.StoredEpochs) = (table, stored);
+        return null;
     }
 
     /// <summary>Rebuilds the epochs from the batches if they are wrong. Called when the end of a log that is being opened is known.</summary>

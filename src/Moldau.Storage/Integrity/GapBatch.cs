@@ -13,7 +13,12 @@ public readonly record struct LostAbort(
     short ProducerEpoch = 0,
     int CoordinatorEpoch = 0,
     long TimeMs = -1
-);
+)
+{
+    /// <summary>Returns the control batch of the marker.</summary>
+    public byte[] ToBatch(LeaderEpoch epoch) =>
+        ControlBatch.EndTxnMarker(ProducerId, ProducerEpoch, committed: false, CoordinatorEpoch, TimeMs, (Offset)Offset, epoch);
+}
 
 /// <summary>
 /// Represents offsets whose records are gone for good, as a batch without records, like those that Kafka's cleaner leaves. Clients pass
@@ -41,15 +46,7 @@ public static class GapBatch
             if (markers.TryPeek(out LostAbort abort) && abort.Offset == offset)
             {
                 end = offset + 1;
-                yield return ControlBatch.EndTxnMarker(
-                    abort.ProducerId,
-                    abort.ProducerEpoch,
-                    committed: false,
-                    abort.CoordinatorEpoch,
-                    abort.TimeMs,
-                    (Offset)offset,
-                    epoch
-                );
+                yield return abort.ToBatch(epoch);
                 continue;
             }
 
@@ -76,4 +73,7 @@ public static class GapBatch
 
     /// <summary>Returns whether a batch is such a one.</summary>
     public static bool Is(in RecordBatchHeader batch) => batch is { Count: 0, MaxTimestamp: -1, HasProducerId: false };
+
+    /// <summary>Returns whether a batch has fewer records than offsets although it is not such a one: it has been compacted.</summary>
+    public static bool IsCompacted(in RecordBatchHeader batch) => batch.Count <= batch.LastOffsetDelta && !Is(batch);
 }

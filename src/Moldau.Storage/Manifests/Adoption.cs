@@ -162,7 +162,7 @@ internal static class Adoption
         var walk = new BatchWalker(file, 0, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
         bool hasGap = false;
         for (long next = segment.BaseOffset; !hasGap && walk.MoveNext(); next = walk.Header.LastOffset + 1)
-            hasGap = walk.Header.BaseOffset > next || (walk.Header.Count <= walk.Header.LastOffsetDelta && !GapBatch.Is(walk.Header));
+            hasGap = walk.Header.BaseOffset > next || GapBatch.IsCompacted(walk.Header);
         while (hasGap && batches.EndPosition <= walk.Position && batches.MoveNext())
             hasGap = batches.Damage is null;
         return hasGap;

@@ -195,7 +195,7 @@ public sealed class SegmentRepair : IDisposable
             return true;
         if (header.LastOffset >= part.Range.To)
             return false;
-        part.IsCompacted |= (header.Count <= header.LastOffsetDelta && !GapBatch.Is(header)) || header.DeleteHorizonMs is not null;
+        part.IsCompacted |= GapBatch.IsCompacted(header) || header.DeleteHorizonMs is not null;
         part.HasMarkers |= header.IsControl;
         part.IsAsStored = part.IsAsStored && HasAllBytes(part.Range) && Salvaged.StatesChecksumAt(part.Bytes, header.Crc);
         replacement.Write(part, batch);

@@ -35,7 +35,7 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, FindingLi
         CheckTopicId();
         long[] segments = [.. SegmentNames.OffsetsIn(names, SegmentNames.Log)];
         (int Epoch, long Offset) latest = (-1, -1);
-        EpochStart[]? stored = ReadEpochs(out string? problem);
+        EpochStart[]? stored = LeaderEpochCheckpointFile.Read(files, folder, out string? problem);
         EpochStart[]? epochs = isClosed && stored is not null ? new EpochTable(stored).Entries : null;
         for (int i = 0; i < segments.Length; i++)
         {
@@ -70,21 +70,6 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, FindingLi
                 damage?.Reason ?? "the topic's id is missing",
                 Response.Kept(UnknownTopic)
             );
-    }
-
-    // Returns null if the file is damaged.
-    private EpochStart[]? ReadEpochs(out string? problem)
-    {
-        problem = null;
-        try
-        {
-            return LeaderEpochCheckpointFile.Read(files, folder);
-        }
-        catch (CheckpointException unreadable)
-        {
-            problem = unreadable.Reason;
-            return null;
-        }
     }
 
     private void CheckEpochs(IReadOnlyList<EpochStart>? epochs, string? problem, bool isClosed, (int Epoch, long Offset) latest)

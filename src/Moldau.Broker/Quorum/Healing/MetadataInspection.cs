@@ -35,7 +35,7 @@ internal sealed class MetadataInspection
         (this.files, this.options, this.directory, this.promises, wasClean) = (files, options, directory, promises, directory.WasClean);
         OffsetAndEpoch[] ids = [.. SnapshotNames.In(files, Folder)];
         snapshots = new SnapshotSurvey(files, Folder, ids);
-        epochs = ReadEpochs();
+        epochs = LeaderEpochCheckpointFile.Read(files, Folder, out _);
         var witnesses = new EpochWitnesses(epochs ?? [], [.. ids, promises.Current.Acknowledged]);
         log = LogSurvey.OfSegments(files, Folder, witnesses, promises.IsComplete ? promises.Current.Acknowledged.Offset : null);
         // Nothing is mended in a torn tail: no record in it was acknowledged.
@@ -293,18 +293,5 @@ internal sealed class MetadataInspection
             .. actual.Where(entry => entry.StartOffset > start),
         ];
         return stored.SequenceEqual(expected);
-    }
-
-    // Returns null if the file cannot be parsed.
-    private EpochStart[]? ReadEpochs()
-    {
-        try
-        {
-            return LeaderEpochCheckpointFile.Read(files, Folder);
-        }
-        catch (CheckpointException)
-        {
-            return null;
-        }
     }
 }

@@ -110,13 +110,7 @@ public sealed class SnapshotReader : IDisposable
     private bool IsFooter(ReadOnlyMemory<byte> batch)
     {
         bool isFooter = false;
-        Guard(() =>
-        {
-            if (!new RecordBatchHeader(batch.Span).IsControl)
-                return;
-            foreach (Record record in RecordReader.Open(batch))
-                isFooter |= record.ControlType == ControlRecordType.SnapshotFooter;
-        });
+        Guard(() => isFooter = ControlRecordCodec.Contains(batch, ControlRecordType.SnapshotFooter));
         return isFooter;
     }
 

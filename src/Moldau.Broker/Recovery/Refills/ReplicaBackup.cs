@@ -123,12 +123,10 @@ internal sealed class ReplicaBackup(BackupServices services, NodeBackup backup, 
 
     private sealed class Question
     {
-        private volatile Answer? answer;
-
         public Answer? Answer
         {
-            get => answer;
-            set => answer = value;
+            get => Volatile.Read(ref field);
+            set => Volatile.Write(ref field, value);
         }
     }
 }

@@ -237,15 +237,7 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
         foreach (ProducerInfo open in OpenTransactions())
         {
             if (open.ProducerId == header.ProducerId)
-                return ControlBatch.EndTxnMarker(
-                    open.ProducerId,
-                    open.ProducerEpoch,
-                    committed: false,
-                    Math.Max(0, open.CoordinatorEpoch),
-                    open.LastTimestampMs,
-                    header.BaseOffset,
-                    header.LeaderEpoch
-                );
+                return AbortOf(open, header.BaseOffset).ToBatch(header.LeaderEpoch);
         }
 
         return batch;
@@ -255,26 +247,15 @@ internal sealed class SavedLogWriter(LogSource source, IReadOnlyList<PartitionLo
     private void FillGap(long to)
     {
         long from = replicas[0].LogEndOffset;
-        LostAbort[] aborts =
-        [
-            .. OpenTransactions()
-                .Select(
-                    (open, index) =>
-                        new LostAbort(
-                            from + index,
-                            open.ProducerId,
-                            open.ProducerEpoch,
-                            Math.Max(0, open.CoordinatorEpoch),
-                            open.LastTimestampMs
-                        )
-                )
-                .TakeWhile(each => each.Offset < to),
-        ];
+        LostAbort[] aborts = [.. OpenTransactions().Select((open, i) => AbortOf(open, from + i)).TakeWhile(each => each.Offset < to)];
         Aborted += aborts.Length;
         foreach (byte[] batch in GapBatch.Fill(from, to, Rewrite is null ? SavedEpochs : [new((LeaderEpoch)source.LeaderEpoch, 0)], aborts))
             Write(batch);
         Invariant.That(replicas[0].LogEndOffset == to);
     }
+
+    private static LostAbort AbortOf(ProducerInfo open, long offset) =>
+        new(offset, open.ProducerId, open.ProducerEpoch, Math.Max(0, open.CoordinatorEpoch), open.LastTimestampMs);
 
     private void AppendSupplement(ILogSupplement supplement, long nowMs)
     {

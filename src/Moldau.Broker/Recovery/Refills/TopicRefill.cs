@@ -239,8 +239,6 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
     private sealed class Refill(TopicRefill owner, IScheduler scheduler, PartitionLog log, PartitionChange change, Func<bool> isWanted)
         : BackgroundLoop(scheduler, "restore of a partition")
     {
-        private volatile RefillProgress progress = new(change.Partition, RefillState.Running);
-
         public PartitionLog Log => log;
 
         public PartitionChange Change => change;
@@ -254,9 +252,9 @@ internal sealed class TopicRefill(BackupServices services, OwedMarkers markers, 
 
         public RefillProgress Progress
         {
-            get => progress;
-            set => progress = value;
-        }
+            get => Volatile.Read(ref field);
+            set => Volatile.Write(ref field, value);
+        } = new(change.Partition, RefillState.Running);
 
         protected override Task<NextTurn> TurnAsync(CancellationToken stopped) => owner.TurnAsync(this, stopped);
     }

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Cache;
 using Moldau.Broker.Tiering.Objects;
@@ -17,8 +16,7 @@ namespace Moldau.Broker.Recovery.Remote;
 /// </summary>
 internal sealed class StagedSegment(RemoteSegment segment, SegmentObjects objects, ScratchFile scratch)
 {
-    private const int WindowBytes = 4 << 20,
-        OffsetEntryBytes = 8;
+    private const int WindowBytes = 4 << 20;
 
     private readonly Dictionary<SegmentIndexKind, byte[]> indexes = [];
     private bool isShort;
@@ -54,7 +52,7 @@ internal sealed class StagedSegment(RemoteSegment segment, SegmentObjects object
 
     /// <summary>Returns whether offsets are missing within a batch, or between it and the offset that is expected next.</summary>
     public static bool LacksOffsets(in RecordBatchHeader batch, long next) =>
-        !batch.IsLegacy && (batch.BaseOffset > next || (batch.Count <= batch.LastOffsetDelta && !GapBatch.Is(batch)));
+        !batch.IsLegacy && (batch.BaseOffset > next || GapBatch.IsCompacted(batch));
 
     /// <summary>Returns an index, which is empty if the segment has none; null if it cannot be read.</summary>
     public byte[]? IndexOf(SegmentIndexKind kind) => indexes.GetValueOrDefault(kind);
@@ -125,7 +123,7 @@ internal sealed class StagedSegment(RemoteSegment segment, SegmentObjects object
 
     private void Validate()
     {
-        Queue<(long Offset, int Position)> entries = OffsetEntries();
+        Queue<(long Offset, int Position)> entries = new(BatchPositions.EntriesOf(segment, IndexOf(SegmentIndexKind.Offset) ?? []));
         bool fits = true;
         using var validator = new SegmentValidator(scratch.Content, Bounds);
         for (long next = Bounds.BaseOffset; validator.MoveNext(); next = validator.Damage?.To ?? validator.NextOffset)
@@ -150,22 +148,5 @@ internal sealed class StagedSegment(RemoteSegment segment, SegmentObjects object
 
         if (!fits)
             DamagedObject ??= (SegmentKey.Of(segment).Path + SegmentKey.IndexesSuffix, "the offset index contradicts the batches");
-    }
-
-    // Like reads, this ignores the entries from the first one on that does not ascend.
-    private Queue<(long Offset, int Position)> OffsetEntries()
-    {
-        var entries = new Queue<(long Offset, int Position)>();
-        (long Offset, int Position) last = (long.MinValue, -1);
-        for (ReadOnlySpan<byte> rest = IndexOf(SegmentIndexKind.Offset); rest.Length >= OffsetEntryBytes; rest = rest[OffsetEntryBytes..])
-        {
-            long offset = segment.StartOffset + BinaryPrimitives.ReadInt32BigEndian(rest);
-            int position = BinaryPrimitives.ReadInt32BigEndian(rest[sizeof(int)..]);
-            if (offset <= last.Offset || position <= last.Position)
-                break;
-            entries.Enqueue(last = (offset, position));
-        }
-
-        return entries;
     }
 }

@@ -24,18 +24,13 @@ internal sealed class BatchPositions
     /// <summary>
     /// Reads an offset index up to its first entry that cannot be right, such as the zeros of a file that was not trimmed.
     /// </summary>
-    public BatchPositions(RemoteSegment segment, ReadOnlySpan<byte> index)
+    public BatchPositions(RemoteSegment segment, byte[] index)
     {
         logBytes = segment.SizeBytes;
-        for (Entry last = new(long.MinValue, -1, true); index.Length >= FileEntryBytes; index = index[FileEntryBytes..])
+        foreach ((long offset, int position) in EntriesOf(segment, index).TakeWhile(entry => entry.Position < logBytes))
         {
-            long offset = segment.StartOffset + BinaryPrimitives.ReadInt32BigEndian(index);
-            int position = BinaryPrimitives.ReadInt32BigEndian(index[4..]);
-            if (offset <= last.Offset || position <= last.Position || position >= logBytes)
-                break;
-            last = new Entry(offset, position, IsFromIndex: true);
             if (position - entries[^1].Position > logBytes / IndexEntriesMax)
-                entries.Add(last);
+                entries.Add(new Entry(offset, position, IsFromIndex: true));
         }
 
         entries.TrimExcess();
@@ -44,6 +39,20 @@ internal sealed class BatchPositions
 
     /// <summary>Gets an estimate of the memory, with what is learned later.</summary>
     public long MemoryBytes { get; }
+
+    /// <summary>Returns the entries of an offset index before the first one that does not ascend.</summary>
+    public static IEnumerable<(long Offset, int Position)> EntriesOf(RemoteSegment segment, byte[] index)
+    {
+        (long Offset, int Position) last = (long.MinValue, -1);
+        for (int at = 0; index.Length - at >= FileEntryBytes; at += FileEntryBytes)
+        {
+            long offset = segment.StartOffset + BinaryPrimitives.ReadInt32BigEndian(index.AsSpan(at));
+            int position = BinaryPrimitives.ReadInt32BigEndian(index.AsSpan(at + sizeof(int)));
+            if (offset <= last.Offset || position <= last.Position)
+                break;
+            yield return last = (offset, position);
+        }
+    }
 
     /// <summary>Returns the position from which the batch with an offset is searched.</summary>
     public int Find(long offset)
