@@ -126,7 +126,34 @@ public sealed class TierRepairTests
                 Assert.Equal(Enumerable.Range(2, Written - 2), await ReadAsync(2, Written));
                 await AssertWritableAsync();
             },
-            beginsWithAbort: true
+            abortOffset: 1
+        );
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_open_transaction_without_its_producer_snapshot_waits_until_that_is_put_back_or_the_gap_is_forced(bool isForced) =>
+        Run(
+            async () =>
+            {
+                // Only the manifest tells where the snapshot is in the object of the indexes.
+                (string key, byte[] manifest) = (KeyOf("manifest"), world.Store!.Memory.Find(KeyOf("manifest"))!);
+                await DamageAsync("manifest");
+                await MeetAsync(0);
+                Assert.Contains("which transactions are open", world.Node.Context.Damage.Open.Single().Reason, StringComparison.Ordinal);
+                await AcceptAsync(0, PerSegment);
+                Assert.Equal([(DamageState.Waiting, 0, PerSegment)], Open);
+
+                await (
+                    isForced ? AcceptAsync(0, PerSegment, isForced) : world.Store.Memory.PutAsync(key, manifest, CancellationToken.None)
+                );
+                await RecheckAsync();
+                Assert.Empty(Open);
+                Assert.Equal(Enumerable.Range(0, PerSegment), await ReadAsync(0, PerSegment));
+                Assert.Equal(7, (await FetchAsync(0, isCommitted: true)).AbortedTransactions![0].ProducerId);
+                await AssertWritableAsync();
+            },
+            abortOffset: PerSegment + 1
         );
 
     [Fact]
@@ -182,6 +209,7 @@ public sealed class TierRepairTests
             await RecheckAsync();
             Assert.Equal(DamageState.Repaired, changes[^1]);
             Assert.Equal(Enumerable.Range(0, Written), await ReadAsync(0, Written));
+            await AssertWritableAsync();
         });
 
     [Theory]
@@ -200,6 +228,7 @@ public sealed class TierRepairTests
             if (!isBelieved)
                 await AcceptAsync(38, PerSegment);
             Assert.Equal(Enumerable.Range(0, Written).Except(removed), await ReadAsync(0, Written));
+            await AssertWritableAsync();
         });
 
     [Theory]
@@ -249,7 +278,7 @@ public sealed class TierRepairTests
                 Assert.Equal(ControlRecordType.Abort, marker.Current.ControlType);
                 await AssertWritableAsync();
             },
-            beginsWithAbort: true
+            abortOffset: 1
         );
 
     private static string ValueOf(int offset) => $"{offset:D3}".PadRight(400);
@@ -257,7 +286,7 @@ public sealed class TierRepairTests
     private static byte[] MarkerOf(long nowMs) =>
         ControlBatch.EndTxnMarker((ProducerId)7, 0, committed: false, 0, nowMs, Offset.Zero, LeaderEpoch.None);
 
-    private void Run(Func<Task> test, bool compresses = false, bool beginsWithAbort = false) =>
+    private void Run(Func<Task> test, bool compresses = false, int? abortOffset = null) =>
         NodeWorld.Prepare(async prepared =>
         {
             (world = prepared).Store = new SimulatedObjectStore(world.Scheduler);
@@ -274,12 +303,13 @@ public sealed class TierRepairTests
                 ("moldau.backup.enable", "false"),
             ];
             await world.StartNodeAsync(settings);
-            await FillAsync(beginsWithAbort);
+            await FillAsync(abortOffset);
             world.Node.Context.Damage.Changed += status => changes.Add(status.State);
             await test();
         });
 
-    private async Task FillAsync(bool beginsWithAbort)
+    // With the offset of an abort marker, the first batch belongs to its transaction.
+    private async Task FillAsync(int? abortOffset)
     {
         await world.CreateTopicAsync(
             "t",
@@ -288,27 +318,35 @@ public sealed class TierRepairTests
             ("local.retention.bytes", "1"),
             ("internal.segment.bytes", $"{PerSegment * BatchBytes}")
         );
-        if (beginsWithAbort)
-            await OnNodeAsync(() =>
-            {
-                var options = new RecordBatchOptions
-                {
-                    ProducerId = (ProducerId)7,
-                    ProducerEpoch = 0,
-                    BaseSequence = 0,
-                    IsTransactional = true,
-                };
-                foreach (byte[] batch in (byte[][])[Batches.Of(options, world.Now(), ValueOf(0)), MarkerOf(world.Now())])
-                    Assert.Equal(ErrorCode.None, Partition.Append(batch, AppendOrigin.Coordinator, 13).Error);
-                Partition.Appended();
-                return Task.CompletedTask;
-            });
+        var transactional = new RecordBatchOptions
+        {
+            ProducerId = (ProducerId)7,
+            ProducerEpoch = 0,
+            BaseSequence = 0,
+            IsTransactional = true,
+        };
+        if (abortOffset is not null)
+            await AppendAsync(Batches.Of(transactional, world.Now(), ValueOf(0)));
         RawClient client = await world.ConnectAsync();
-        for (int offset = beginsWithAbort ? 2 : 0; offset < Written; offset++)
-            await client.AskAsync(Batches.Produce("t", 0, Batches.Of(world.Now(), ValueOf(offset))), 9);
+        for (int offset = abortOffset is null ? 0 : 1; offset < Written; offset++)
+        {
+            if (offset == abortOffset)
+                await AppendAsync(MarkerOf(world.Now()));
+            else
+                await client.AskAsync(Batches.Produce("t", 0, Batches.Of(world.Now(), ValueOf(offset))), 9);
+        }
+
         await PassAsync();
         Assert.InRange(Partition.Log.LocalStartOffset.Value, 2 * PerSegment, Written);
     }
+
+    private Task AppendAsync(byte[] batch) =>
+        OnNodeAsync(() =>
+        {
+            Assert.Equal(ErrorCode.None, Partition.Append(batch, AppendOrigin.Coordinator, 13).Error);
+            Partition.Appended();
+            return Task.CompletedTask;
+        });
 
     private async Task DamageAsync(string damage)
     {

@@ -7,7 +7,7 @@ using Moldau.Protocol;
 
 namespace Moldau.Cli.Tests.Backups;
 
-/// <summary>Follows the advice for a store that is lost, taken over or no longer needed, and then writes and reads back.</summary>
+/// <summary>Follows the advice for a store that is lost, taken over or no longer needed, or a lost file, and then writes and reads.</summary>
 [Trait("category", "full")]
 public sealed class StoreRemedyTests : IAsyncDisposable
 {
@@ -258,6 +258,31 @@ public sealed class StoreRemedyTests : IAsyncDisposable
 
         await RunAsync(old, ["restore", .. from, "--data", DataOf("new"), "--take-over"]);
         Assert.Equal(["a", "b"], await WriteAsync(await StartAsync("new", []), "b"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_node_starts_once_a_directory_in_the_place_of_a_file_is_moved_away(bool isPutBack)
+    {
+        NodeProcess node = await StartAsync("old", []);
+        await WriteAsync(node, "a");
+        await node.StopAsync();
+        string file = Path.Join(DataOf("old"), "lines-0", "leader-epoch-checkpoint"),
+            copy = Path.Join(folder, "copy");
+        File.Move(file, copy);
+        Directory.CreateDirectory(file);
+        node.Start();
+        await Visit.UntilAsync(() => Task.FromResult(node.Log.Contains("Move that directory out", StringComparison.Ordinal)));
+        await node.EndedAsync(Cancellation);
+
+        Directory.Move(file, Path.Join(folder, "moved"));
+        if (isPutBack)
+            File.Move(copy, file);
+        node.Start();
+        await node.ServingAsync(Cancellation);
+
+        Assert.Equal(["a", "b"], await WriteAsync(node, "b"));
     }
 
     public async ValueTask DisposeAsync()

@@ -176,6 +176,41 @@ public sealed class DamagedBackupRemedyTests
             }
         );
 
+    /// <summary>A broker repairs no metadata that it has never read, and nothing while it refuses to start.</summary>
+    [Theory]
+    [InlineData("metadata", false)]
+    [InlineData("metadata", true)]
+    [InlineData("round", true)]
+    public void A_restarted_broker_saves_again_once_a_damaged_object_of_the_newest_state_is_deleted(string kind, bool isStrict) =>
+        Play(
+            async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 10);
+                SimulatedNode node = cluster.Nodes[0];
+                await node.StopForGoodAsync();
+                BackupState state = await SavedCluster.VerifyAsync(store.Memory);
+                string key = kind == "metadata" ? state.MetadataKey! : state.Logs.Values.First().Round.Key;
+                await store.Inner.PutAsync(key, new byte[40], default);
+                bool isRefused = false;
+                node.Properties["moldau.recovery.strict.enable"] = isStrict ? "true" : "false";
+                node.MayRefuse = refusal => isRefused = Advises(refusal.Message);
+                Task starting = cluster.StartAgainAsync(node);
+                await cluster.UntilAsync(() => isStrict ? isRefused : cluster.Backups.Any(each => Advises(each.Report().Failure ?? "")));
+
+                await store.Inner.DeleteAsync([key], default);
+
+                await starting;
+                await AssertWritableAsync(cluster, Enumerable.Range(0, 10));
+                await cluster.SavedAsync();
+                int[] all = [.. Enumerable.Range(0, 10), 1000, 1001];
+                Assert.Equal(all, await NumbersAsync(await SavedCluster.RestoreAsync(world, store, "drill", 1)));
+
+                bool Advises(string message) =>
+                    message.Contains(key, StringComparison.Ordinal)
+                    && message.Contains("goes on if it is deleted", StringComparison.Ordinal);
+            }
+        );
+
     private static RestoreOptions Salvage(RestoreOptions options) => options with { Salvages = true };
 
     private static RestoreOptions SalvageInPlace(RestoreOptions options) => options with { Salvages = true, DownloadBytes = 0 };

@@ -263,6 +263,9 @@ public sealed class RestorePlanTests
                 Assert.Contains("in the future", await CopyAsync(downMs + 3_600_000), StringComparison.Ordinal);
                 Assert.Null(await CopyAsync(idleMs));
                 Assert.Equal(5, (await NumbersAsync(await RestoreAsync("idle", idleMs))).Count());
+                RestoreOptions AtOutage(RestoreOptions options) => options with { AtMs = downMs };
+                SavedCluster accepted = await SavedCluster.RestoreAsync(world, store, "accepted", 1, AtOutage, acceptsLoss: true);
+                await AssertWritableAsync(accepted, Enumerable.Range(0, 5));
                 await cluster.PauseAsync(TimeSpan.FromSeconds(60) + TwoSweeps);
                 Assert.Empty(await new BackupReader(store.Inner).ListOutagesAsync(default));
             }
@@ -488,6 +491,9 @@ public sealed class RestorePlanTests
                 TopicCreation refused = await cluster.RestoreTopicAsync("other", "");
                 Assert.Equal(ErrorCode.InvalidRequest, refused.Error);
                 Assert.Contains("replication factor 3, and gets 2", refused.Message, StringComparison.Ordinal);
+                await cluster.AcceptLossAsync("other");
+                await cluster.ProduceAsync("other", 0, 1);
+                Assert.Equal("0", Assert.Single(await cluster.ReadAsync("other")).Value);
             }
         );
 }

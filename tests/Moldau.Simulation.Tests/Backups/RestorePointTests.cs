@@ -6,6 +6,7 @@ using Moldau.Broker.Recovery.Refills;
 using Moldau.Client.Admin;
 using Moldau.ObjectStores;
 using Moldau.Protocol;
+using Moldau.Restore;
 using Moldau.Security;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Nodes;
@@ -60,7 +61,7 @@ public sealed class RestorePointTests
         );
 
     [Fact]
-    public void A_topic_is_not_restored_from_a_point_whose_records_are_lost() =>
+    public void A_topic_is_restored_from_a_point_whose_records_are_lost_only_with_the_id_of_its_plan() =>
         Play(
             static async (world, store) =>
             {
@@ -77,6 +78,11 @@ public sealed class RestorePointTests
                 TopicCreation refused = await CopyAsync(cluster, beforeMs);
 
                 Assert.Contains("lacks the offsets 0 to 4", refused.Message, StringComparison.Ordinal);
+                string wanted = new Metadata.TopicAtTime("lines", beforeMs, false).ToString();
+                (await cluster.RestoreTopicAsync("before", wanted, refused.Message!.Split("--accept-loss ")[1])).ThrowIfFailed();
+                await cluster.ProduceAsync("before", 5, 1);
+                (long offset, _, string? value) = Assert.Single(await cluster.ReadAsync("before"));
+                Assert.Equal((5L, "5"), (offset, value));
             }
         );
 
@@ -105,7 +111,7 @@ public sealed class RestorePointTests
 
                 Assert.Contains("lines-0 only up to", (await CopyAsync(cluster, beforeMs)).Message, StringComparison.Ordinal);
                 (await CopyAsync(cluster, beforeMs, allowsInconsistent: true)).ThrowIfFailed();
-                Assert.Equal(5, (await cluster.ReadAsync("before")).Count);
+                await AssertGoesOnAsync(cluster, "before", 5);
             }
         );
 
@@ -326,6 +332,44 @@ public sealed class RestorePointTests
                 );
 
                 await AssertGoesOnAsync(restored, "lines", isEarlier ? 10 : 20);
+            }
+        );
+
+    [Fact]
+    public void Without_any_round_an_inconsistent_last_point_is_restored_as_two_refusals_advise() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3, LongWindow);
+                await cluster.CreateOnAsync("lines", [1]);
+                await cluster.CreateOnAsync("results", [3]);
+                await using (Client.Producing.Producer producer = cluster.NewProducer("job"))
+                {
+                    Client.Producing.Transaction transaction = await producer.BeginTransactionAsync();
+                    await transaction.ProduceAsync(SavedCluster.RecordOf("results", 0, "key", "0"));
+                    await transaction.CommitAsync();
+                }
+
+                await cluster.ProduceAsync("lines", 0, 10);
+                await cluster.PointAsync();
+                store.BeforeRequest = FailRoundsOfBroker3;
+                await cluster.ProduceAsync("lines", 10, 10);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                await cluster.LoseAsync();
+                await cluster.PauseAsync(SavedCluster.Age);
+                store.BeforeRequest = null;
+                await store.Inner.DeleteAsync(await new BackupReader(store.Inner).ListAsync(BackupKeys.Rounds, default), default);
+                BackupException lost = await Assert.ThrowsAsync<BackupException>(() => SavedCluster.RestoreAsync(world, store, "no", 1));
+                string advised = lost.Message.Split("'--at ")[1].Split('\'')[0];
+                long advisedMs = DateTimeOffset.Parse(advised, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds();
+                BackupException behind = await Assert.ThrowsAsync<BackupException>(() => RestoreAtAsync(world, store, "behind", advisedMs));
+                Assert.Contains("needs --inconsistent", behind.Message, StringComparison.Ordinal);
+
+                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, AsAdvised);
+
+                await AssertGoesOnAsync(restored, "lines", 20);
+
+                RestoreOptions AsAdvised(RestoreOptions options) => options with { AtMs = advisedMs, AllowsInconsistent = true };
             }
         );
 

@@ -151,6 +151,36 @@ public sealed class TruthfulBackupTests
             }
         );
 
+    [Fact]
+    public void A_broker_that_had_a_store_of_its_own_completes_the_backup_once_it_has_the_shared_one() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3);
+                await cluster.CreateOnAsync("lines", [3]);
+                await cluster.ProduceAsync("lines", 0, 5);
+                await cluster.SavedAsync();
+                await RestartWithAsync(new MemoryObjectStore(world.Driver.Scheduler.Time));
+                await cluster.ProduceAsync("lines", 5, 5);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                Assert.Equal(5, (await SavedLogAsync(store)).Log.EndOffset);
+
+                await RestartWithAsync(store);
+
+                await AssertWritableAsync(cluster, Enumerable.Range(0, 10));
+                await cluster.SavedAsync();
+                int[] all = [.. Enumerable.Range(0, 10), 1000, 1001];
+                Assert.Equal(all, await NumbersAsync(await SavedCluster.RestoreAsync(world, store, "drill", 1)));
+
+                async Task RestartWithAsync(IObjectStore given)
+                {
+                    await cluster.Nodes[2].StopForGoodAsync();
+                    cluster.Nodes[2].Store = given;
+                    await cluster.StartAgainAsync(cluster.Nodes[2]);
+                }
+            }
+        );
+
     /// <summary>Earlier releases have left the marker alone with the old cluster, if the operator deleted it as they advised.</summary>
     [Theory]
     [InlineData(1, false, false)]

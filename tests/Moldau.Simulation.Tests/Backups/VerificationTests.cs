@@ -185,7 +185,7 @@ public sealed class VerificationTests
                 await (await SavedLinesAsync(world, store, 5)).LoseAsync();
                 await store.Inner.DeleteAsync([await KeyAsync("round", store)], default);
                 SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1);
-                Assert.Equal(Enumerable.Range(0, 5), await NumbersAsync(restored));
+                await AssertWritableAsync(restored, Enumerable.Range(0, 5));
                 Assert.Contains("instead of the newest state", restored.Report.Warnings.Single(), StringComparison.Ordinal);
             }
         );

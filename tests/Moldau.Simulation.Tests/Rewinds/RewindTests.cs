@@ -46,7 +46,6 @@ public sealed class RewindTests
     [InlineData(1544812)] // The operator left a new disk an observer, so that the loss of the next voter stopped the quorum.
     [InlineData(1920069)] // A snapshot from before a trim got the later records from a replica, but not its log start.
     [InlineData(1945187)] // A snapshot from before a topic was created led it with a new, empty log.
-    [InlineData(1950504)] // Followers ran on their copies and took producer ids, so that the latest directories were refused in turn.
     [InlineData(2010034)] // A follower missed a tombstone, because the high watermark of its leader was from before a crash.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => Assert.NotEmpty(RewindScenario.Play(seed, Lie.None).Rounds);
 
@@ -54,10 +53,17 @@ public sealed class RewindTests
     [Trait("category", "full")]
     public void Each_remedy_works_for_nodes_that_have_gone_back_behind_their_backup()
     {
-        HashSet<string> outcomes = [];
-        for (ulong seed = 8; outcomes.Count < 8 && seed < 800; seed += 8)
-            outcomes.UnionWith(BackedUpRewindScenario.Play(seed).Rounds);
-        Assert.Equal(8, outcomes.Count);
+        HashSet<string> unplayed =
+        [
+            .. from nodes in (int[])[1, 3]
+            from remedy in (string[])["whole", "latest put back", "given up", "restored"]
+            select $"all disks with a backup on {nodes}: {remedy}",
+            "all disks with a backup on 3: latest put back, and the backup given up",
+        ];
+        // In the first seed followers run on their copies and take producer ids, so that the latest directories are refused in turn.
+        foreach (int seed in Enumerable.Range(1, 400).Select(static each => 8 * each).Prepend(1950504).TakeWhile(_ => unplayed.Count > 0))
+            unplayed.ExceptWith(BackedUpRewindScenario.Play((ulong)seed).Rounds);
+        Assert.Empty(unplayed);
     }
 
     [Fact]
