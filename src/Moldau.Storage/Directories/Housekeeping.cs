@@ -14,7 +14,8 @@ internal sealed class Housekeeping : BackgroundLoop
     private readonly LogStore store;
     private readonly LogDirectory directory;
     private readonly Job[] jobs;
-    private long fullUntilMs;
+    private long fullUntilMs,
+        expiredAfterMs;
     private volatile bool isStarted,
         isFull;
 
@@ -25,6 +26,7 @@ internal sealed class Housekeeping : BackgroundLoop
         this.directory = directory;
         LogStoreOptions options = store.Options;
         OffsetCheckpoints files = directory.Checkpoints;
+        expiredAfterMs = options.ProducerExpirationMs;
         long first = options.InitialTaskDelayMs;
         bool IsRecoveryLong() => directory.BytesSinceCheckpoint >= Limits.RecoveryScanBytesMax;
         jobs =
@@ -33,7 +35,8 @@ internal sealed class Housekeeping : BackgroundLoop
             new(options.LogStartCheckpointIntervalMs, files.WriteLogStarts, () => directory.LogStartsChanged) { FirstMs = first },
             new(options.HighWatermarkCheckpointIntervalMs, files.SaveHighWatermarks),
             new(options.RetentionCheckIntervalMs, Retain) { FirstMs = first },
-            new(options.ProducerExpirationCheckIntervalMs, ExpireProducers),
+            // A shorter expiration is the remedy for a node that refuses new producers.
+            new(options.ProducerExpirationCheckIntervalMs, ExpireProducers, () => store.ProducerExpirationMs < expiredAfterMs),
             new(options.FlushCheckIntervalMs, FlushOverdue) { OnlyWhen = AnyFlushMs },
             new(Limits.JournalErasureMs, directory.Journal.Turn) { OnlyWhen = () => directory.Journal.HasDeletedRecords },
         ];
@@ -190,6 +193,7 @@ internal sealed class Housekeeping : BackgroundLoop
     /// <summary>Removes idle producers from the logs of the directory.</summary>
     public void ExpireProducers()
     {
+        expiredAfterMs = store.ProducerExpirationMs;
         foreach (PartitionLog log in LogsHere())
         {
             using HeldLog held = log.Hold();

@@ -165,7 +165,6 @@ internal sealed class LimitedCluster : IAsyncDisposable
             ["remote.log.manager.task.interval.ms"] = "500",
             ["log.initial.task.delay.ms"] = "0",
             ["log.retention.check.interval.ms"] = "1000",
-            ["producer.id.expiration.check.interval.ms"] = "1000",
             ["log.cleaner.backoff.ms"] = "500",
             ["offsets.topic.num.partitions"] = "3",
             ["transaction.state.log.num.partitions"] = "3",
