@@ -210,7 +210,7 @@ public sealed class BrokerNode
         catch (Exception e)
         {
             // First, because the stop releases the state.
-            var shortage = (Failure ?? e) as OutOfMemoryException;
+            var shortage = (Failure ?? e).GetBaseException() as OutOfMemoryException;
             string? need = shortage is null ? null : Memory.State.DescribeNeed();
             await running.StopAsync(clean: false);
             completion.TrySetResult(NodeExit.Failed);

@@ -33,6 +33,7 @@ internal static class Failures
             IOException when IsClosedPipe(failure) => ("", ExitCode.Success),
             OperationCanceledException => ("", ExitCode.Interrupted),
             UsageException or StoreSettingException => (failure.Message, ExitCode.Usage),
+            NodeStartException { InnerException: OutOfMemoryException } => (failure.Message, ExitCode.Failure),
             ConfigException or ResourceException or NodeStartException or FormatRefusedException or LogDirectoryException => (
                 failure.Message,
                 ExitCode.Configuration

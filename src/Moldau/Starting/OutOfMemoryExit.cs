@@ -27,13 +27,14 @@ internal sealed class OutOfMemoryExit : IDisposable
     /// <summary>Ends the process if an exception is a failed allocation.</summary>
     public void Check(BrokerNode? node, Exception? failure)
     {
-        if (failure is not OutOfMemoryException || node is null)
+        // A type initializer wraps it.
+        if (failure?.GetBaseException() is not OutOfMemoryException shortage || node is null)
             return;
         lock (gate)
         {
             GC.KeepAlive(reserve);
             reserve = null;
-            for (int i = 0; i < Attempts && !TryLog(node, failure); i++) { }
+            for (int i = 0; i < Attempts && !TryLog(node, shortage); i++) { }
 
             Environment.Exit((int)NodeExit.Failed);
         }

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Moldau.Broker;
 using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Client.Admin;
+using Moldau.Output;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -116,6 +118,10 @@ public sealed partial class SmallStateTests(ITestOutputHelper output)
             Assert.True(cluster.Nodes[0].IsRunning);
         }
     }
+
+    [Fact]
+    public void A_start_that_runs_out_of_memory_is_no_error_of_the_configuration() =>
+        Assert.Equal(ExitCode.Failure, Failures.Explain(new NodeStartException("no memory", new InsufficientMemoryException()))?.Code);
 
     [GeneratedRegex(@"MiB \((?<kind>[a-z]+): .*?container of (?<start>\d+) MiB\) to start.*?container of (?<accept>\d+) MiB")]
     private static partial Regex Need();
