@@ -11,7 +11,7 @@ namespace Moldau.Storage.Checkpoints;
 /// </summary>
 /// <remarks>
 /// Version 1 has another name for the epoch than version 0. Programs that know no journal therefore cannot read it, and do not claim that
-/// they have lost nothing.
+/// they have lost nothing. For the same reason a void file has version 2, and a third name.
 /// </remarks>
 /// <param name="BrokerEpoch">The broker epoch; -1 if no registration was answered since records may have been lost.</param>
 /// <param name="Runs">The incarnation ids: first that of the registration, then those of later runs.</param>
@@ -20,14 +20,21 @@ internal sealed record BrokerEpochFile(long BrokerEpoch, IReadOnlyList<Uuid> Run
 {
     public const string Name = "moldau.broker-epoch";
 
+    private static readonly string[] EpochNames = ["brokerEpoch", "epoch", "voidEpoch"];
+
+    /// <summary>Gets whether records may have been lost since. The file then only tells of which time the directory is.</summary>
+    public bool IsVoid { get; init; }
+
     /// <summary>Gets some runs before <see cref="Runs"/>. The registration of one may reach the controller after that of a later run.</summary>
     public IReadOnlyList<Uuid> Earlier { get; init; } = [];
 
     /// <summary>Gets all runs that the file knows, oldest first.</summary>
     public IEnumerable<Uuid> AllRuns => Earlier.Concat(Runs);
 
+    private int Version => IsVoid ? 2 : 1;
+
     private string Members =>
-        $"\"version\":1,\"epoch\":{BrokerEpoch},\"runs\":[{Text(Runs)}],\"directories\":[{Text(Directories)}]"
+        $"\"version\":{Version},\"{EpochNames[Version]}\":{BrokerEpoch},\"runs\":[{Text(Runs)}],\"directories\":[{Text(Directories)}]"
         + (Earlier.Count > 0 ? $",\"earlier\":[{Text(Earlier)}]" : "");
 
     /// <summary>Replaces the file. Blocking: flushes.</summary>
@@ -45,9 +52,11 @@ internal sealed record BrokerEpochFile(long BrokerEpoch, IReadOnlyList<Uuid> Run
                 return null;
             using JsonDocument json = JsonDocument.Parse(text);
             JsonElement root = json.RootElement;
-            long epoch = root.GetProperty(root.GetProperty("version").GetInt32() == 0 ? "brokerEpoch" : "epoch").GetInt64();
+            int version = Math.Clamp(root.GetProperty("version").GetInt32(), 0, EpochNames.Length - 1);
+            long epoch = root.GetProperty(EpochNames[version]).GetInt64();
             var read = new BrokerEpochFile(epoch, Ids(root.GetProperty("runs")), Ids(root.GetProperty("directories")))
             {
+                IsVoid = version == 2,
                 Earlier = root.TryGetProperty("earlier", out JsonElement earlier) ? Ids(earlier) : [],
             };
             // Earlier releases write no checksum.

@@ -5,7 +5,7 @@ using Moldau.Protocol.Batches;
 namespace Moldau.Storage.Checkpoints;
 
 /// <summary>Computes the checksums in small text files.</summary>
-internal static class TextChecksum
+public static class TextChecksum
 {
     /// <summary>Returns the CRC-32C of a text in UTF-8 as eight hexadecimal digits.</summary>
     public static string Hex(string text) => Crc32C.Compute(Encoding.UTF8.GetBytes(text)).ToString("x8", CultureInfo.InvariantCulture);

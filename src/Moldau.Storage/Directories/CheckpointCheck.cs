@@ -15,6 +15,8 @@ internal static class CheckpointCheck
     // Where the last release without manifests kept a copy of the log start offsets.
     private const string EarlierCopy = "moldau." + OffsetCheckpointFile.LogStart;
 
+    private const string FromLogs = "the offsets are determined from the logs";
+
     private static readonly string[] Names =
     [
         OffsetCheckpointFile.RecoveryPoint,
@@ -24,15 +26,37 @@ internal static class CheckpointCheck
     ];
 
     /// <summary>Reads a checkpoint of a directory that is being opened.</summary>
-    public static Dictionary<TopicPartition, long> Open(LogDirectory directory, string name, List<CheckpointEntry>? all = null)
+    public static Dictionary<TopicPartition, long> Open(LogDirectory directory, string name)
     {
-        Dictionary<TopicPartition, long> offsets = Read(directory, name, out string? problem, all);
+        Dictionary<TopicPartition, long> offsets = Read(directory, name, out string? problem);
         if (name == OffsetCheckpointFile.LogStart)
             offsets = RestoreLogStarts(directory, offsets, problem);
         else if (problem is not null)
-            Heal(directory, name, problem, "the offsets are determined from the logs", offsets);
+            Heal(directory, name, problem, FromLogs, offsets);
         directory.Checkpointed[name] = [.. offsets.Keys];
         return offsets;
+    }
+
+    /// <summary>Reads the high watermarks. If they are lost, the recovery points stand in for those of the logs whose folders are missing.</summary>
+    public static List<CheckpointEntry> OpenHighWatermarks(LogDirectory directory, Dictionary<TopicPartition, long> recoveryPoints)
+    {
+        const string Name = OffsetCheckpointFile.HighWatermark;
+        List<CheckpointEntry> all = [];
+        Dictionary<TopicPartition, long> offsets = Read(directory, Name, out string? problem, all);
+        string path = Path.Join(directory.Path, Name);
+        bool IsEmpty() => !directory.Files.FileExists(path) || directory.Files.FileLength(path) == 0;
+        if (problem is not null || (offsets.Count == 0 && recoveryPoints.Count > 0 && IsEmpty()))
+        {
+            offsets = recoveryPoints
+                .Where(each => !directory.Files.DirectoryExists(Path.Join(directory.Path, $"{each.Key}")))
+                .ToDictionary();
+            all = [.. offsets.Select(static each => new CheckpointEntry(each.Key, each.Value))];
+        }
+
+        if (problem is not null)
+            Heal(directory, Name, problem, FromLogs, offsets);
+        directory.Checkpointed[Name] = [.. offsets.Keys];
+        return all;
     }
 
     /// <summary>Rewrites the checkpoints of an open directory that are not as they were written.</summary>

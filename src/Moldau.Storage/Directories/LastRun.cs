@@ -9,8 +9,8 @@ namespace Moldau.Storage.Directories;
 /// stopped cleanly.
 /// </summary>
 /// <remarks>
-/// What was acknowledged is durable if the run counted only what it had flushed, which the existence of a <see cref="BrokerEpochFile"/>
-/// tells. Records can still be missing because a directory has failed, was replaced or removed, or because somebody has deleted or damaged
+/// What was acknowledged is durable if the run counted only what it had flushed, which a <see cref="BrokerEpochFile"/> tells
+/// unless it is void. Records can still be missing because a directory has failed, was replaced or removed, or because somebody has deleted or damaged
 /// logs. The checkpoint of the high watermarks shows the latter.
 /// </remarks>
 internal sealed class LastRun
@@ -18,13 +18,12 @@ internal sealed class LastRun
     // More runs in a row that end before their registration is answered are forgotten, and count as ones that may have lost records.
     private const int RunsMax = 16;
 
-    private readonly List<KeyValuePair<TopicPartition, long>> committed = [];
+    private readonly List<CheckpointEntry> committed = [];
     private readonly HashSet<string> removed = new(StringComparer.Ordinal);
     private readonly HashSet<TopicPartition> unread = [];
 
     /// <summary>Called with the high watermarks that a directory has stored.</summary>
-    public void AddCommitted(IEnumerable<KeyValuePair<TopicPartition, long>> highWatermarks) =>
-        committed.AddRange(highWatermarks.Where(static each => each.Value > 0));
+    public void AddCommitted(IEnumerable<CheckpointEntry> highWatermarks) => committed.AddRange(highWatermarks);
 
     /// <summary>Called with the folder of a log that the node itself has removed.</summary>
     public void AddRemoved(string folder)
@@ -46,7 +45,7 @@ internal sealed class LastRun
 
     /// <summary>Returns a partition whose log is missing, or ends below its high watermark; null if there is none.</summary>
     public TopicPartition? FindIncomplete(LogStore store) =>
-        committed.FindIndex(each => !IsThere(store, each.Key, each.Value)) is >= 0 and var index ? committed[index].Key : null;
+        committed.FindIndex(each => !IsThere(store, each.Partition, each.Offset)) is >= 0 and var index ? committed[index].Partition : null;
 
     /// <summary>Adds a run to the last registration, before the run registers.</summary>
     public static Task BeginAsync(LogStore store, Uuid run) =>
@@ -54,21 +53,36 @@ internal sealed class LastRun
         : last.Runs.Count < RunsMax ? SaveAsync(store, last.BrokerEpoch, [.. last.Runs, run])
         : SaveAsync(store, last.BrokerEpoch, [last.Runs[0], .. last.Runs.Skip(2), run]);
 
+    /// <summary>Reads the last registration. It does not count if the high watermarks are missing: somebody has cleared the directory.</summary>
+    public static void Read(LogDirectory directory)
+    {
+        bool hasWatermarks = directory.Files.FileExists(Path.Join(directory.Path, OffsetCheckpointFile.HighWatermark));
+        directory.RecordedRuns = BrokerEpochFile.Read(directory.Files, directory.Path);
+        directory.LastRegistration = hasWatermarks && directory.RecordedRuns is { IsVoid: false } last ? last : null;
+    }
+
     /// <summary>
-    /// Reads the last registration from a directory. Returns null if there is none, or if the high watermarks are missing: somebody has
-    /// cleared the directory.
+    /// Keeps later starts from claiming that nothing is lost. The file stays if there is space to rewrite it, since it may show an older copy.
     /// </summary>
-    public static BrokerEpochFile? Read(IFileSystem files, string directory) =>
-        files.FileExists(Path.Join(directory, OffsetCheckpointFile.HighWatermark)) ? BrokerEpochFile.Read(files, directory) : null;
+    public static void Void(LogDirectory directory)
+    {
+        if (directory.RecordedRuns is not { IsVoid: false } last)
+            return;
+        directory.RecordedRuns = last with { IsVoid = true };
+        // A file that a later one contradicts vouches for nothing anyway.
+        bool isOlder = last.BrokerEpoch >= 0 && directory.OfSameNode.Any(each => each.RecordedRuns?.BrokerEpoch > last.BrokerEpoch);
+        if (directory.Attempt(() => directory.RecordedRuns.Write(directory.Files, directory.Path)) is not null && !isOlder)
+            BrokerEpochFile.Remove(directory.Files, directory.Path);
+    }
 
     /// <summary>
     /// Returns whether a directory has recorded an earlier registration, and not a later run that would have recorded itself. A file
     /// without an epoch, or with as many runs as it can hold, may have forgotten that run.
     /// </summary>
     public static bool Lacks(LogDirectory directory, long brokerEpoch, Uuid run) =>
-        directory
-            is { IsOffline: false, HasDurableWatermarks: true, RecordedBrokerEpoch: >= 0, LastRegistration: { Runs.Count: < RunsMax } last }
-        && directory.RecordedBrokerEpoch < brokerEpoch
+        directory is { IsOffline: false, FlushPolicy: FlushPolicy.Fsync, RecordedRuns: { Runs.Count: < RunsMax } last }
+        && Math.Max(directory.RecordedBrokerEpoch, last.Directories.Contains(directory.Id) ? last.BrokerEpoch : -1) is >= 0 and var recorded
+        && recorded < brokerEpoch
         && !last.AllRuns.Contains(run);
 
     /// <summary>Stores a registration in all online directories, or removes the last one if not every append is flushed.</summary>
@@ -77,7 +91,7 @@ internal sealed class LastRun
         List<LogDirectory> online = [.. store.Directories.Where(static directory => !directory.IsOffline)];
         Uuid[] ids = [.. online.Select(static directory => directory.Id)];
         BrokerEpochFile? registration = store.Options.FlushPolicy == FlushPolicy.Fsync ? new(brokerEpoch, runs, ids) : null;
-        List<LogDirectory> changed = online.FindAll(directory => (registration ?? directory.LastRegistration) is not null);
+        List<LogDirectory> changed = online.FindAll(directory => (registration ?? directory.RecordedRuns) is not null);
         return Task.WhenAll(changed.Select(directory => directory.RunBlocking(() => Save(directory, registration))));
     }
 
@@ -104,7 +118,7 @@ internal sealed class LastRun
     }
 
     private static Uuid[] EarlierRuns(LogDirectory directory, BrokerEpochFile registration) =>
-        [.. (directory.LastRegistration?.AllRuns ?? []).Except(registration.Runs).TakeLast(RunsMax)];
+        [.. (directory.RecordedRuns?.AllRuns ?? []).Except(registration.Runs).TakeLast(RunsMax)];
 
     private bool IsThere(LogStore store, TopicPartition partition, long highWatermark) =>
         store.Find(partition) is { } log

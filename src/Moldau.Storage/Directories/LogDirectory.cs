@@ -123,11 +123,11 @@ public sealed class LogDirectory
 
     /// <summary>
     /// Gets the latest broker epoch that the directory had recorded at the start; -1 if there is none. The hidden marker of a clean stop
-    /// outlives <c>rm -r *</c>, so it counts only beside checkpoints.
+    /// outlives <c>rm -r *</c>, so it counts only beside checkpoints, as does a void registration.
     /// </summary>
     public long RecordedBrokerEpoch =>
         Math.Max(
-            LastRegistration is { } last && last.Directories.Contains(Id) ? last.BrokerEpoch : -1,
+            (HadRecoveryPoints ? RecordedRuns : LastRegistration) is { } last && last.Directories.Contains(Id) ? last.BrokerEpoch : -1,
             HadRecoveryPoints ? PreviousBrokerEpoch : -1
         );
 
@@ -201,6 +201,9 @@ public sealed class LogDirectory
 
     /// <summary>Gets or sets the last registration that was stored here; null if there is none.</summary>
     internal BrokerEpochFile? LastRegistration { get; set; }
+
+    /// <summary>Gets or sets that file also if it does not count.</summary>
+    internal BrokerEpochFile? RecordedRuns { get; set; }
 
     /// <summary>Gets whether the last run stored a high watermark only when the records below it were durable.</summary>
     internal bool HasDurableWatermarks => LastRegistration is not null && FlushPolicy == FlushPolicy.Fsync;

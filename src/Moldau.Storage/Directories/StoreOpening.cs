@@ -16,8 +16,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 {
     private readonly List<FoundLog> work = [];
     private readonly LastRun lastRun = new();
-    private readonly Dictionary<LogDirectory, Func<TopicPartition, LogCheckpoints>> checkpoints = [];
-    private readonly List<(LogDirectory Directory, CheckpointEntry Entry)> committed = [];
+    private readonly OrderedDictionary<LogDirectory, StoredCheckpoints> checkpoints = [];
     private int opened;
 
     /// <summary>Gets all directories. Failed ones are offline.</summary>
@@ -40,9 +39,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
 
         if (store.Options.MetadataDirectory is { } metadata)
             Directories.Add(Prepare(metadata, hasMetadataOnly: true));
-        HashSet<TopicPartition> found = [.. work.Select(static log => log.Partition)];
-        foreach ((LogDirectory directory, CheckpointEntry entry) in committed.Where(each => !found.Contains(each.Entry.Partition)))
-            NoteVanished(directory, entry);
+        NoteVanished();
         DiscardForeignManifests();
         await InspectAsync();
         JournalReplay[] replays = await ReplayJournalsAsync();
@@ -56,14 +53,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         DoubtCleanStop();
         store.LastRegistration = store.MayHaveLostRecords ? null : lastRun.Find(store);
         // Durable before the other signs of the loss disappear: this run may end before it registers.
-        // The file of an older copy vouches for nothing, and remains as its sign.
-        long latest = Directories.Select(static each => each.LastRegistration?.BrokerEpoch ?? -1).DefaultIfEmpty().Max();
-        if (store.LastRegistration is null)
-            Remove(
-                directory => directory.LastRegistration is { } own && (own.BrokerEpoch == latest || own.BrokerEpoch < 0),
-                BrokerEpochFile.Remove
-            );
-        Remove(static directory => directory.HasFailedBefore, MarkerFile.FailedFlush.Remove);
+        Change(_ => store.LastRegistration is null, LastRun.Void);
+        Change(static directory => directory.HasFailedBefore, directory => MarkerFile.FailedFlush.Remove(store.Files, directory.Path));
         Array.ForEach(replays, Checkpoint);
         foreach (LogDirectory directory in Directories.Where(static directory => !directory.IsOffline))
             LogMessages.DirectoryOpened(
@@ -83,21 +74,24 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         if (!work.Exists(static log => log.Checkpoints.IsForeign))
             return;
         LogMessages.Adopting(store.Logger);
-        Remove(
-            static _ => true,
-            (files, path) =>
-            {
-                foreach (FoundLog log in work.Where(log => log.Directory.Path == path))
-                    ManifestCheck.Discard(files, log.Folder);
-            }
-        );
+        foreach (FoundLog log in work.Where(static log => !log.Directory.IsOffline))
+            log.Directory.RunOrFail(() => ManifestCheck.Discard(store.Files, log.Folder));
+    }
+
+    // A folder may be that of an earlier or later topic with the name, for which the checkpoints have another entry.
+    private void NoteVanished()
+    {
+        ILookup<TopicPartition, Uuid> found = work.ToLookup(static log => log.Partition, static log => log.Checkpoints.TopicId);
+        foreach ((LogDirectory directory, StoredCheckpoints stored) in checkpoints)
+        foreach (CheckpointEntry lost in stored.Committed.Where(each => found[each.Partition].All(id => id.IsOtherThan(each.TopicId))))
+            NoteVanished(directory, lost);
     }
 
     private void NoteVanished(LogDirectory directory, CheckpointEntry lost)
     {
-        if (lost.Offset == 0 || directory.IsOffline || !checkpoints.TryGetValue(directory, out var checkpointsOf))
+        if (directory.IsOffline || !checkpoints.TryGetValue(directory, out StoredCheckpoints? all))
             return;
-        LogCheckpoints stored = checkpointsOf(lost.Partition);
+        LogCheckpoints stored = all.Of(lost.Partition, lost.TopicId);
         long end = stored.TopicId.IsOtherThan(lost.TopicId) ? lost.Offset : Math.Max(stored.HighWatermark, lost.Offset);
         // A directory that is offline may have any log, and an entry may be older than the removal of its log.
         bool isExplained = lastRun.WasRemoved(lost.Partition) || Directories.Exists(static each => each.IsOffline);
@@ -149,7 +143,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             directory.Attempt(directory.Checkpoints.WriteHighWatermarks);
         if (!directory.IsOffline && directory.MayHaveLostRecords && replay.Ends.Count > 0)
             directory.Attempt(directory.Checkpoints.WriteGuardedRecoveryPoints);
-        Remove(each => each == directory && replay.HasStoredEnds, ProvenEndFile.Remove);
+        Change(each => each == directory && replay.HasStoredEnds, _ => ProvenEndFile.Remove(store.Files, directory.Path));
     }
 
     private Task InspectAsync() =>
@@ -242,10 +236,10 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             progress?.Report(new RecoveryProgress(Interlocked.Increment(ref opened), work.Count, log.Partition));
         });
 
-    private void Remove(Func<LogDirectory, bool> rule, Action<IFileSystem, string> remove)
+    private void Change(Func<LogDirectory, bool> rule, Action<LogDirectory> change)
     {
         foreach (LogDirectory directory in Directories.Where(directory => !directory.IsOffline && rule(directory)))
-            directory.RunOrFail(() => remove(store.Files, directory.Path));
+            directory.RunOrFail(() => change(directory));
     }
 
     private LogDirectory Prepare(string path, bool hasMetadataOnly = false)
@@ -296,7 +290,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.IgnoresCase = store.Files.FileExists(Path.Join(directory.Path, ".LOCK"));
         directory.HasFailedBefore = MarkerFile.FailedFlush.Exists(store.Files, directory.Path);
         directory.HasLostJournal = MarkerFile.LostJournal.Exists(store.Files, directory.Path);
-        directory.LastRegistration = LastRun.Read(store.Files, directory.Path);
+        LastRun.Read(directory);
         Array.ForEach(store.Marks, marks => marks.Load(directory));
         directory.WasClean = CleanShutdownFile.Exists(store.Files, directory.Path);
         if (directory.WasClean)
@@ -308,9 +302,10 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             directory.NameRemoved();
         }
 
-        Func<TopicPartition, LogCheckpoints> checkpointsOf = ReadCheckpoints(directory);
+        var stored = new StoredCheckpoints(directory);
+        lastRun.AddCommitted(stored.Committed);
         if (!directory.HasMetadataOnly)
-            checkpoints.Add(directory, checkpointsOf);
+            checkpoints.Add(directory, stored);
         foreach (string name in store.Files.ListDirectories(directory.Path))
         {
             string folder = Path.Join(directory.Path, name);
@@ -323,7 +318,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
             else if (name.EndsWith(FolderNames.StraySuffix, StringComparison.Ordinal))
                 LogMessages.StrayLeft(store.Logger, folder);
             else if (FolderNames.TryParseFuture(name, out TopicPartition partition) || FolderNames.TryParse(name, out partition))
-                work.Add(new FoundLog(directory, partition, folder, checkpointsOf(partition)));
+                work.Add(new FoundLog(directory, partition, folder, stored.OfFolder(partition, folder)));
             else if (name != LogDirectory.TierCacheFolder)
                 LogMessages.ForeignFolder(store.Logger, folder);
         }
@@ -334,37 +329,6 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         directory.Space.Measure();
         if (directory.Space.IsLow)
             ReclaimSpace(directory, own);
-    }
-
-    private Func<TopicPartition, LogCheckpoints> ReadCheckpoints(LogDirectory directory)
-    {
-        bool isForeign = directory.HasForeignCheckpoints = OffsetCheckpointFile.AreForeign(store.Files, directory.Path);
-        Dictionary<TopicPartition, long> recoveryPoints = CheckpointCheck.Open(directory, OffsetCheckpointFile.RecoveryPoint);
-        Dictionary<TopicPartition, long> starts = CheckpointCheck.Open(directory, OffsetCheckpointFile.LogStart);
-        List<CheckpointEntry> entries = [];
-        Dictionary<TopicPartition, long> watermarks = CheckpointCheck.Open(directory, OffsetCheckpointFile.HighWatermark, entries);
-        Dictionary<TopicPartition, Uuid> topicIds = [];
-        foreach (CheckpointEntry entry in entries.Where(each => watermarks.ContainsKey(each.Partition)))
-        {
-            topicIds[entry.Partition] = entry.TopicId;
-            committed.Add((directory, entry));
-        }
-
-        Dictionary<TopicPartition, long> cleaned = CheckpointCheck.Open(directory, OffsetCheckpointFile.Cleaner);
-        directory.HadRecoveryPoints = recoveryPoints.Count > 0;
-        lastRun.AddCommitted(watermarks);
-        return partition => new LogCheckpoints(
-            directory.WasClean,
-            recoveryPoints.GetValueOrDefault(partition),
-            starts.GetValueOrDefault(partition),
-            watermarks.GetValueOrDefault(partition),
-            cleaned.GetValueOrDefault(partition, -1)
-        )
-        {
-            ProvenEnd = directory.HasDurableWatermarks ? watermarks.GetValueOrDefault(partition) : 0,
-            IsForeign = isForeign,
-            TopicId = topicIds.GetValueOrDefault(partition),
-        };
     }
 
     private bool HasSegments(FoundLog log) => DataFileNames.LogsIn(store.Files, log.Folder).Any();

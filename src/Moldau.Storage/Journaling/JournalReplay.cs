@@ -100,6 +100,6 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
     private void ForgetRegistration()
     {
         directory.LastRegistration = null;
-        BrokerEpochFile.Remove(directory.Files, directory.Path);
+        LastRun.Void(directory);
     }
 }

@@ -204,6 +204,44 @@ public sealed class LastRunTests
         Assert.Equal((1, !hasStray), store.Logs.Vanished.Find(name, new Uuid(1, 1), LogConfig.Default, IdOf(1)));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("")]
+    [InlineData("0\n7\n")]
+    public async Task The_recovery_points_show_a_vanished_log_if_the_high_watermarks_are_lost(string? watermarks)
+    {
+        await CrashAsync(5);
+        await (await TestStore.Open(disk, "/a,/b")).Logs.CloseAsync(clean: true, brokerEpoch: 5);
+        disk.DeleteDirectory("/a/ta-0");
+        disk.DeleteFile($"/a/{OffsetCheckpointFile.HighWatermark}");
+        if (watermarks is not null)
+            AtomicFile.Write(disk, "/a", OffsetCheckpointFile.HighWatermark, watermarks);
+
+        for (int start = 0; start < 2; start++)
+        {
+            await using TestStore store = await TestStore.Open(disk, "/a,/b");
+            Assert.Equal((1, true), store.Logs.Vanished.Find(new("ta", 0), new Uuid(1, 1), LogConfig.Default, IdOf(1)));
+            Assert.Equal(-1, store.Logs.PreviousBrokerEpoch);
+        }
+    }
+
+    [Theory]
+    [InlineData("/a")]
+    [InlineData("/b")]
+    public async Task A_folder_has_the_high_watermark_of_its_own_topic_and_does_not_hide_that_of_another(string directory)
+    {
+        await CrashAsync(5);
+        (TopicPartition name, Uuid other) = (new("ta", 0), new(7, 7));
+        List<CheckpointEntry> entries = [];
+        OffsetCheckpointFile.Read(disk, directory, OffsetCheckpointFile.HighWatermark, entries);
+        OffsetCheckpointFile.WriteWithTopics(disk, directory, OffsetCheckpointFile.HighWatermark, [.. entries, new(name, 500, other)]);
+
+        await using TestStore store = await TestStore.Open(disk, "/a,/b");
+
+        Assert.Equal(1, store["ta", 0].LogEndOffset.Value);
+        Assert.Equal((500, true), store.Logs.Vanished.Find(name, other, LogConfig.Default, null));
+    }
+
     [Fact]
     public async Task A_log_with_the_longer_folder_of_another_topic_in_its_place_is_remembered()
     {
@@ -289,13 +327,54 @@ public sealed class LastRunTests
         Assert.Equal(["/a", "/b"], await OutdatedAsync(epoch: 9, run: 9));
     }
 
+    [Theory]
+    [InlineData("ta-0")]
+    [InlineData(OffsetCheckpointFile.HighWatermark)]
+    public async Task An_older_copy_that_is_also_incomplete_is_recognized_by_every_start(string lost)
+    {
+        await CrashAsync(5);
+        disk.Rename($"/a/{lost}", "/a/lost");
+
+        for (int start = 0; start < 2; start++)
+        {
+            await using TestStore store = await TestStore.Open(disk, "/a,/b");
+            Assert.Equal(
+                (-1, 2),
+                (store.Logs.PreviousBrokerEpoch, store.Logs.FindOutdated(9, new Uuid(0x5555, 9), [IdOf(1), IdOf(2)]).Count)
+            );
+            disk.PowerCut();
+        }
+
+        // Earlier releases would take it for a registration that has lost nothing.
+        Assert.DoesNotContain("\"epoch\"", AtomicFile.Read(disk, "/a", BrokerEpochFile.Name, 1000), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_older_copy_on_a_full_disk_is_recognized_by_every_start()
+    {
+        await CrashAsync(5);
+        string before = AtomicFile.Read(disk, "/b", BrokerEpochFile.Name, 1000)!;
+        await RunAsync(9);
+        AtomicFile.Write(disk, "/b", BrokerEpochFile.Name, before);
+        disk.Faults.Rule = static each =>
+            each.Kind == DiskOperationKind.Write && each.Path.StartsWith($"/b/{BrokerEpochFile.Name}", StringComparison.Ordinal)
+                ? DiskFailure.Full
+                : null;
+
+        Assert.Equal(-1, await RestartAsync());
+
+        Assert.Equal(["/b"], await OutdatedAsync(epoch: 9, run: 9));
+        await using TestStore store = await TestStore.Open(disk, "/a,/b");
+        Assert.Equal((-1, 9), (store.Logs.PreviousBrokerEpoch, store.Logs.Directories[0].RecordedBrokerEpoch));
+    }
+
     [Fact]
     public async Task A_run_that_admits_a_loss_and_ends_before_it_registers_makes_no_directory_an_older_copy()
     {
         await CrashAsync(5);
         disk.Rename("/b", "/broken");
         Format("/b", 3);
-        // The first start removes the registration, so that the second one does not know its run.
+        // The first start makes the registration void, so that the second one does not continue it.
         await RestartAsync();
         await RunAsync(9, isAnswered: false);
         Assert.Empty(await OutdatedAsync(epoch: 5, run: 5));
