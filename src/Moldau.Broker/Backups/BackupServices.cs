@@ -214,7 +214,8 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
             skipsDamaged ? Reader.RefreshAsync(known, static (_, _) => { }, cancellation) : Reader.RefreshAsync(known, cancellation)
         );
         // What another cluster has inherited says nothing about the logs of this one.
-        if (state.Metadata?.ClusterId is not { } clusterId || clusterId == inheritance.ClusterId || IsForeign(state))
+        string clusterId = Claim.ClusterId;
+        if (clusterId == inheritance.ClusterId || IsForeign(state) || (state.Metadata is null && state.Logs.IsEmpty))
             return state;
         string key = BackupKeys.TakeOver(clusterId);
         byte[]? content = await Reader.GetAsync(key, cancellation);

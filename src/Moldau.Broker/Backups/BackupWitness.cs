@@ -43,7 +43,7 @@ internal sealed class BackupWitness(
         coveredMs =
             await saving.EndsWithinAsync(CheckpointTime, services.Scheduler) && await saving ? timeMs : coveredMs ?? round.TimeMs - 1;
         await services.TryOnDiskAsync(directory, FileName, () =>
-            AtomicFile.Write(files, directory, FileName, $"{timeMs} {SettingsOf(state.Metadata!)} {coveredMs}")
+            AtomicFile.Write(files, directory, FileName, TextChecksum.Seal(FileName, $"{timeMs} {SettingsOf(state.Metadata!)} {coveredMs}"))
         );
     }
 
@@ -55,9 +55,18 @@ internal sealed class BackupWitness(
     public async Task CheckAsync(Func<IEnumerable<PartitionLog>> logs, bool isWhole, CancellationToken cancellation)
     {
         string? noted = null;
-        await services.TryOnDiskAsync(directory, FileName, () => noted = AtomicFile.Read(files, directory, FileName, FileBytesMax));
+        bool isRead = await services.TryOnDiskAsync(directory, FileName, () =>
+            noted = AtomicFile.Read(files, directory, FileName, FileBytesMax)
+        );
+        if (!isRead || (noted is not null && TextChecksum.Unseal(FileName, noted) is null))
+        {
+            // Nothing tells whether the directories are a copy, but the records that they lack can be brought back either way.
+            services.Logger.BackupNotAsked($"{Path.Join(directory, FileName)} is damaged. Only the ends of the logs are compared");
+            await MarkShortenedAsync(logs());
+        }
+
         if (
-            noted?.Split(' ') is not [var time, var settings, var covered]
+            TextChecksum.Unseal(FileName, noted)?.Split(' ') is not [var time, var settings, var covered]
             || !long.TryParse(time, CultureInfo.InvariantCulture, out long notedMs)
             || !long.TryParse(covered, CultureInfo.InvariantCulture, out long lastMs)
             || await services.AskAtStartAsync(late => services.Reader.ListAsync(BackupKeys.Rounds, late)) is not { } rounds
@@ -66,11 +75,17 @@ internal sealed class BackupWitness(
             return;
         bool isCopy = rounds.Exists(key => BackupKeys.IsLaterRound(key, notedMs, services.NodeId));
         BackupState state = BackupState.Empty;
-        async Task ReadAsync() =>
+        async Task ReadAsync()
+        {
             state = isCopy ? await services.RefreshAsync(state, cancellation) : await services.ReadAtStartAsync() ?? state;
+            // A listing can have a round without the metadata that were written just before.
+            if (isCopy && state.LostMetadataOffset is not null)
+                state = await services.RefreshAsync(state, cancellation);
+        }
+
         if (!await services.TryAsync("Comparing the directories with the backup", ReadAsync, CancellationToken.None))
             throw Refusal($"rounds of this broker. {services.LastFailure!.Message}");
-        if (state.Metadata is not { } saved || services.IsForeign(state))
+        if (services.IsForeign(state))
             return;
         PartitionLog? Behind() => isCopy || isWhole ? logs().FirstOrDefault(log => IsOutdated(log, state, lastMs, isCopy)) : null;
         // The metadata may not show yet that the other replicas have gone on without a log.
@@ -78,14 +93,16 @@ internal sealed class BackupWitness(
             await services.Scheduler.Delay(HistoryGuard.LagTime, cancellation);
         if (Behind() is { } behind)
             throw Refusal($"records of {behind.Partition}");
-        // Earlier metadata than those of the last round would contradict any broker.
-        if (!isCopy && state.LostMetadataOffset is not null)
+        SavedMetadata? saved = state.LostMetadataOffset is null ? state.Metadata : null;
+        if (saved is null && isCopy && !state.LastRounds.IsEmpty)
+            throw Refusal("rounds of this broker, whose metadata are lost");
+        if (saved is null)
             return;
         // Offsets do not tell: a new metadata log overtakes the lost one. Settings that are still as noted must equal the saved ones.
         string later = SettingsOf(saved, withDefaults: isCopy);
         bool HasSettings(SavedMetadata own) => SettingsOf(own) != settings || SettingsOf(own, withDefaults: isCopy) == later;
         bool HasTopics(MetadataImage image) =>
-            saved.LiveTopics.All(topic => saver.History.Knows(topic, image))
+            saved.LiveTopics.All(topic => saver.History.Knows(topic.Id, image))
             && !state.Logs.Any(each =>
                 image.Topics.Partition(each.Key.TopicId, each.Key.Partition)?.LeaderEpoch < each.Value.Log.Version.LeaderEpoch
             );

@@ -47,9 +47,11 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
     public async Task<string?> StartAsync(string clusterId, MetadataCache metadata, CancellationToken cancellation)
     {
         await services.TryOnDiskAsync(directory, FileName, () => remembered = AtomicFile.Read(files, directory, FileName, FileBytesMax));
-        BackupState state = await services.AskAtStartAsync(services.Reader.ReadMetadataAsync) ?? BackupState.Empty;
+        BackupState? state = await services.AskAtStartAsync(services.Reader.ReadMetadataAsync);
+        if (state is { Metadata: null })
+            state = await services.ReadAtStartAsync();
         cancellation.ThrowIfCancellationRequested();
-        if (state.Metadata?.ClusterId != clusterId || Continues(state, metadata.Image))
+        if (state is null || (state.Metadata?.ClusterId ?? clusterId) != clusterId || Continues(state, metadata.Image))
             return null;
         return await metadata.HoldsWithinAsync(image => Continues(state, image), LagTime, services.Scheduler) ? null : Objection(state);
     }
@@ -77,23 +79,30 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
     }
 
     /// <summary>Returns whether the cluster has a topic, or has deleted it. Thread-safe.</summary>
-    public bool Knows(SavedTopic topic, MetadataImage image)
+    public bool Knows(Uuid topicId, MetadataImage image)
     {
         lock (deleted)
-            return image.Topics.Find(topic.Id) is not null || deleted.Contains(topic.Id);
+            return image.Topics.Find(topicId) is not null || deleted.Contains(topicId);
     }
 
     private string TextOf(BackupState state) => $"{directoryId} {state.MetadataKey}";
 
     private bool Continues(BackupState state, MetadataImage image) =>
-        state.Metadata is not { } saved
-        || !saved.LiveTopics.Any()
-        || remembered == TextOf(state)
-        || saved.Topics.Any(topic => Knows(topic, image));
+        !LiveTopicsOf(state).Any()
+        || (state.Metadata is null ? remembered?.StartsWith(TextOf(state), StringComparison.Ordinal) == true : remembered == TextOf(state))
+        || (state.Metadata?.Topics.Select(static topic => topic.Id) ?? LiveTopicsOf(state)).Any(topic => Knows(topic, image));
+
+    // If the metadata are lost, the rounds still name the topics.
+    private static IEnumerable<Uuid> LiveTopicsOf(BackupState state) =>
+        state.Metadata?.LiveTopics.Select(static topic => topic.Id)
+        ?? state
+            .Logs.Where(static each => each.Value.Log.Status != SavedLogStatus.Final)
+            .Select(static each => each.Key.TopicId)
+            .Distinct();
 
     private string Objection(BackupState state) =>
-        $"{services.Store.Address} has a backup of the cluster {state.Metadata!.ClusterId} "
-        + $"with {state.Metadata.LiveTopics.Count()} topics, "
+        $"{services.Store.Address} has a backup of the cluster {state.Metadata?.ClusterId ?? services.Claim.ClusterId} "
+        + $"with {LiveTopicsOf(state).Count()} topics, "
         + (
             services.IsForeign(state)
                 ? "and this cluster has none of them"

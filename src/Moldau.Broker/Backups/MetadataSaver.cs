@@ -75,9 +75,9 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
         if (services.IsForeign(state))
             state = await TakeBackAsync(state, image, cancellation);
         ownedSinceMs = null;
+        History.Check(state, image);
         if (state.Metadata is null)
             state = await ResumeDeletedAsync(state, image, cancellation);
-        History.Check(state, image);
         if (CarriesSecrets(state) && !isCarryingLogged)
         {
             isCarryingLogged = true;
@@ -187,7 +187,7 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
         string key = BackupKeys.Metadata(offset, round.TimeMs, round.NodeId);
         await services.PutAsync(key, BackupCodec.Encode(next), cancellation);
         if (saved is not null && TopicSettings.RewindOf(image) is not null)
-            foreach ((TopicPartition first, string remedy) in saved.MissingIn(next, topic => History.Knows(topic, image)))
+            foreach ((TopicPartition first, string remedy) in saved.MissingIn(next, topic => History.Knows(topic.Id, image)))
                 services.Logger.ReplicaLacksRecords(first, $"is in the backup, but not in the recovered metadata. {remedy}");
         return state with { Metadata = next, MetadataKey = key };
     }

@@ -1,0 +1,81 @@
+using Moldau.Simulation.Tests.Backups;
+using Moldau.Simulation.Tests.Rewinds;
+using Moldau.Tiering.Backups;
+using static Moldau.Simulation.Tests.Recovery.Incident;
+
+namespace Moldau.Simulation.Tests.Recovery;
+
+/// <summary>Tests that the loss of one witness does not silence the others that record a later state.</summary>
+[Trait("category", "full")]
+public sealed class DamagedWitnessTests
+{
+    [Fact]
+    public void A_copy_is_refused_by_the_rounds_of_a_backup_whose_metadata_are_lost() =>
+        Play(static async incident =>
+        {
+            DiskCopy latest = await PutBackCopyAsync(incident);
+            await incident.DeleteObjectsAsync(BackupKeys.AllMetadata);
+
+            Task started = incident.StartAsync(1);
+
+            await incident.UntilLoggedAsync("has later records of lines-0");
+            Assert.False(started.IsCompleted);
+            await KillAndPutBackAsync(incident, latest);
+            await incident.StartAsync(1);
+            await incident.AssertGoesOnAndIsSavedAsync(40);
+        });
+
+    [Fact]
+    public void A_copy_whose_note_of_the_last_round_is_damaged_gets_the_saved_records() =>
+        Play(static async incident =>
+        {
+            const string Note = SavedCluster.Data + "/moldau.backup-round";
+            await PutBackCopyAsync(incident);
+            incident[1].Host.Disk.Damage.FlipBit(Note, 9, 1);
+            incident[1].Host.Disk.Damage.Evict(Note);
+
+            await incident.StartAsync(1);
+
+            await incident.AssertGoesOnAsync(Numbers(0, 40), 40);
+            Assert.True(incident.HasLogged("moldau.backup-round is damaged"));
+        });
+
+    [Fact]
+    public void A_cluster_that_was_formatted_with_its_old_id_does_not_start_beside_a_backup_without_metadata() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            await incident.StopAsync(1);
+            await incident.DeleteObjectsAsync(BackupKeys.AllMetadata);
+            string[] before = [.. incident.Store.Memory.Keys];
+
+            incident.Cluster = await SavedCluster.FormatAsync(incident.World, incident.Store, incident.ClusterIdOf(1));
+
+            await incident.UntilLoggedAsync("has that id but none of them");
+            await incident.Cluster.PauseAsync(3 * SavedCluster.Age);
+            Assert.False(incident[1].IsServing);
+            Assert.Equal(before, incident.Store.Memory.Keys);
+        });
+
+    // Leaves the node with 30 records and its backup with 40. Returns its latest directory.
+    private static async Task<DiskCopy> PutBackCopyAsync(Incident incident)
+    {
+        await incident.BeginAsync(1, [1], hasBackup: true);
+        var copy = new DiskCopy(incident[1].Host.Disk);
+        await incident.Cluster.ProduceAsync(Lines.Topic, 30, 10);
+        await incident.Cluster.SavedAsync();
+        await incident.StopAsync(1);
+        var latest = new DiskCopy(incident[1].Host.Disk);
+        await KillAndPutBackAsync(incident, copy);
+        return latest;
+    }
+
+    private static async Task KillAndPutBackAsync(Incident incident, DiskCopy copy)
+    {
+        incident.Kill(1);
+        await incident.Cluster.PauseAsync(SavedCluster.Age);
+        incident.Delete(1);
+        copy.PutBack(SavedCluster.Data);
+        await incident.Cluster.RestartClientAsync();
+    }
+}
