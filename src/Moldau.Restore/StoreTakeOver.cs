@@ -118,7 +118,14 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
             SavedMetadata? other = state.LostMetadataOffset is null
                 ? null
                 : (await reader.ReadWholePointAsync(last, cancellation)).Metadata;
-            return other?.ClusterId == left.ClusterId && other.Offset > left.Offset ? other : left;
+            if (other?.ClusterId != left.ClusterId || other.Offset <= left.Offset)
+                return left;
+            // An ordinary point lacks the deleted topics.
+            IEnumerable<SavedTopic> gone = left.Topics.ExceptBy(other.Topics.Select(static topic => topic.Id), static topic => topic.Id);
+            return other with
+            {
+                Topics = [.. other.Topics, .. gone.Select(topic => topic with { DeletedAtMs = topic.DeletedAtMs ?? last.TimeMs })],
+            };
         }
         catch (BackupException)
         {

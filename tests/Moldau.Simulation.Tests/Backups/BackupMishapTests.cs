@@ -122,6 +122,9 @@ public sealed class BackupMishapTests
             {
                 SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, KeepsGarbage, BackupChecks.LongWindow);
                 await cluster.CreateAsync("lines", 1);
+                await cluster.CreateAsync("gone", 1);
+                await cluster.SavedAsync();
+                await cluster.Client.Admin.Topics.DeleteAsync(["gone"]);
                 await cluster.ProduceAsync("lines", 0, 10);
                 await cluster.PointAsync();
                 await cluster.LoseAsync();
@@ -150,6 +153,10 @@ public sealed class BackupMishapTests
                 {
                     RestorePoint? end = await new BackupReader(store.Memory).ReadEndAsync(state.Metadata!.ClusterId, default);
                     Assert.Equal(state.Metadata.Offset, end?.Metadata.Offset);
+                    Assert.Equal(
+                        mishap != "lost rounds",
+                        end!.Metadata.Topics.Any(static topic => topic is { Name: "gone", DeletedAtMs: > 0 })
+                    );
                     await restored.SavedAsync();
                     int[] all = [.. Enumerable.Range(0, 10), 1000, 1001];
                     Assert.Equal(all, await BackupChecks.NumbersAsync(await SavedCluster.RestoreAsync(world, store, "drill", 1)));
