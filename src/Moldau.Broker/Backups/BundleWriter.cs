@@ -76,13 +76,8 @@ internal sealed class BundleWriter(BackupServices services, long timeMs)
         try
         {
             byte[] content = new byte[bundle.Pieces.Sum(static piece => piece.Length)];
-            int position = 0;
-            foreach (byte[] piece in bundle.Pieces)
-            {
-                piece.CopyTo(content, position);
-                position += piece.Length;
-            }
-
+            using var target = new MemoryStream(content);
+            bundle.Pieces.ForEach(piece => target.Write(piece));
             await services.PutAsync(BackupKeys.Bundle(bundle.Name), content, cancellation);
         }
         catch

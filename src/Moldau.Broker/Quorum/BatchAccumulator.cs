@@ -44,7 +44,7 @@ internal sealed class BatchAccumulator(Func<long> nowMs, Action appended)
         lock (gate)
         {
             Invariant.That(newEpoch > epoch || (newEpoch == epoch && !isOpen));
-            Clear();
+            _ = Drain();
             // Control records of an earlier leadership may have been truncated.
             (epoch, nextOffset, lastControlOffset, isOpen) = (newEpoch, endOffset + controlRecords, -1, true);
             return endOffset;
@@ -58,7 +58,7 @@ internal sealed class BatchAccumulator(Func<long> nowMs, Action appended)
     {
         lock (gate)
         {
-            Clear();
+            _ = Drain();
             (epoch, isOpen) = (newEpoch, false);
         }
     }
@@ -143,11 +143,5 @@ internal sealed class BatchAccumulator(Func<long> nowMs, Action appended)
     {
         if (!isOpen || epoch != leaderEpoch)
             throw new NotLeaderException(leaderEpoch, epoch);
-    }
-
-    private void Clear()
-    {
-        pending.Clear();
-        pendingBytes = 0;
     }
 }

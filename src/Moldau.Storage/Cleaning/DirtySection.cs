@@ -44,7 +44,7 @@ internal readonly record struct DirtySection(
         LogSegment[] segments = log.Segments;
         long start = log.LocalStartOffset;
         long dirty = log.FirstDirty < start || log.FirstDirty > log.End.Offset ? start : log.FirstDirty;
-        ReadOnlySpan<LogSegment> closed = segments.AsSpan(LogState.Floor(segments, dirty)..^1);
+        LogSegment[] closed = segments[LogState.Floor(segments, dirty)..^1];
         // Segments that are not durable are excluded, since recovery takes a gap in them for lost records.
         long bound = Math.Min(Math.Min(log.LastStableOffset, segments[^1].BaseOffset), log.Flush.InPlace.Offset);
         if (log.Config.MinCompactionLagMs > 0)
@@ -67,27 +67,10 @@ internal readonly record struct DirtySection(
         return new DirtySection(dirty, uncleanable, cleanable, ratio, truncations, cleanable > 0 && IsOverdue(log.Config, closed, nowMs));
     }
 
-    private static long FirstTooYoung(LogState log, ReadOnlySpan<LogSegment> closed, long notAfterMs)
-    {
-        foreach (LogSegment segment in closed)
-        {
-            if (SegmentAge.LargestTimestampMs(log, segment) > notAfterMs)
-                return segment.BaseOffset;
-        }
+    private static long FirstTooYoung(LogState log, LogSegment[] closed, long notAfterMs) =>
+        Array.Find(closed, segment => SegmentAge.LargestTimestampMs(log, segment) > notAfterMs)?.BaseOffset ?? long.MaxValue;
 
-        return long.MaxValue;
-    }
-
-    private static bool IsOverdue(LogConfig config, ReadOnlySpan<LogSegment> closed, long nowMs)
-    {
-        if (config.MaxCompactionLagMs >= nowMs)
-            return false;
-        foreach (LogSegment segment in closed)
-        {
-            if (segment.FirstTimestampMs is > 0 and var first && first < nowMs - config.MaxCompactionLagMs)
-                return true;
-        }
-
-        return false;
-    }
+    private static bool IsOverdue(LogConfig config, LogSegment[] closed, long nowMs) =>
+        config.MaxCompactionLagMs < nowMs
+        && Array.Exists(closed, segment => segment.FirstTimestampMs is > 0 and var first && first < nowMs - config.MaxCompactionLagMs);
 }

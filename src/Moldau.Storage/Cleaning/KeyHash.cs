@@ -28,20 +28,12 @@ internal readonly struct KeyHash(ulong key0, ulong key1)
         return new UInt128(state.Finish(0xdd, first: false), low);
     }
 
-    private struct State
+    private struct State(ulong key0, ulong key1)
     {
-        private ulong v0,
-            v1,
-            v2,
-            v3;
-
-        public State(ulong key0, ulong key1)
-        {
-            v0 = 0x736f6d6570736575 ^ key0;
-            v1 = 0x646f72616e646f6d ^ key1 ^ 0xee;
-            v2 = 0x6c7967656e657261 ^ key0;
+        private ulong v0 = 0x736f6d6570736575 ^ key0,
+            v1 = 0x646f72616e646f6d ^ key1 ^ 0xee,
+            v2 = 0x6c7967656e657261 ^ key0,
             v3 = 0x7465646279746573 ^ key1;
-        }
 
         public void Take(ulong word)
         {

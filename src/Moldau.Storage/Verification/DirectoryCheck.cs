@@ -58,22 +58,16 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, Findin
     private void CheckProperties()
     {
         string path = Path.Join(directory, MetaProperties.FileName);
-        try
-        {
-            Properties = MetaProperties.Read(files, directory);
-            if (Properties is null)
-                findings.Damage(
-                    path,
-                    "the file is missing: the cluster and node of the directory are unknown",
-                    Response.Kept("the node does not start with it until it is formatted")
-                );
-            else if (Properties.DirectoryId is null)
-                findings.Note(path, "no directory.id: the file is older than directory ids", Response.Kept());
-        }
-        catch (CheckpointException unreadable)
-        {
-            findings.Damage(path, unreadable.Reason, Response.Kept("the log directory goes offline"));
-        }
+        if (!findings.Read(path, () => Properties = MetaProperties.Read(files, directory), Response.Kept("the log directory goes offline")))
+            return;
+        if (Properties is null)
+            findings.Damage(
+                path,
+                "the file is missing: the cluster and node of the directory are unknown",
+                Response.Kept("the node does not start with it until it is formatted")
+            );
+        else if (Properties.DirectoryId is null)
+            findings.Note(path, "no directory.id: the file is older than directory ids", Response.Kept());
     }
 
     private void CheckOffsets(string name, string what, Response untouched)
@@ -92,14 +86,8 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, Findin
     private IReadOnlyDictionary<TopicPartition, long> Offsets(string name)
     {
         string path = Path.Join(directory, name);
-        try
-        {
-            return SmallFiles.Offsets(files, path);
-        }
-        catch (CheckpointException unreadable)
-        {
-            findings.Damage(path, unreadable.Reason, Response.Ignored("the offsets are determined from the logs"));
-            return new Dictionary<TopicPartition, long>();
-        }
+        IReadOnlyDictionary<TopicPartition, long> offsets = new Dictionary<TopicPartition, long>();
+        findings.Read(path, () => offsets = SmallFiles.Offsets(files, path), Response.Ignored("the offsets are determined from the logs"));
+        return offsets;
     }
 }

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Inspection;
 
 namespace Moldau.Storage.Verification;
@@ -78,6 +79,21 @@ internal sealed class FindingList : List<RawFinding>
 
     /// <summary>Adds damage that concerns a whole file.</summary>
     public void Damage(string path, string problem, Response untouched) => Damage(new FileDamage(path, null, problem), untouched);
+
+    /// <summary>Reads a small file. Adds damage and returns false if it is malformed.</summary>
+    public bool Read(string path, Action read, Response untouched)
+    {
+        try
+        {
+            read();
+            return true;
+        }
+        catch (CheckpointException unreadable)
+        {
+            Damage(path, unreadable.Reason, untouched);
+            return false;
+        }
+    }
 
     /// <summary>Adds something that a node leaves in normal operation.</summary>
     public void Note(string path, string what, Response untouched) =>

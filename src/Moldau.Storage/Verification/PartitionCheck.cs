@@ -131,10 +131,10 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, FindingLi
         switch (kind)
         {
             case DataFileKind.ProducerSnapshot:
-                Try(path, () => SmallFiles.Producers(files, path), Response.Kept("a newer one is used"));
+                findings.Read(path, () => SmallFiles.Producers(files, path), Response.Kept("a newer one is used"));
                 break;
             case DataFileKind.QuorumState:
-                Try(path, () => SmallFiles.QuorumState(files, path), Response.Kept("the node does not start"));
+                findings.Read(path, () => SmallFiles.QuorumState(files, path), Response.Kept("the node does not start"));
                 break;
             case DataFileKind.MetadataSnapshot:
                 CheckMetadataSnapshot(path);
@@ -167,17 +167,5 @@ internal sealed class PartitionCheck(IFileSystem files, string folder, FindingLi
             findings.Damage(tail, WhenKept);
         else if (!isComplete)
             findings.Damage(new FileDamage(path, reader.Length, "the snapshot is incomplete"), WhenKept);
-    }
-
-    private void Try(string path, Action read, Response untouched)
-    {
-        try
-        {
-            read();
-        }
-        catch (CheckpointException unreadable)
-        {
-            findings.Damage(path, unreadable.Reason, untouched);
-        }
     }
 }

@@ -88,13 +88,8 @@ internal sealed class PointAttempt(BackupServices services, PointMember local, B
         return obstacle ?? lacking.FirstOrDefault();
     }
 
-    private static async Task<Dictionary<int, PointAnswer>> AskAllAsync(int[] asked, Func<int, Task<PointAnswer>> ask)
-    {
-        Dictionary<int, PointAnswer> answers = [];
-        foreach ((int broker, Task<PointAnswer> answer) in asked.Zip(Array.ConvertAll(asked, broker => ask(broker))))
-            answers[broker] = await answer;
-        return answers;
-    }
+    private static async Task<Dictionary<int, PointAnswer>> AskAllAsync(int[] asked, Func<int, Task<PointAnswer>> ask) =>
+        asked.Zip(await TaskResults.InOrderAsync(asked.Select(ask))).ToDictionary();
 
     // The descriptions of many partitions may take longer than a step, and delay no transaction.
     private async Task<PointAnswer> AskAsync(int broker, PointStep step)

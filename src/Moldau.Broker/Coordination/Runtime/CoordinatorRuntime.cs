@@ -160,16 +160,8 @@ internal sealed class CoordinatorRuntime<TShard>(CoordinatorServices<TShard> ser
     }
 
     /// <summary>Runs an operation on every shard of this node.</summary>
-    public async Task<IReadOnlyList<T>> ExecuteOnAllAsync<T>(ShardOperation<TShard> operation, Func<ErrorCode, T> onError)
-    {
-        Task<T>[] running = [.. shards.OrderBy(shard => shard.Key).Select(shard => shard.Value.ExecuteAsync(operation, onError))];
-
-        // Not Task.WhenAll: it would continue on the thread that completes the last task, off the scheduler.
-        var answers = new List<T>(running.Length);
-        foreach (Task<T> answer in running)
-            answers.Add(await answer);
-        return answers;
-    }
+    public Task<IReadOnlyList<T>> ExecuteOnAllAsync<T>(ShardOperation<TShard> operation, Func<ErrorCode, T> onError) =>
+        TaskResults.InOrderAsync(shards.OrderBy(shard => shard.Key).Select(shard => shard.Value.ExecuteAsync(operation, onError)));
 
     private void Load(PartitionLeadership leadership)
     {

@@ -61,14 +61,8 @@ internal sealed class ShareStateClient(
     }
 
     /// <summary>Sends requests, and returns the answers in their order.</summary>
-    public async Task<IReadOnlyList<ShareStateAnswer>> AskAsync(IReadOnlyList<ShareStateRequest> requests)
-    {
-        Task<ShareStateAnswer>[] running = [.. requests.Select(AskAsync)];
-        var answers = new List<ShareStateAnswer>(running.Length);
-        foreach (Task<ShareStateAnswer> answer in running)
-            answers.Add(await answer);
-        return answers;
-    }
+    public Task<IReadOnlyList<ShareStateAnswer>> AskAsync(IReadOnlyList<ShareStateRequest> requests) =>
+        TaskResults.InOrderAsync(requests.Select(AskAsync));
 
     async Task<Outcome<TAnswer>> IShardQuestions.AskAsync<TAnswer>(ShardQuestion<TAnswer> question)
     {

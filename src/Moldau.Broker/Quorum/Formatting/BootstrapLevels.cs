@@ -32,15 +32,11 @@ internal sealed record BootstrapLevels(MetadataVersion MetadataVersion, IReadOnl
 
     private static (string, short) Parse(string feature)
     {
-        int equals = feature.IndexOf('=', StringComparison.Ordinal);
-        if (equals < 0)
+        if (feature.Split('=', 2) is not [var name, var text])
             throw new FormatRefusedException($"Can't parse feature=level string {feature}: equals sign not found.");
-        string name = feature[..equals].Trim();
-        if (!short.TryParse(feature.AsSpan(equals + 1), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out short level))
-            throw new FormatRefusedException(
-                $"Can't parse feature=level string {feature}: unable to parse {feature[(equals + 1)..].Trim()} as a short."
-            );
-        return (name, level);
+        if (!short.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out short level))
+            throw new FormatRefusedException($"Can't parse feature=level string {feature}: unable to parse {text.Trim()} as a short.");
+        return (name.Trim(), level);
     }
 
     private static MetadataVersion Release(FormatOptions options, SortedDictionary<string, short> given)

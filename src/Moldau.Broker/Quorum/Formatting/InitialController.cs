@@ -33,13 +33,11 @@ public readonly record struct InitialController(BrokerId NodeId, string Host, in
 
     private static InitialController Parse(string entry)
     {
-        int at = entry.IndexOf('@', StringComparison.Ordinal);
-        if (at < 0)
+        if (entry.Split('@', 2) is not [var node, var rest])
             throw new FormatRefusedException("No @ found in dynamic voter string.");
-        if (!int.TryParse(entry.AsSpan(0, at), NumberStyles.None, CultureInfo.InvariantCulture, out int nodeId))
+        if (!int.TryParse(node, NumberStyles.None, CultureInfo.InvariantCulture, out int nodeId))
             throw new FormatRefusedException("Failed to parse node id in dynamic voter string.");
 
-        string rest = entry[(at + 1)..];
         string host;
         if (rest.StartsWith('['))
         {
@@ -58,15 +56,11 @@ public readonly record struct InitialController(BrokerId NodeId, string Host, in
 
         if (!rest.StartsWith(':'))
             throw new FormatRefusedException("Port section must start with a colon.");
-        int directoryAt = rest.IndexOf(':', 1);
-        if (directoryAt < 0)
+        if (rest.Split(':', 3) is not [_, var portText, var directoryText])
             throw new FormatRefusedException("No colon following port could be found.");
-        if (
-            !int.TryParse(rest.AsSpan(1, directoryAt - 1), NumberStyles.None, CultureInfo.InvariantCulture, out int port)
-            || port > ushort.MaxValue
-        )
+        if (!ushort.TryParse(portText, NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
             throw new FormatRefusedException("Failed to parse port in dynamic voter string.");
-        if (!Uuid.TryParse(rest[(directoryAt + 1)..], out Uuid directory))
+        if (!Uuid.TryParse(directoryText, out Uuid directory))
             throw new FormatRefusedException("Failed to parse directory ID in dynamic voter string.");
         return new InitialController((BrokerId)nodeId, host, port, directory);
     }

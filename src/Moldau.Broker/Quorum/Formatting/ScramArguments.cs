@@ -22,13 +22,10 @@ internal static class ScramArguments
 
     private static MetadataRecord Parse(string argument, IScheduler scheduler)
     {
-        string text = argument.Trim();
-        int equals = text.IndexOf('=', StringComparison.Ordinal);
-        if (equals < 0)
+        if (argument.Trim().Split('=', 2) is not [var mechanismName, var config])
             throw new FormatRefusedException("Failed to find equals sign in SCRAM argument");
-        ScramMechanism mechanism = ScramMechanism.Find(text[..equals])
-            ?? throw new FormatRefusedException($"The add-scram mechanism {text[..equals]} is not supported.");
-        string config = text[(equals + 1)..];
+        ScramMechanism mechanism = ScramMechanism.Find(mechanismName)
+            ?? throw new FormatRefusedException($"The add-scram mechanism {mechanismName} is not supported.");
         if (!config.StartsWith('['))
             throw new FormatRefusedException("Expected configuration string to start with [");
         if (!config.EndsWith(']'))
@@ -49,11 +46,9 @@ internal static class ScramArguments
         var parts = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (string part in config.Split(','))
         {
-            int equals = part.IndexOf('=', StringComparison.Ordinal);
-            if (equals < 0)
+            if (part.Split('=', 2) is not [var key, var value])
                 throw new FormatRefusedException("No equals sign found in SCRAM component");
-            string value = part[(equals + 1)..];
-            parts[part[..equals].Trim()] = value.Length >= 2 && value.StartsWith('"') && value.EndsWith('"') ? value[1..^1] : value;
+            parts[key.Trim()] = value.Length >= 2 && value.StartsWith('"') && value.EndsWith('"') ? value[1..^1] : value;
         }
 
         return parts;

@@ -43,15 +43,8 @@ internal sealed class ClusterInquiry(
     );
 
     /// <summary>Returns the answers of the voters that can be reached and belong to a cluster.</summary>
-    public async Task<IReadOnlyList<ClusterAnswer>> AskAsync()
-    {
-        Task<ClusterAnswer?>[] asked = [.. others.Select(voter => TryAsync(voter, DescribeAsync))];
-        List<ClusterAnswer> answers = [];
-        foreach (Task<ClusterAnswer?> each in asked)
-            if (await each is { } answer)
-                answers.Add(answer);
-        return answers;
-    }
+    public async Task<IReadOnlyList<ClusterAnswer>> AskAsync() =>
+        [.. (await TaskResults.InOrderAsync(others.Select(voter => TryAsync(voter, DescribeAsync)))).OfType<ClusterAnswer>()];
 
     /// <summary>
     /// Returns the cluster that a new node has to join according to the answers: one that exists, or else the one that voters have

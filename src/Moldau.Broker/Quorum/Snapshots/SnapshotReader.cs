@@ -63,12 +63,9 @@ public sealed class SnapshotReader : IDisposable
     /// incomplete.</exception>
     public IEnumerable<MetadataRecord> Records()
     {
-        while (true)
+        while (Decode(Next() ?? throw Corrupt("it ends without a footer")) is { } records)
         {
-            ReadOnlyMemory<byte> batch = Next() ?? throw Corrupt("it ends without a footer");
-            if (IsFooter(batch))
-                break;
-            foreach (MetadataRecord record in Decode(batch))
+            foreach (MetadataRecord record in records)
                 yield return record;
         }
 
@@ -107,17 +104,13 @@ public sealed class SnapshotReader : IDisposable
             throw Corrupt("it does not begin with a snapshot header");
     }
 
-    private bool IsFooter(ReadOnlyMemory<byte> batch)
+    // Returns null for the footer.
+    private IReadOnlyList<MetadataRecord>? Decode(ReadOnlyMemory<byte> batch)
     {
-        bool isFooter = false;
-        Guard(() => isFooter = ControlRecordCodec.Contains(batch, ControlRecordType.SnapshotFooter));
-        return isFooter;
-    }
-
-    private IReadOnlyList<MetadataRecord> Decode(ReadOnlyMemory<byte> batch)
-    {
-        IReadOnlyList<MetadataRecord> records = [];
-        Guard(() => records = MetadataBatches.Decode(batch).Records);
+        IReadOnlyList<MetadataRecord>? records = null;
+        Guard(() =>
+            records = ControlRecordCodec.Contains(batch, ControlRecordType.SnapshotFooter) ? null : MetadataBatches.Decode(batch).Records
+        );
         return records;
     }
 

@@ -13,17 +13,13 @@ public readonly record struct SnapshotInfo(OffsetAndEpoch Id, long SizeInBytes, 
 /// <summary>Represents the snapshots in the folder of the metadata log. Owned by the raft loop.</summary>
 internal sealed class SnapshotStore(IFileSystem files, string folder)
 {
-    private readonly SortedDictionary<OffsetAndEpoch, SnapshotInfo> snapshots = new(
-        Comparer<OffsetAndEpoch>.Create((a, b) => a.Offset != b.Offset ? a.Offset.CompareTo(b.Offset) : a.Epoch.CompareTo(b.Epoch))
-    );
-
     private volatile SnapshotInfo[] all = [];
 
     /// <summary>Gets all snapshots, oldest first. Any thread.</summary>
     public IReadOnlyList<SnapshotInfo> All => all;
 
     /// <summary>Gets the latest snapshot; null if there is none.</summary>
-    public SnapshotInfo? Latest => snapshots.Count == 0 ? null : snapshots.Values.Last();
+    public SnapshotInfo? Latest => all is [.., var last] ? last : null;
 
     public string Folder => folder;
 
@@ -45,15 +41,12 @@ internal sealed class SnapshotStore(IFileSystem files, string folder)
         }
     }
 
-    public void Add(SnapshotInfo snapshot)
-    {
-        snapshots[snapshot.Id] = snapshot;
-        all = [.. snapshots.Values];
-    }
+    public void Add(SnapshotInfo snapshot) =>
+        all = [.. all.Where(each => each.Id != snapshot.Id).Append(snapshot).OrderBy(static each => (each.Id.Offset, each.Id.Epoch))];
 
-    public bool Contains(OffsetAndEpoch id) => snapshots.ContainsKey(id);
+    public bool Contains(OffsetAndEpoch id) => all.Any(each => each.Id == id);
 
-    public long SizeOf(OffsetAndEpoch id) => snapshots[id].SizeInBytes;
+    public long SizeOf(OffsetAndEpoch id) => all.First(each => each.Id == id).SizeInBytes;
 
     public SnapshotReader Open(OffsetAndEpoch id) => SnapshotReader.Open(files, folder, id);
 
@@ -67,13 +60,10 @@ internal sealed class SnapshotStore(IFileSystem files, string folder)
     /// <summary>Deletes the snapshots that match a rule.</summary>
     public void DeleteWhere(Func<OffsetAndEpoch, bool> rule)
     {
-        foreach (SnapshotInfo snapshot in All)
+        foreach (SnapshotInfo snapshot in all.Where(each => rule(each.Id)))
         {
-            if (!rule(snapshot.Id))
-                continue;
             files.DeleteFile(Path.Join(folder, SnapshotNames.Of(snapshot.Id)));
-            snapshots.Remove(snapshot.Id);
-            all = [.. snapshots.Values];
+            all = Array.FindAll(all, each => each.Id != snapshot.Id);
         }
     }
 }

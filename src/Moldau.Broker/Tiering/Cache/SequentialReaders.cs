@@ -79,12 +79,8 @@ internal sealed class SequentialReaders(ColdReadOptions options, TimeProvider ti
             long oldestMs = time.MonotonicMs - IdleMs;
             foreach ((RemotePartition partition, List<TrackedReader> readers) in partitions)
             {
-                for (int i = readers.Count - 1; i >= 0; i--)
-                {
-                    if (readers[i].UsedMs < oldestMs)
-                        Remove(readers, readers[i]);
-                }
-
+                foreach (TrackedReader idle in readers.FindAll(reader => reader.UsedMs < oldestMs))
+                    Remove(readers, idle);
                 if (readers.Count == 0)
                     partitions.Remove(partition);
             }
