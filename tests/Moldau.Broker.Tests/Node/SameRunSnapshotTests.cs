@@ -50,24 +50,58 @@ public sealed class SameRunSnapshotTests : TailScenario
         );
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void The_later_start_of_one_follower_is_not_taken(bool isInSync) =>
-        Run(async () =>
-        {
-            await CreateAndWriteAsync(1, records: 5, isInSync ? [1, 3, 2] : [1, 2]);
-            PartitionLog other = Cluster.Replica(2, "t")!.Log;
-            await Cluster.UntilAsync(() => other.DeleteRecords((Offset)3) == ErrorCode.None);
-            other.PersistLogStart();
-            if (!isInSync)
-                Cluster.Kill(2);
-            await Cluster.UntilAsync(() => Registration(0).IsCandidate(2) == isInSync);
-            CutPower();
+    [InlineData(true, 0, false)]
+    [InlineData(false, 0, false)]
+    [InlineData(true, 4, true)]
+    [InlineData(false, 4, true)]
+    public void A_log_takes_the_lowest_start_of_the_other_replicas(bool areInSync, int startOfThird, bool isTaken) =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 5, 1, 3, 2);
+                await DeleteOnAsync(2, before: 3);
+                await DeleteOnAsync(3, startOfThird);
+                foreach (int broker in areInSync ? [] : (int[])[2, 3])
+                    await Cluster.StopAsync(broker);
+                await Cluster.UntilAsync(() => Registration(0).IsOnlyCandidate(1) != areInSync);
+                CutPower();
 
-            await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
 
-            Assert.Equal(0, Cluster.Node(1).Services.Store.Find(new TopicPartition("t", 0))!.LogStartOffset.Value);
-        });
+                Assert.Equal(
+                    isTaken ? [true] : [],
+                    Lines.Of(StartTaken).Select(static line => line.Contains("before offset 3", StringComparison.Ordinal))
+                );
+            },
+            ("min.insync.replicas", "1")
+        );
+
+    /// <summary>The brokers have the offsets 0 and 1 in common. Each has used 2 to 4 and won an unclean election, broker 1 last.</summary>
+    [Theory]
+    [InlineData(4, 0)]
+    [InlineData(5, 0)]
+    [InlineData(4, 2)]
+    public void The_start_of_a_replica_that_an_unclean_election_has_left_behind_is_not_taken(int before, int laterRecords) =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 2, 1, 2);
+                await Cluster.StopAsync(2);
+                await WriteAsync(records: 3);
+                await ReplaceLeaderAsync(1, 2);
+                for (int i = 0; i < 4; i++)
+                    await Cluster.AskAsync(2, Batches.Produce("t", 0, Batches.Of(0, "xx")), 9);
+                await DeleteOnAsync(2, before);
+                await ReplaceLeaderAsync(2, 1);
+                await WriteAsync(laterRecords);
+                CutPower();
+
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
+
+                Assert.Equal(0, Cluster.Node(1).Services.Store.Find(new TopicPartition("t", 0))!.LogStartOffset.Value);
+            },
+            ("min.insync.replicas", "1")
+        );
 
     [Theory]
     [InlineData(2, "in sync", false)]
@@ -94,6 +128,31 @@ public sealed class SameRunSnapshotTests : TailScenario
 
             Assert.Equal((lacks ? TailVerdict.Lacking : TailVerdict.Nothing, lacks), (verdict, tail.LacksCommitted));
         });
+
+    private async Task ReplaceLeaderAsync(int leader, int next)
+    {
+        await Cluster.StopAsync(leader);
+        await Cluster.StartAsync(next);
+        await Cluster.AskAsync(
+            next,
+            new ElectLeadersRequest
+            {
+                ElectionType = 1,
+                TopicPartitions = null,
+                TimeoutMs = 5000,
+            },
+            2
+        );
+        await Cluster.UntilAsync(() => Cluster.Replica(next, "t")?.Leading is not null);
+        await PassAsync(TimeSpan.FromSeconds(1));
+    }
+
+    private async Task DeleteOnAsync(int broker, int before)
+    {
+        PartitionLog log = Cluster.Replica(broker, "t")!.Log;
+        await Cluster.UntilAsync(() => log.DeleteRecords((Offset)before) == ErrorCode.None);
+        log.PersistLogStart();
+    }
 
     // Deletes records, cuts the power, and takes the files that know of the deletion from broker 1.
     private async Task ForgetDeletionAsync(int before)

@@ -47,6 +47,7 @@ public sealed class RewindTests
     [InlineData(1920069)] // A snapshot from before a trim got the later records from a replica, but not its log start.
     [InlineData(1945187)] // A snapshot from before a topic was created led it with a new, empty log.
     [InlineData(2010034)] // A follower missed a tombstone, because the high watermark of its leader was from before a crash.
+    [InlineData(2175481)] // A snapshot of the last broker in the ISR was from before a trim, of which only the other replicas knew.
     public void A_seed_that_has_found_a_fault_passes(ulong seed) => Assert.NotEmpty(RewindScenario.Play(seed, Lie.None).Rounds);
 
     [Fact]

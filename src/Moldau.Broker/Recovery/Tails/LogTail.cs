@@ -36,6 +36,7 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
 
     private readonly List<int> damaged = [];
     private readonly Dictionary<int, long> starts = [];
+    private readonly LeaderEpoch ownEpoch = log.LatestEpoch;
     private long committedEnd = committedEnd;
 
     public PartitionLog Log { get; } = log;
@@ -81,6 +82,21 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
 
     /// <inheritdoc/>
     public override bool IsDue(int broker) => AskedWithoutEpoch >= 0 ? broker == AskedWithoutEpoch : base.IsDue(broker);
+
+    /// <summary>
+    /// Returns whether the log start of a replica counts. An eligible one would make it that of all as the leader. If there is none, another
+    /// must have had the same records below it, which one that an unclean election has left behind may not.
+    /// </summary>
+    public bool CountsStartOf(int broker, in ReplicaRecords answer)
+    {
+        if (Witnesses.Any(IsEligible))
+            return IsEligible(broker);
+        // The winner of such an election stores its epoch at once. Of an epoch that it has deleted, a replica says that it ends at its start.
+        return answer.Error == ErrorCode.None
+            && LastEpoch >= Math.Max(0, ownEpoch)
+            && Registration.RecoveryState != LeaderRecoveryState.Recovering
+            && (answer.Divergence is not { } end || (end.Epoch == LastEpoch && end.StartOffset > answer.LogStart));
+    }
 
     /// <summary>Records that the replica of a broker is damaged at the end of the log. It may have the records after that.</summary>
     public void Postpone(int broker) => damaged.Add(broker);

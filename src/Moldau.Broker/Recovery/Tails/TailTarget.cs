@@ -30,7 +30,7 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
     // The epochs that an eligible replica has for the damaged end.
     private readonly List<EpochStart> offeredEpochs = [];
 
-    // The log starts of eligible replicas, and the latest of one that had committed records which the log lacked.
+    // The log starts that count, and the latest of an eligible replica that had committed records which the log lacked.
     private readonly Dictionary<int, long> starts = [];
     private long newerStart;
 
@@ -140,14 +140,14 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
         return tail.Open.Contains(source.Broker) ? RepairRead.Unreachable("it is not its turn") : RepairRead.Absent("it has no more");
     }
 
-    // Whichever eligible replica leads makes its start that of all. Followers on Apache Kafka and on 61ca94c8 delete by their own clocks.
+    // Followers on Apache Kafka and on 61ca94c8 delete by their own clocks.
     private void NoteStart(int broker, in ReplicaRecords read)
     {
         bool isShared = read.LeadsIn == tail.Epoch || node.Metadata.Image.Cluster.Broker(broker) is { ComparesHistories: true };
-        if (!isShared || !tail.IsEligible(broker) || read.LogStart < 0 || read.IsUncompared is true)
+        if (!isShared || !tail.CountsStartOf(broker, read) || read.LogStart < 0 || read.IsUncompared is true)
             return;
         starts[broker] = read.LogStart;
-        if (tail.LacksCommitted)
+        if (tail.IsEligible(broker) && tail.LacksCommitted)
             newerStart = Math.Max(newerStart, read.LogStart);
     }
 
