@@ -51,6 +51,7 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
             var settings = new RestoredSettings(1, cluster, [.. OriginsOf(image, origin)]) { CopyOf = properties[0][0].ClusterId };
             long nowMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
             List<MetadataRecord> records = Detach(image, properties, nowMs);
+            long offset = SnapshotEnd(nodes[0][0]) + NewMetadataLog.OffsetJump;
             string clusterId = RandomIds.Next(scheduler).ToString();
             // The id first: from then on the original refuses these nodes. The first node last: a repeated run reads its metadata.
             foreach ((int index, IReadOnlyList<string> node) in nodes.Index())
@@ -61,7 +62,7 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
 
             foreach ((int index, IReadOnlyList<string> node) in nodes.Index().Reverse())
             {
-                ReplaceMetadata(node[0], records, cluster is null ? properties[0][0].DirectoryId : null, nowMs);
+                ReplaceMetadata(node[0], records, offset, cluster is null ? properties[0][0].DirectoryId : null, nowMs);
                 (settings with { Node = index + 1 }).Write(files, node[0]);
                 // The backup is the original's.
                 if (Path.Join(node[0], HistoryGuard.FileName) is var mark && files.FileExists(mark))
@@ -96,6 +97,14 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
             ? throw new BackupException($"{folder} has no metadata: its node has never run")
             : image;
     }
+
+    // The directories record broker epochs, which are offsets. Those of an original that was itself restored have jumped already.
+    private long SnapshotEnd(string directory) =>
+        files
+            .ListFiles(NewMetadataLog.FolderIn(directory))
+            .Where(static name => DataFileNames.KindOf(name) == DataFileKind.MetadataSnapshot)
+            .Max(static name => DataFileNames.BaseOffset(name))
+        ?? 0;
 
     private IEnumerable<KeyValuePair<string, string>> OriginsOf(MetadataImage image, string? origin)
     {
@@ -175,19 +184,12 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
         );
     }
 
-    private void ReplaceMetadata(string directory, List<MetadataRecord> records, Uuid? onlyVoter, long nowMs)
+    private void ReplaceMetadata(string directory, List<MetadataRecord> records, long offset, Uuid? onlyVoter, long nowMs)
     {
         string folder = NewMetadataLog.FolderIn(directory);
         files.DeleteDirectory(folder + Staged);
         files.DeleteDirectory(folder + Replaced);
-        NewMetadataLog.Write(
-            files,
-            folder + Staged,
-            records,
-            NewMetadataLog.OffsetJump,
-            onlyVoter is { } id ? NewMetadataLog.OnlyVoter(id) : null,
-            nowMs
-        );
+        NewMetadataLog.Write(files, folder + Staged, records, offset, onlyVoter is { } id ? NewMetadataLog.OnlyVoter(id) : null, nowMs);
         // They were made to the quorum of the original.
         PromiseStore.Delete(files, directory);
         if (files.DirectoryExists(folder))

@@ -320,6 +320,20 @@ public sealed class LostDiskRemedyTests
         });
 
     [Fact]
+    public void The_copy_of_a_restored_cluster_is_detached() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            await incident.Cluster.LoseAsync();
+            await TakeOverAsync(incident);
+            await incident.StopAsync(1);
+
+            incident.Cluster = await SavedCluster.DetachAsync(incident.World, new DiskCopy(incident[1].Host.Disk));
+
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+        });
+
+    [Fact]
     public void The_copy_of_another_node_is_detached_if_the_first_has_lost_its_metadata() =>
         Play(static async incident =>
         {
