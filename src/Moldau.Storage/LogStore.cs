@@ -113,11 +113,15 @@ public sealed class LogStore
         }
     }
 
-    /// <summary>Gets or sets <c>producer.id.expiration.ms</c>. A change applies from the next check.</summary>
+    /// <summary>Gets or sets <c>producer.id.expiration.ms</c>. A lower value applies at once: it is the remedy for a node that refuses producers.</summary>
     public long ProducerExpirationMs
     {
         get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
+        set
+        {
+            if (Interlocked.Exchange(ref field, value) > value)
+                directories.ForEach(static directory => directory.Housekeeping.RequestExpiry());
+        }
     }
 
     /// <summary>

@@ -14,9 +14,9 @@ internal sealed class Housekeeping : BackgroundLoop
     private readonly LogStore store;
     private readonly LogDirectory directory;
     private readonly Job[] jobs;
-    private long fullUntilMs,
-        expiredAfterMs;
+    private long fullUntilMs;
     private volatile bool isStarted,
+        isExpiryDue,
         isFull;
 
     public Housekeeping(LogStore store, LogDirectory directory)
@@ -26,7 +26,6 @@ internal sealed class Housekeeping : BackgroundLoop
         this.directory = directory;
         LogStoreOptions options = store.Options;
         OffsetCheckpoints files = directory.Checkpoints;
-        expiredAfterMs = options.ProducerExpirationMs;
         long first = options.InitialTaskDelayMs;
         bool IsRecoveryLong() => directory.BytesSinceCheckpoint >= Limits.RecoveryScanBytesMax;
         jobs =
@@ -35,8 +34,7 @@ internal sealed class Housekeeping : BackgroundLoop
             new(options.LogStartCheckpointIntervalMs, files.WriteLogStarts, () => directory.LogStartsChanged) { FirstMs = first },
             new(options.HighWatermarkCheckpointIntervalMs, files.SaveHighWatermarks),
             new(options.RetentionCheckIntervalMs, Retain) { FirstMs = first },
-            // A shorter expiration is the remedy for a node that refuses new producers.
-            new(options.ProducerExpirationCheckIntervalMs, ExpireProducers, () => store.ProducerExpirationMs < expiredAfterMs),
+            new(options.ProducerExpirationCheckIntervalMs, ExpireProducers, () => isExpiryDue),
             new(options.FlushCheckIntervalMs, FlushOverdue) { OnlyWhen = AnyFlushMs },
             new(Limits.JournalErasureMs, directory.Journal.Turn) { OnlyWhen = () => directory.Journal.HasDeletedRecords },
         ];
@@ -52,6 +50,13 @@ internal sealed class Housekeeping : BackgroundLoop
         foreach (Job job in jobs)
             job.DueMs = AddDelay(now, job.FirstMs ?? job.IntervalMs);
         isStarted = true;
+        Wake();
+    }
+
+    /// <summary>Expires producers without waiting for the next check.</summary>
+    public void RequestExpiry()
+    {
+        isExpiryDue = true;
         Wake();
     }
 
@@ -193,7 +198,7 @@ internal sealed class Housekeeping : BackgroundLoop
     /// <summary>Removes idle producers from the logs of the directory.</summary>
     public void ExpireProducers()
     {
-        expiredAfterMs = store.ProducerExpirationMs;
+        isExpiryDue = false;
         foreach (PartitionLog log in LogsHere())
         {
             using HeldLog held = log.Hold();

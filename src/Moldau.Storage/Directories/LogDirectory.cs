@@ -123,7 +123,7 @@ public sealed class LogDirectory
 
     /// <summary>
     /// Gets the latest broker epoch that the directory had recorded at the start; -1 if there is none. The hidden marker of a clean stop
-    /// outlives <c>rm -r *</c>, so it counts only beside checkpoints, as does a void registration.
+    /// outlives <c>rm -r *</c>, so it counts only beside checkpoints. Without them a registration may be void because of a clearing.
     /// </summary>
     public long RecordedBrokerEpoch =>
         Math.Max(
