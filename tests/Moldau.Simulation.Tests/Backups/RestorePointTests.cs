@@ -99,6 +99,8 @@ public sealed class RestorePointTests
                 await cluster.ProduceAsync("lines", 5, 5);
                 await cluster.PauseAsync(2 * SavedCluster.Age);
                 long beforeMs = cluster.NowMs;
+                // A point that has just begun would still get the records.
+                await cluster.PauseAsync(2 * SavedCluster.Age);
                 store.BeforeRequest = null;
                 await cluster.PointAsync();
                 // The settings of today do not count.
