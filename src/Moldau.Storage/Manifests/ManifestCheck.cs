@@ -124,14 +124,18 @@ internal static class ManifestCheck
     }
 
     /// <summary>Records the log as it was opened, and removes what that replaces. Called when its damage is known.</summary>
-    public static void Finish(LogState log, IReadOnlyList<string> names)
+    public static void Finish(LogState log, IReadOnlyList<string> names, bool isForeign)
     {
         string own = Path.GetFileName(ManifestFile.PathOf(log.Folder, log.TopicId));
         try
         {
-            // Not flushed, because the first start on a directory creates one for every log.
             if (log.Manifest.IsKept && !names.Contains(own))
+            {
                 ManifestFile.Create(log.Files, log.Folder, log.TopicId);
+                // Only one that was lost, because the first start on a directory creates one for every log.
+                if (!isForeign && !names.Any(EarlierMarks.HasName))
+                    log.Files.FlushDirectory(log.Folder);
+            }
             // Beside that of another topic, it was not read.
             else if (log.Manifest.IsKept && ManifestFile.TopicIdIn(names) is null)
                 log.Manifest.Rewrite();

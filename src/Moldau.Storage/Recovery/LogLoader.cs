@@ -82,7 +82,7 @@ internal static class LogLoader
         SettleOffsets(log, checkpoints);
         damage.Finish(log);
         log.TransactionChecksums.Save();
-        ManifestCheck.Finish(log, names);
+        ManifestCheck.Finish(log, names, checkpoints.IsForeign);
         if (isRecovered)
             MarkUnflushed(log, checkpoints);
         log.Active.UnloadIndexes();

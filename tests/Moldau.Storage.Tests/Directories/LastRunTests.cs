@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
+using Moldau.Storage.Manifests;
 
 namespace Moldau.Storage.Tests.Directories;
 
@@ -261,6 +262,21 @@ public sealed class LastRunTests
             await using TestStore store = await TestStore.Open(disk, "/a,/b");
             Assert.Equal((1, true), store.Logs.Vanished.Find(name, new Uuid(1, 1), LogConfig.Default, IdOf(1)));
         }
+    }
+
+    [Fact]
+    public async Task A_lost_manifest_is_replaced_durably_because_it_guards_the_topic_id()
+    {
+        await CrashAsync(5);
+        await (await TestStore.Open(disk, "/a,/b")).Logs.CloseAsync(clean: true, brokerEpoch: 5);
+        disk.Damage.Lose(ManifestFile.PathOf("/a/ta-0", new Uuid(1, 1)));
+        bool isFlushed = false;
+        disk.BeforeOperation += each => isFlushed |= each is { Kind: DiskOperationKind.FlushDirectory, Path: "/a/ta-0" };
+
+        await using TestStore store = await TestStore.Open(disk, "/a,/b");
+
+        Assert.True(isFlushed);
+        Assert.Equal(new Uuid(1, 1), ManifestFile.TopicIdIn(disk.ListFiles("/a/ta-0")));
     }
 
     [Fact]
