@@ -54,6 +54,9 @@ internal sealed class FetchTarget
     /// <summary>Sets the values from a request.</summary>
     public void Update(long fetchOffset, int currentLeaderEpoch, int lastFetchedEpoch, long followerLogStart, int maxBytes)
     {
+        // A follower ignores a response to a fetch in its previous epoch, and an idle partition would send no other.
+        if (followerLogStart >= 0 && currentLeaderEpoch > CurrentLeaderEpoch)
+            SentHighWatermark = -1;
         FetchOffset = fetchOffset;
         // In Fetch requests, every negative epoch means that there is none. Other APIs only accept -1.
         CurrentLeaderEpoch = Math.Max(currentLeaderEpoch, -1);
