@@ -22,7 +22,7 @@ internal sealed record BrokerEpochFile(long BrokerEpoch, IReadOnlyList<Uuid> Run
 
     private static readonly string[] EpochNames = ["brokerEpoch", "epoch", "voidEpoch"];
 
-    /// <summary>Gets whether records may have been lost since. The file then only tells of which time the directory is.</summary>
+    /// <summary>Gets whether records may have been lost since. The file then only shows how old the directory is.</summary>
     public bool IsVoid { get; init; }
 
     /// <summary>Gets some runs before <see cref="Runs"/>. The registration of one may reach the controller after that of a later run.</summary>

@@ -10,8 +10,8 @@ namespace Moldau.Storage.Directories;
 /// </summary>
 /// <remarks>
 /// What was acknowledged is durable if the run counted only what it had flushed, which a <see cref="BrokerEpochFile"/> tells
-/// unless it is void. Records can still be missing because a directory has failed, was replaced or removed, or because somebody has deleted or damaged
-/// logs. The checkpoint of the high watermarks shows the latter.
+/// unless it is void. Records can still be missing because a directory has failed, was replaced or removed, or because somebody has
+/// deleted or damaged logs. The checkpoint of the high watermarks shows the latter.
 /// </remarks>
 internal sealed class LastRun
 {

@@ -123,7 +123,7 @@ public sealed class LogDirectory
 
     /// <summary>
     /// Gets the latest broker epoch that the directory had recorded at the start; -1 if there is none. The hidden marker of a clean stop
-    /// outlives <c>rm -r *</c>, so it counts only beside checkpoints. Without them a registration may be void because of a clearing.
+    /// outlives <c>rm -r *</c>, so it counts only beside checkpoints. The same holds for a void registration.
     /// </summary>
     public long RecordedBrokerEpoch =>
         Math.Max(
@@ -202,7 +202,7 @@ public sealed class LogDirectory
     /// <summary>Gets or sets the last registration that was stored here; null if there is none.</summary>
     internal BrokerEpochFile? LastRegistration { get; set; }
 
-    /// <summary>Gets or sets that file also if it does not count.</summary>
+    /// <summary>Gets or sets the content of <c>moldau.broker-epoch</c>, even if it is void or the high watermarks are missing.</summary>
     internal BrokerEpochFile? RecordedRuns { get; set; }
 
     /// <summary>Gets whether the last run stored a high watermark only when the records below it were durable.</summary>

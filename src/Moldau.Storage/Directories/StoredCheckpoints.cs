@@ -5,7 +5,7 @@ using Moldau.Storage.Recovery;
 
 namespace Moldau.Storage.Directories;
 
-/// <summary>Reads the offset checkpoints of a directory that is being opened, and has them for its logs. Blocking.</summary>
+/// <summary>Reads the offset checkpoints of a directory that is being opened, and provides them to its logs. Blocking.</summary>
 internal sealed class StoredCheckpoints
 {
     private readonly LogDirectory directory;

@@ -74,6 +74,6 @@ public static class GapBatch
     /// <summary>Returns whether a batch is such a one.</summary>
     public static bool Is(in RecordBatchHeader batch) => batch is { Count: 0, MaxTimestamp: -1, HasProducerId: false };
 
-    /// <summary>Returns whether a batch has fewer records than offsets although it is not such a one: it has been compacted.</summary>
+    /// <summary>Returns whether compaction has removed records from a batch. A gap batch lacks records too, and does not count.</summary>
     public static bool IsCompacted(in RecordBatchHeader batch) => batch.Count <= batch.LastOffsetDelta && !Is(batch);
 }

@@ -132,7 +132,7 @@ internal static class ManifestCheck
             if (log.Manifest.IsKept && !names.Contains(own))
             {
                 ManifestFile.Create(log.Files, log.Folder, log.TopicId);
-                // Only one that was lost, because the first start on a directory creates one for every log.
+                // Flushed only if it replaces a lost one: an adoption or an upgrade creates one for every log.
                 if (!isForeign && !names.Any(EarlierMarks.HasName))
                     log.Files.FlushDirectory(log.Folder);
             }

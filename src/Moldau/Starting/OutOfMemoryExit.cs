@@ -27,7 +27,7 @@ internal sealed class OutOfMemoryExit : IDisposable
     /// <summary>Ends the process if an exception is a failed allocation.</summary>
     public void Check(BrokerNode? node, Exception? failure)
     {
-        // A type initializer wraps it.
+        // A type initializer wraps the failed allocation in another exception.
         if (failure?.GetBaseException() is not OutOfMemoryException shortage || node is null)
             return;
         lock (gate)

@@ -91,7 +91,7 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
     {
         if (Witnesses.Any(IsEligible))
             return IsEligible(broker);
-        // The winner of such an election stores its epoch at once. Of an epoch that it has deleted, a replica says that it ends at its start.
+        // The winner of such an election stores its epoch at once. A replica reports its log start as the end of a deleted epoch.
         return answer.Error == ErrorCode.None
             && LastEpoch >= Math.Max(0, ownEpoch)
             && Registration.RecoveryState != LeaderRecoveryState.Recovering
