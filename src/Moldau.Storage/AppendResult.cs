@@ -45,7 +45,10 @@ public readonly record struct AppendResult
     /// <summary>Gets a description of the error for the node's log; null on success.</summary>
     public string? Reason { get; init; }
 
-    internal static AppendResult Fail(ErrorCode error, string reason, Offset logStart) =>
+    /// <summary>Returns the result of an append that was refused before it reached the log.</summary>
+    public static AppendResult Refusal(ErrorCode error) => Fail(error, reason: null, Offset.None);
+
+    internal static AppendResult Fail(ErrorCode error, string? reason, Offset logStart) =>
         new()
         {
             Error = error,

@@ -355,11 +355,11 @@ internal sealed class HostedPartition : IPartition
     public AppendResult Append(Memory<byte> records, in AppendContext context)
     {
         if (context.LeaderEpoch < 0 || Volatile.Read(ref leadingEpoch) != context.LeaderEpoch)
-            return Refusal(ErrorCode.NotLeaderOrFollower);
+            return AppendResult.Refusal(ErrorCode.NotLeaderOrFollower);
         if (context.Origin == AppendOrigin.Client && Standing == Standing.Doubtful)
-            return Refusal(ErrorCode.NotLeaderOrFollower);
+            return AppendResult.Refusal(ErrorCode.NotLeaderOrFollower);
         if (context.Origin == AppendOrigin.Client && Damage.MustWait(records.Span))
-            return Refusal(ErrorCode.KafkaStorageError);
+            return AppendResult.Refusal(ErrorCode.KafkaStorageError);
         AppendResult result = Log.AppendAsLeader(records, context);
         Traffic.Appended(records.Length, result);
         return result;
@@ -368,7 +368,7 @@ internal sealed class HostedPartition : IPartition
     public AppendResult AppendCopied(ReadOnlyMemory<byte> records, LeaderEpoch epoch, WriteMode mode)
     {
         if (epoch < 0 || Volatile.Read(ref leadingEpoch) != epoch)
-            return Refusal(ErrorCode.NotLeaderOrFollower);
+            return AppendResult.Refusal(ErrorCode.NotLeaderOrFollower);
         AppendResult result = Log.AppendCopied(records, epoch, mode);
         long count = 0;
         for (var walk = new RecordBatchEnumerator(records.Span); walk.MoveNext(); )
@@ -611,17 +611,6 @@ internal sealed class HostedPartition : IPartition
         Watchers.Wake();
         FollowerWatchers.Wake();
     }
-
-    private static AppendResult Refusal(ErrorCode error) =>
-        new()
-        {
-            Error = error,
-            BaseOffset = Offset.None,
-            LastOffset = Offset.None,
-            LogAppendTimeMs = -1,
-            LogStartOffset = Offset.None,
-            RecordErrors = [],
-        };
 
     // Returns whether the high watermark has advanced.
     private bool ExcludeReplicas(long nowMs)

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Storage.Indexes;
 
 namespace Moldau.Storage.Epochs;
 
@@ -27,9 +28,7 @@ internal sealed class EpochTable(EpochStart[] entries, bool dirty = false)
         EpochStart[] all = entries;
         if (all.Length > 0 && all[^1].Epoch == epoch && startOffset >= all[^1].StartOffset)
             return;
-        int keep = all.Length;
-        while (keep > 0 && all[keep - 1].StartOffset >= startOffset)
-            keep--;
+        int keep = CountUpTo(all, startOffset - 1);
         // Records that are copied after a crash can continue an epoch, after a later one in which this replica led and wrote nothing.
         if (keep > 0 && all[keep - 1].Epoch == epoch)
         {
@@ -81,21 +80,8 @@ internal sealed class EpochTable(EpochStart[] entries, bool dirty = false)
     public LeaderEpoch EpochAt(long offset) => EpochAt(entries, offset);
 
     /// <summary>Returns the epoch of an offset in ordered entries; none before the first one.</summary>
-    public static LeaderEpoch EpochAt(IReadOnlyList<EpochStart> all, long offset)
-    {
-        int low = 0,
-            high = all.Count;
-        while (low < high)
-        {
-            int middle = (low + high) >>> 1;
-            if (all[middle].StartOffset <= offset)
-                low = middle + 1;
-            else
-                high = middle;
-        }
-
-        return low == 0 ? LeaderEpoch.None : all[low - 1].Epoch;
-    }
+    public static LeaderEpoch EpochAt(IReadOnlyList<EpochStart> all, long offset) =>
+        CountUpTo(all, offset) is > 0 and var count ? all[count - 1].Epoch : LeaderEpoch.None;
 
     /// <summary>
     /// Sets the epoch of a batch in the middle of the log, and drops the entries that contradict it. Before the first entry the order may
@@ -119,9 +105,7 @@ internal sealed class EpochTable(EpochStart[] entries, bool dirty = false)
     public void TruncateFromEnd(long endOffset)
     {
         EpochStart[] all = entries;
-        int keep = all.Length;
-        while (keep > 0 && all[keep - 1].StartOffset >= endOffset)
-            keep--;
+        int keep = CountUpTo(all, endOffset - 1);
         if (keep < all.Length)
             Replace(all[..keep]);
     }
@@ -130,9 +114,7 @@ internal sealed class EpochTable(EpochStart[] entries, bool dirty = false)
     public void TruncateFromStart(long startOffset)
     {
         EpochStart[] all = entries;
-        int drop = 0;
-        while (drop < all.Length && all[drop].StartOffset <= startOffset)
-            drop++;
+        int drop = CountUpTo(all, startOffset);
         if (drop == 0 || (drop == 1 && all[0].StartOffset == startOffset))
             return;
         Replace([new EpochStart(all[drop - 1].Epoch, startOffset), .. all.AsSpan(drop)]);
@@ -154,6 +136,9 @@ internal sealed class EpochTable(EpochStart[] entries, bool dirty = false)
         Dirty = false;
         return entries;
     }
+
+    private static int CountUpTo(IReadOnlyList<EpochStart> all, long offset) =>
+        Sorted.Floor(all, offset, static entry => entry.StartOffset) + 1;
 
     private static bool Ordered(EpochStart[] all)
     {

@@ -29,26 +29,10 @@ public sealed class ReopeningFileSystem : IFileSystem
         files.PinsOpenFiles ? new ReopeningFileSystem(files, scheduler, logger) : files;
 
     /// <inheritdoc/>
-    public IFile Open(string path, FileOpen mode) =>
-        RetryWhileInUse(() =>
-        {
-            using OpenFileTable.FolderHold held = table.Hold(path);
-            if (mode == FileOpen.CreateEmpty)
-                DeleteIfOpen(path);
-            var file = new ReopeningFile(this, files.Open(path, mode), mode, scheduler.Time);
-            table.Add(file, path);
-            return file;
-        });
+    public IFile Open(string path, FileOpen mode) => OpenTracked(path, mode, () => files.Open(path, mode));
 
     /// <inheritdoc/>
-    public IFile OpenUncached(string path) =>
-        RetryWhileInUse(() =>
-        {
-            using OpenFileTable.FolderHold held = table.Hold(path);
-            var file = new ReopeningFile(this, files.OpenUncached(path), FileOpen.Read, scheduler.Time);
-            table.Add(file, path);
-            return file;
-        });
+    public IFile OpenUncached(string path) => OpenTracked(path, FileOpen.Read, () => files.OpenUncached(path));
 
     /// <inheritdoc/>
     public void DeleteFile(string path) =>
@@ -139,6 +123,17 @@ public sealed class ReopeningFileSystem : IFileSystem
             LogMessages.NotRemoved(logger, failure, file.Path);
         }
     }
+
+    private IFile OpenTracked(string path, FileOpen mode, Func<IFile> open) =>
+        RetryWhileInUse(() =>
+        {
+            using OpenFileTable.FolderHold held = table.Hold(path);
+            if (mode == FileOpen.CreateEmpty)
+                DeleteIfOpen(path);
+            var file = new ReopeningFile(this, open(), mode, scheduler.Time);
+            table.Add(file, path);
+            return file;
+        });
 
     // Returns whether the file was open. Its new name ends in .deleted, so that a start removes what a crash has left.
     private bool DeleteIfOpen(string path)

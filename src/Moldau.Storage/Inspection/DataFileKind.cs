@@ -101,6 +101,10 @@ public static class DataFileNames
     /// </summary>
     public static string? LeftoverSuffix(string name) => Array.Find(Leftovers, suffix => name.EndsWith(suffix, StringComparison.Ordinal));
 
+    /// <summary>Returns the names of a kind, without those of removed or unfinished files.</summary>
+    public static IEnumerable<string> OfKind(IEnumerable<string> names, DataFileKind kind) =>
+        names.Where(name => KindOf(name) == kind && LeftoverSuffix(name) is null);
+
     /// <summary>Returns the offset in the name of a file, or null.</summary>
     public static long? BaseOffset(string name) => SegmentNames.TryParse(name, out long offset, out _) ? offset : null;
 

@@ -13,7 +13,7 @@ public static class StoredMetadata
         {
             IReadOnlyList<string> names = files.ListFiles(folder);
             long from = 0;
-            if (NewestSnapshot(names) is { } snapshot)
+            if (DataFileNames.OfKind(names, DataFileKind.MetadataSnapshot).Max(StringComparer.Ordinal) is { } snapshot)
             {
                 from = DataFileNames.BaseOffset(snapshot) ?? 0;
                 if (!TryRead(files, Path.Join(folder, snapshot), 0, apply, mayBeTorn: false))
@@ -31,11 +31,6 @@ public static class StoredMetadata
             return false;
         }
     }
-
-    private static string? NewestSnapshot(IReadOnlyList<string> names) =>
-        names
-            .Where(static name => DataFileNames.KindOf(name) == DataFileKind.MetadataSnapshot && DataFileNames.LeftoverSuffix(name) is null)
-            .Max(StringComparer.Ordinal);
 
     private static bool TryRead(IFileSystem files, string path, long from, Action<IMessage> apply, bool mayBeTorn)
     {

@@ -156,13 +156,7 @@ internal static class EpochCheck
         {
             int position = Math.Clamp(segment.Offsets.Lookup(offset).Position, 0, segment.Size);
             var walk = new BatchWalker(file, position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-            while (walk.MoveNext())
-            {
-                if (walk.Header.LastOffset >= offset)
-                    return !Contradicts(log, walk.Header);
-            }
-
-            return true;
+            return !walk.MoveTo(offset) || !Contradicts(log, walk.Header);
         }
         catch (IOException misfit) when (SegmentRead.IsMisfit(misfit))
         {

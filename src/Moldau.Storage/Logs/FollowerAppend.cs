@@ -35,11 +35,8 @@ internal static class FollowerAppend
             {
                 if (found.FirstOffset < log.End.Offset)
                     throw new UnexpectedAppendOffsetException(log.Partition, found.FirstOffset, log.End.Offset);
-                int segments = log.Segments.Length;
                 var shape = new AppendShape(found.FirstOffset, found.LastOffset, found.MaxTimestampMs);
-                LogAppend.Write(log, batches.Span, shape, markers, log.Directory.NowMs);
-                rolled = log.Segments.Length != segments;
-                log.UpdateLastStableOffset();
+                rolled = LogAppend.Write(log, batches.Span, shape, markers, log.Directory.NowMs);
             }
 
             return new AppendResult

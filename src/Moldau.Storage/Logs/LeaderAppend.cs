@@ -111,16 +111,8 @@ internal static class LeaderAppend
         // The clock is read with the lock held, so that append times do not run backwards.
         long now = log.Directory.NowMs;
         AssignedBatch assigned = ProduceValidator.AssignOffsets(batch, (Offset)log.End.Offset, context.LeaderEpoch, now);
-        int segments = log.Segments.Length;
-        LogAppend.Write(
-            log,
-            batch.Bytes.Span,
-            new AppendShape(assigned.BaseOffset, assigned.LastOffset, assigned.MaxTimestampMs),
-            [marker],
-            now
-        );
-        rolled = log.Segments.Length != segments;
-        log.UpdateLastStableOffset();
+        var shape = new AppendShape(assigned.BaseOffset, assigned.LastOffset, assigned.MaxTimestampMs);
+        rolled = LogAppend.Write(log, batch.Bytes.Span, shape, [marker], now);
         return new AppendResult
         {
             BaseOffset = assigned.BaseOffset,

@@ -11,7 +11,8 @@ internal static class LogAppend
     /// Appends checked batches. Called with the lock held. <paramref name="markers"/> has an entry for each control batch. Any exception
     /// but a failure of the disk stops the node: the batches may be written, and their offsets would be assigned again.
     /// </summary>
-    public static void Write(
+    /// <returns>Whether the log has rolled.</returns>
+    public static bool Write(
         LogState log,
         ReadOnlySpan<byte> batches,
         in AppendShape shape,
@@ -19,51 +20,42 @@ internal static class LogAppend
         long nowMs
     )
     {
+        int segments = log.Segments.Length;
         try
         {
-            WriteAndApply(log, batches, shape, markers, nowMs);
+            CutFlush.Run(log);
+            if (LogRoll.IsDue(log, batches.Length, shape.MaxTimestampMs, shape.LastOffset, nowMs))
+                LogRoll.Roll(log, NextBaseOffset(log, shape), nowMs);
+            LogSegment active = log.Active;
+            // An append that fails is cut off.
+            log.Flush.IsCut = true;
+            active.Append(batches, log.Config.IndexIntervalBytes);
+            log.Flush.IsCut = false;
+            // After the write: one that lacks space is repeated, and would then remove the epochs of earlier batches. Readers see the
+            // batches once the end is set.
+            AssignEpochs(log, batches);
+            ApplyToProducers(log, active, batches, markers, nowMs);
+            log.Touched = true;
+            log.AppendedMs = nowMs;
+            log.Recovery.BytesSinceSnapshot += batches.Length;
+            log.Directory.Appended(batches.Length);
+            if (log.Flush.UnflushedSinceMs < 0)
+                log.Flush.UnflushedSinceMs = nowMs;
+            log.End = new LogMark(shape.LastOffset + 1, active.BaseOffset, active.Size);
         }
         catch (Exception unexpected) when (unexpected is not IOException)
         {
             log.Directory.Halt(unexpected);
             throw;
         }
+
+        log.UpdateLastStableOffset();
+        return log.Segments.Length != segments;
     }
 
-    private static void WriteAndApply(
-        LogState log,
-        ReadOnlySpan<byte> batches,
-        in AppendShape shape,
-        ReadOnlySpan<TransactionMarker?> markers,
-        long nowMs
-    )
-    {
-        CutFlush.Run(log);
-        if (LogRoll.IsDue(log, batches.Length, shape.MaxTimestampMs, shape.LastOffset, nowMs))
-        {
-            // The new segment starts at the log end even if the batches leave a gap, since recovery takes a gap between segments for lost
-            // records.
-            bool reaches = shape.LastOffset - log.End.Offset <= int.MaxValue;
-            LogRoll.Roll(log, reaches ? log.End.Offset : shape.FirstOffset, nowMs);
-        }
-
-        LogSegment active = log.Active;
-        // An append that fails is cut off.
-        log.Flush.IsCut = true;
-        active.Append(batches, log.Config.IndexIntervalBytes);
-        log.Flush.IsCut = false;
-        // After the write: one that lacks space is repeated, and would then remove the epochs of earlier batches. Readers see the batches
-        // once the end is set.
-        AssignEpochs(log, batches);
-        ApplyToProducers(log, active, batches, markers, nowMs);
-        log.Touched = true;
-        log.AppendedMs = nowMs;
-        log.Recovery.BytesSinceSnapshot += batches.Length;
-        log.Directory.Appended(batches.Length);
-        if (log.Flush.UnflushedSinceMs < 0)
-            log.Flush.UnflushedSinceMs = nowMs;
-        log.End = new LogMark(shape.LastOffset + 1, active.BaseOffset, active.Size);
-    }
+    // A new segment starts at the log end even if the batches leave a gap, since recovery takes a gap between segments for lost records.
+    private static long NextBaseOffset(LogState log, in AppendShape shape) =>
+        shape.LastOffset - log.End.Offset <= int.MaxValue ? log.End.Offset : shape.FirstOffset;
 
     private static void AssignEpochs(LogState log, ReadOnlySpan<byte> batches)
     {

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
+using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Manifests;
@@ -222,21 +223,8 @@ internal sealed class LogState
     }
 
     /// <summary>Returns the index of the last segment whose base offset is at or below an offset; 0 if there is none.</summary>
-    public static int Floor(LogSegment[] segments, long offset)
-    {
-        int low = 0,
-            high = segments.Length;
-        while (low < high)
-        {
-            int middle = (low + high) >>> 1;
-            if (segments[middle].BaseOffset <= offset)
-                low = middle + 1;
-            else
-                high = middle;
-        }
-
-        return Math.Max(0, low - 1);
-    }
+    public static int Floor(LogSegment[] segments, long offset) =>
+        Math.Max(0, Sorted.Floor(segments, offset, static segment => segment.BaseOffset));
 
     /// <summary>Returns the segment with an offset; the first one for an earlier offset.</summary>
     public LogSegment SegmentAt(long offset)

@@ -78,15 +78,9 @@ internal static class OffsetSearch
         long offset = Math.Max(entry.Offset, start);
         int position = Math.Clamp(segment.Offsets.Lookup(offset).Position, 0, segment.Size);
         var walk = new BatchWalker(file, position, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-        while (position > 0 && walk.MoveNext())
-        {
-            if (walk.Header.LastOffset >= offset)
-                return walk.Header.BaseOffset <= offset && (offset == start || walk.Header.MaxTimestamp == entry.TimestampMs)
-                    ? walk.Position
-                    : 0;
-        }
-
-        return 0;
+        if (position == 0 || !walk.MoveTo(offset) || walk.Header.BaseOffset > offset)
+            return 0;
+        return offset == start || walk.Header.MaxTimestamp == entry.TimestampMs ? walk.Position : 0;
     }
 
     private static TimestampedOffset? InSegment(LogSegment segment, long targetMs, long start)

@@ -69,6 +69,18 @@ public ref struct BatchWalker
         return true;
     }
 
+    /// <summary>Moves to the next batch that ends at or after an offset.</summary>
+    public bool MoveTo(long offset)
+    {
+        while (MoveNext())
+        {
+            if (Header.LastOffset >= offset)
+                return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Loads at least a number of bytes at the current position.</summary>
     private void Fill(int bytes)
     {

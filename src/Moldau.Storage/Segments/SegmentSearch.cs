@@ -33,13 +33,7 @@ internal static class SegmentSearch
         if (from < 0 || from >= segment.Size)
             return false;
         walk = new BatchWalker(file, from, segment.Size, stackalloc byte[Limits.WalkWindowBytes]);
-        while (walk.MoveNext())
-        {
-            if (walk.Header.LastOffset >= latest.Offset)
-                return walk.Header.MaxTimestamp == latest.TimestampMs;
-        }
-
-        return false;
+        return walk.MoveTo(latest.Offset) && walk.Header.MaxTimestamp == latest.TimestampMs;
     }
 
     /// <summary>Finds the first batch that ends at or after an offset. Returns false if there is none.</summary>
@@ -100,10 +94,8 @@ internal static class SegmentSearch
             return false;
         using OpenFile file = segment.Log.Acquire();
         var walk = new BatchWalker(file, fromPosition, endPosition, stackalloc byte[Limits.WalkWindowBytes], mayWait);
-        while (walk.MoveNext())
+        if (walk.MoveTo(offset))
         {
-            if (walk.Header.LastOffset < offset)
-                continue;
             if (walk.Position == fromPosition && fromPosition > 0 && walk.Header.BaseOffset > offset)
                 throw new IndexException(segment.Offsets.File.Path, $"the entry for {offset} points to offset {walk.Header.BaseOffset}");
             place = new BatchPlace(walk.Header.BaseOffset, walk.Header.LastOffset, walk.Position, walk.Size);

@@ -1,6 +1,7 @@
 using Moldau.Broker.Coordination.Groups;
 using Moldau.Broker.Requests;
 using Moldau.Coordinators.Groups;
+using Moldau.Coordinators.Groups.Classic;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -27,7 +28,8 @@ internal sealed class JoinGroupHandler(GroupCoordinator coordinator)
         ErrorCode refusal = context.Check(ResourceType.Group, request.GroupId);
         if (refusal == ErrorCode.None)
             refusal = RequestChecks.JoinGroup(request, coordinator.Config);
-        JoinGroupResponse answer = refusal != ErrorCode.None ? Refused(memberId, refusal) : await ExecuteAsync(context, request, memberId);
+        JoinGroupResponse answer =
+            refusal != ErrorCode.None ? JoinGroupReplies.Refused(memberId, refusal) : await ExecuteAsync(context, request, memberId);
 
         if (context.Version < NullProtocolNameSince)
             answer.ProtocolName ??= "";
@@ -41,15 +43,7 @@ internal sealed class JoinGroupHandler(GroupCoordinator coordinator)
         return coordinator.Shards.ExecuteAsync(
             request.GroupId,
             (shard, now, token) => shard.Classic.JoinGroup(now, request, origin, suffix, token),
-            error => Refused(memberId, error)
+            error => JoinGroupReplies.Refused(memberId, error)
         );
     }
-
-    private static JoinGroupResponse Refused(string memberId, ErrorCode error) =>
-        new()
-        {
-            MemberId = memberId,
-            ErrorCode = (short)error,
-            ProtocolName = null,
-        };
 }

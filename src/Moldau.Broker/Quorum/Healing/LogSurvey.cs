@@ -26,9 +26,7 @@ internal sealed class LogSurvey(IFileSystem files)
 
     /// <summary>Returns the names of the segments in a folder, in the order of their offsets.</summary>
     public static IEnumerable<string> SegmentsIn(IFileSystem files, string folder) =>
-        files
-            .ListFiles(folder)
-            .Where(static name => DataFileNames.KindOf(name) == DataFileKind.Segment && DataFileNames.LeftoverSuffix(name) is null);
+        DataFileNames.OfKind(files.ListFiles(folder), DataFileKind.Segment);
 
     /// <summary>Reads the segments in a folder.</summary>
     /// <param name="files">The file system.</param>

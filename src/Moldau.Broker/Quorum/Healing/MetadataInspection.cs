@@ -174,10 +174,7 @@ internal sealed class MetadataInspection
 
     // A clean stop leaves one at the end of the log.
     private long? LastProducerSnapshot() =>
-        files
-            .ListFiles(Folder)
-            .Where(static name => DataFileNames.KindOf(name) == DataFileKind.ProducerSnapshot && DataFileNames.LeftoverSuffix(name) is null)
-            .Max(DataFileNames.BaseOffset);
+        DataFileNames.OfKind(files.ListFiles(Folder), DataFileKind.ProducerSnapshot).Max(DataFileNames.BaseOffset);
 
     private Flaw? MissingStart() =>
         snapshots.Flaws.Any(flaw => flaw.To >= log.StartOffset)

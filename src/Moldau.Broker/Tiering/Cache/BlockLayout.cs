@@ -2,6 +2,7 @@ using Moldau.Broker.Tiering.Objects;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
+using Moldau.Storage.Indexes;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Segments;
 

@@ -1,5 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
+using Moldau.Storage.Indexes;
 
 namespace Moldau.Broker.Tiering.Cache;
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Moldau.Storage.Indexes;
 using Moldau.Tiering;
 
 namespace Moldau.Broker.Tiering.Cache;

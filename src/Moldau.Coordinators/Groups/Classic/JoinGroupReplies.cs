@@ -4,11 +4,12 @@ using Moldau.Protocol.Messages;
 namespace Moldau.Coordinators.Groups.Classic;
 
 /// <summary>Creates responses to JoinGroup.</summary>
-internal static class JoinGroupReplies
+public static class JoinGroupReplies
 {
     /// <summary>The member id of a client that has none yet.</summary>
     public const string UnknownMemberId = "";
 
+    /// <summary>Returns the response with an error.</summary>
     public static JoinGroupResponse Refused(string memberId, ErrorCode error) =>
         new()
         {
@@ -20,14 +21,14 @@ internal static class JoinGroupReplies
     /// <summary>
     /// Returns the current generation. The leader also gets the subscriptions of all members, from which it computes the assignment.
     /// </summary>
-    public static JoinGroupResponse Joined(ClassicGroup group, string memberId) =>
+    internal static JoinGroupResponse Joined(ClassicGroup group, string memberId) =>
         Joined(group, memberId, group.LeaderId, group.IsLeader(memberId));
 
     /// <summary>
     /// Returns the current generation, with another leader id or without the members: a static leader that returns does not have to assign
     /// again.
     /// </summary>
-    public static JoinGroupResponse Joined(ClassicGroup group, string memberId, string? leaderId, bool listMembers)
+    internal static JoinGroupResponse Joined(ClassicGroup group, string memberId, string? leaderId, bool listMembers)
     {
         var response = new JoinGroupResponse
         {

@@ -1,7 +1,7 @@
-namespace Moldau.Broker.Tiering.Cache;
+namespace Moldau.Storage.Indexes;
 
 /// <summary>Searches sorted lists.</summary>
-internal static class Sorted
+public static class Sorted
 {
     /// <summary>Returns the index of the last item whose key is at or below a value; -1 if there is none.</summary>
     public static int Floor<T>(IReadOnlyList<T> items, long value, Func<T, long> key)
