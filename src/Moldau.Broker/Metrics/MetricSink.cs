@@ -57,6 +57,16 @@ internal abstract class MetricSink
         }
     }
 
+    /// <summary>Adds a series for each item. A value of null leaves the series out.</summary>
+    public void AddEach<T>(IEnumerable<T> items, Func<T, double?> value, Func<T, LabelSet> labels)
+    {
+        foreach (T item in items)
+        {
+            if (value(item) is { } now)
+                Add(now, labels(item));
+        }
+    }
+
     /// <summary>Adds a summary. Without recent values it has no quantiles.</summary>
     /// <param name="values">The values.</param>
     /// <param name="divisor">What converts them to the unit of the metric.</param>

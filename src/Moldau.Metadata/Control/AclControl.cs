@@ -1,7 +1,6 @@
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
-using Moldau.Security;
 using Moldau.Security.Authorization;
 
 namespace Moldau.Metadata.Control;
@@ -22,15 +21,7 @@ internal sealed class AclControl(ControllerOptions options, ControllerState stat
         var created = new HashSet<Acl>();
         foreach (CreateAclsRequest.AclCreation asked in request.Creations)
         {
-            var acl = new Acl(
-                (ResourceType)asked.ResourceType,
-                asked.ResourceName,
-                (PatternType)asked.ResourcePatternType,
-                asked.Principal,
-                asked.Host,
-                (AclOperation)asked.Operation,
-                (AclPermission)asked.PermissionType
-            );
+            var acl = Acl.Of(asked);
             ApiError error = options.HasAuthorizer ? AclChecks.Check(acl, state.MetadataVersion) : Disabled;
             response.Results.Add(new CreateAclsResponse.AclCreationResult { ErrorCode = (short)error.Code, ErrorMessage = error.Message });
             if (!error.IsFailure && !state.Image.Acls.Known.Contains(acl) && created.Add(acl))

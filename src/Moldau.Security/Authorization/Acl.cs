@@ -1,3 +1,5 @@
+using Moldau.Protocol.Messages;
+
 namespace Moldau.Security.Authorization;
 
 /// <summary>Represents an access control entry: it allows or denies a principal an operation on some resources.</summary>
@@ -33,6 +35,18 @@ public sealed record Acl(
 
     /// <summary>Gets whether the host is a valid range of addresses.</summary>
     public bool HasRange => range is not null;
+
+    /// <summary>Returns the entry that a CreateAcls request asks for, without validating it.</summary>
+    public static Acl Of(CreateAclsRequest.AclCreation creation) =>
+        new(
+            (ResourceType)creation.ResourceType,
+            creation.ResourceName,
+            (PatternType)creation.ResourcePatternType,
+            creation.Principal,
+            creation.Host,
+            (AclOperation)creation.Operation,
+            (AclPermission)creation.PermissionType
+        );
 
     /// <summary>
     /// Returns whether the entry applies to an operation of a caller whom its principal includes, on a resource that its name includes.

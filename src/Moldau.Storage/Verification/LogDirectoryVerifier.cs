@@ -40,12 +40,8 @@ public static class LogDirectoryVerifier
         try
         {
             // Locking would create the file. Without it no node has used the directory.
-            foreach (string directory in directories)
-            {
-                if (files.FileExists(Path.Join(directory, DataFileNames.Lock)))
-                    held.Add(files.Lock(Path.Join(directory, DataFileNames.Lock)));
-            }
-
+            foreach (string path in directories.Select(static each => Path.Join(each, DataFileNames.Lock)).Where(files.FileExists))
+                held.Add(files.Lock(path));
             return await VerifyAsync(files, directories, scheduler, clusterId, deep, progress);
         }
         finally

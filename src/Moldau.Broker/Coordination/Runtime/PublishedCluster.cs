@@ -24,16 +24,10 @@ internal sealed class PublishedCluster(MetadataImage image) : IClusterView
     public static ClusterChange ChangeOf(MetadataDelta delta, MetadataImage after)
     {
         TopicsDelta topics = delta.Topics();
-        var changed = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (PartitionChange change in topics.Partitions)
-        {
-            if (change.After is not null && IsVisible(change))
-                changed.Add(change.Topic);
-        }
-
+        IEnumerable<PartitionChange> visible = topics.Partitions.Where(static change => change.After is not null && IsVisible(change));
         return new ClusterChange(
             [.. topics.Deleted.Select(static topic => (topic.Name, topic.Id))],
-            changed,
+            new SortedSet<string>(visible.Select(static change => change.Topic), StringComparer.Ordinal),
             !ReferenceEquals(delta.Image.Acls, after.Acls),
             !ReferenceEquals(delta.Image.Features, after.Features)
         );

@@ -99,31 +99,21 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
                 return false;
             }
 
-            AddPartition(answer.Partitions.Add(), image, number, partition, context);
+            DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition entry = answer.Partitions.Add();
+            ErrorCode error = leaders.Check(context, image, partition);
+            entry.ErrorCode = (short)error;
+            entry.PartitionIndex = number;
+            entry.LeaderId = error == ErrorCode.None ? partition.Leader : PartitionRegistration.NoLeader;
+            entry.LeaderEpoch = partition.LeaderEpoch;
+            entry.ReplicaNodes.AddRange(partition.Replicas.AsSpan());
+            entry.IsrNodes.AddRange(partition.Isr.AsSpan());
+            // Empty, not null: clients take null for a broker that does not support eligible leader replicas.
+            entry.EligibleLeaderReplicas = [.. partition.Elr];
+            entry.LastKnownElr = [.. partition.LastKnownElr];
+            TopicMetadataWriter.AddOffline(entry.OfflineReplicas, image, partition, context.Connection.Listener.Name);
         }
 
         return true;
-    }
-
-    private void AddPartition(
-        DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition entry,
-        MetadataImage image,
-        int number,
-        PartitionRegistration partition,
-        RequestContext context
-    )
-    {
-        ErrorCode error = leaders.Check(context, image, partition);
-        entry.ErrorCode = (short)error;
-        entry.PartitionIndex = number;
-        entry.LeaderId = error == ErrorCode.None ? partition.Leader : PartitionRegistration.NoLeader;
-        entry.LeaderEpoch = partition.LeaderEpoch;
-        entry.ReplicaNodes.AddRange(partition.Replicas.AsSpan());
-        entry.IsrNodes.AddRange(partition.Isr.AsSpan());
-        // Empty, not null: clients take null for a broker that does not support eligible leader replicas.
-        entry.EligibleLeaderReplicas = [.. partition.Elr];
-        entry.LastKnownElr = [.. partition.LastKnownElr];
-        TopicMetadataWriter.AddOffline(entry.OfflineReplicas, image, partition, context.Connection.Listener.Name);
     }
 
     private static void AddFailed(Context context, string name, ErrorCode error)

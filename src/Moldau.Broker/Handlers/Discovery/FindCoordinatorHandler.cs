@@ -31,7 +31,7 @@ internal sealed class FindCoordinatorHandler(
 
     protected internal override async ValueTask HandleAsync(Context context)
     {
-        if (RuntimeOf(context) is { } runtime && MayFindAny(context))
+        if (KindOf(context.Request.KeyType) is { } kind && FindServed(kind) is { } runtime && MayFindAny(context, kind))
             await topics.EnsureAsync(runtime.Options.Topic.Name, context.Cancellation);
         if (context.Version >= SeveralKeysSince)
         {
@@ -96,13 +96,10 @@ internal sealed class FindCoordinatorHandler(
         return ErrorCode.None;
     }
 
-    private static bool MayFindAny(Context context)
-    {
-        CoordinatorKind kind = KindOf(context.Request.KeyType)!.Value;
-        return context.Version < SeveralKeysSince
+    private static bool MayFindAny(Context context, CoordinatorKind kind) =>
+        context.Version < SeveralKeysSince
             ? Check(context, kind, context.Request.Key) == ErrorCode.None
             : context.Request.CoordinatorKeys.Any(key => Check(context, kind, key) == ErrorCode.None);
-    }
 
     // Only brokers look for the coordinator of a share-partition.
     private static ErrorCode Check(RequestContext context, CoordinatorKind kind, string key) =>
@@ -112,8 +109,6 @@ internal sealed class FindCoordinatorHandler(
             CoordinatorKind.Transaction => context.Check(ResourceType.TransactionalId, key),
             _ => context.Check(ResourceType.Cluster, Access.ClusterName),
         };
-
-    private ICoordinatorRuntime? RuntimeOf(Context context) => KindOf(context.Request.KeyType) is { } kind ? FindServed(kind) : null;
 
     private ICoordinatorRuntime? FindServed(CoordinatorKind kind) => FindOutdated(kind) is null ? coordinators.Find(kind) : null;
 

@@ -73,12 +73,8 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
     private async Task DeleteAsync(List<Deletion> deletions, long diskDeadline, long deadline)
     {
         var flushes = new PendingFlushes();
-        foreach (Deletion deletion in deletions)
-        {
-            if (deletion.Offset < 0 || deletion.Offset > deletion.Partition.HighWatermark)
-                flushes.Add(deletion.Partition);
-        }
-
+        foreach (Deletion deletion in deletions.Where(static each => each.Offset < 0 || each.Offset > each.Partition.HighWatermark))
+            flushes.Add(deletion.Partition);
         bool isFlushed = await flushes.WaitAsync(purgatory, diskDeadline);
         deletions.RemoveAll(deletion => !TryAdvanceLogStart(deletion, isFlushed));
         if (deletions.Count == 0)

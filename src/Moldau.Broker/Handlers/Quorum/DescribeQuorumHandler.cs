@@ -31,7 +31,8 @@ internal sealed class DescribeQuorumHandler(RaftNode raft)
         }
 
         (QuorumStatus status, IReadOnlyList<ReplicaStatus> replicas) = await raft.DescribeAsync();
-        DescribeQuorumResponse.PartitionData partition = AddPartition(context.Response);
+        var partition = new DescribeQuorumResponse.PartitionData { PartitionIndex = RaftNode.Partition.Partition };
+        context.Response.Topics.Add(new() { TopicName = RaftNode.Partition.Topic, Partitions = [partition] });
         if (replicas.Count == 0)
         {
             Set(partition, ErrorCode.NotLeaderOrFollower);
@@ -69,15 +70,6 @@ internal sealed class DescribeQuorumHandler(RaftNode raft)
                 Set(partition, ErrorCode.UnknownTopicOrPartition);
             }
         }
-    }
-
-    private static DescribeQuorumResponse.PartitionData AddPartition(DescribeQuorumResponse response)
-    {
-        DescribeQuorumResponse.TopicData topic = response.Topics.Add();
-        topic.TopicName = RaftNode.Partition.Topic;
-        DescribeQuorumResponse.PartitionData partition = topic.Partitions.Add();
-        partition.PartitionIndex = RaftNode.Partition.Partition;
-        return partition;
     }
 
     private static void Set(DescribeQuorumResponse.PartitionData partition, ErrorCode error)

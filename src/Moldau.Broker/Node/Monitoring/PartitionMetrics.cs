@@ -86,14 +86,8 @@ internal sealed class PartitionMetrics(PartitionTable partitions, MetadataCache 
     private MetricFamily OfLeader(string name, string unit, string help, Func<Replica, double> value) =>
         Each(Partition + name, unit, help, replica => replica.IsLeader ? value(replica) : null);
 
-    private MetricFamily Each(string name, string unit, string help, Func<Replica, double?> value) => Gauge(name, unit, help, sink =>
-        {
-            foreach (Replica replica in replicas.For(sink))
-            {
-                if (value(replica) is { } now)
-                    sink.Add(now, replica.Labels);
-            }
-        });
+    private MetricFamily Each(string name, string unit, string help, Func<Replica, double?> value) =>
+        Gauge(name, unit, help, sink => sink.AddEach(replicas.For(sink), value, static replica => replica.Labels));
 
     private int CountOffline() =>
         metadata.Image.Topics.All.Sum(topic =>

@@ -71,12 +71,7 @@ internal static class ProcessMetrics
     {
         if (!File.Exists(OwnStatistics))
             return null;
-        foreach (string line in File.ReadLines(OwnStatistics))
-        {
-            if (line.StartsWith($"{key}: ", StringComparison.Ordinal))
-                return double.Parse(line.AsSpan(key.Length + 2), CultureInfo.InvariantCulture);
-        }
-
-        return null;
+        string? found = File.ReadLines(OwnStatistics).FirstOrDefault(line => line.StartsWith($"{key}: ", StringComparison.Ordinal));
+        return found is null ? null : double.Parse(found.AsSpan(key.Length + 2), CultureInfo.InvariantCulture);
     }
 }

@@ -242,13 +242,8 @@ internal sealed class ConnectionTable(NetworkOptions initialLimits, TimeProvider
         && state.Listener.Name == limits.InterBrokerListener
         && listeners.Values.Count(one => !IsController(one.Listener)) > 1;
 
-    private int TakenBy(bool isController)
-    {
-        int sum = 0;
-        foreach (ListenerState state in listeners.Values)
-            sum += IsController(state.Listener) == isController ? state.Taken : 0;
-        return sum;
-    }
+    private int TakenBy(bool isController) =>
+        listeners.Values.Where(state => IsController(state.Listener) == isController).Sum(static state => state.Taken);
 
     private sealed record ListenerState(ListenerEndpoint Listener, ConnectionRate Rate)
     {

@@ -21,16 +21,7 @@ internal static class AccessEvents
             EventCatalog.AclCreated,
             from pair in request.Creations.Zip(response.Results)
             where pair.Second.ErrorCode == 0
-            let acl = pair.First
-            select new Acl(
-                (ResourceType)acl.ResourceType,
-                acl.ResourceName,
-                (PatternType)acl.ResourcePatternType,
-                acl.Principal,
-                acl.Host,
-                (AclOperation)acl.Operation,
-                (AclPermission)acl.PermissionType
-            )
+            select Acl.Of(pair.First)
         );
 
     public static IEnumerable<Occurrence> Of(DeleteAclsResponse response) =>

@@ -84,14 +84,7 @@ internal sealed class LagMetrics(GroupLagCalculator lags)
         new([new MetricLabel("group", group.Group), .. MetricLabel.Of(lag.Partition)]);
 
     private MetricFamily OfPartition(string name, string unit, string help, Func<PartitionLag, double?> value) =>
-        Gauge(Prefix + name, unit, help, sink =>
-        {
-            foreach ((LabelSet labels, PartitionLag lag) in partitions.For(sink))
-            {
-                if (value(lag) is { } now)
-                    sink.Add(now, labels);
-            }
-        });
+        Gauge(Prefix + name, unit, help, sink => sink.AddEach(partitions.For(sink), each => value(each.Lag), static each => each.Labels));
 
     private MetricFamily OfGroup(string name, string unit, string help, Func<GroupLag, double?> value) =>
         Gauge(Prefix + name, unit, help, sink =>
