@@ -2,9 +2,11 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Moldau.Storage.Files;
 
-/// <summary>Locks log directories. The lock file stays, as in Kafka.</summary>
-internal static class DirectoryLock
+/// <summary>Holds the lock of a log directory. The lock file stays, as in Kafka.</summary>
+internal sealed class DirectoryLock(SafeFileHandle handle) : IDisposable
 {
+    private static readonly bool ExcludesJava = OperatingSystem.IsLinux() && Environment.Is64BitProcess;
+
     /// <summary>Locks a directory by its lock file, until the result is disposed.</summary>
     public static IDisposable Take(string path)
     {
@@ -19,13 +21,21 @@ internal static class DirectoryLock
             throw DiskErrors.IsLocked(failure) ? Taken(path, failure) : DiskErrors.From(failure, path);
         }
 
-        if (OperatingSystem.IsLinux() && Environment.Is64BitProcess && !UnixFiles.TryLock(handle))
+        if (ExcludesJava && !UnixFiles.TrySetLock(handle, isLocked: true))
         {
             handle.Dispose();
             throw Taken(path, null);
         }
 
-        return handle;
+        return new DirectoryLock(handle);
+    }
+
+    /// <summary>Unlocks the directory. Closing is not enough: a child process that is being started shares the handle, and with it the lock.</summary>
+    public void Dispose()
+    {
+        if (ExcludesJava && !handle.IsClosed)
+            UnixFiles.TrySetLock(handle, isLocked: false);
+        handle.Dispose();
     }
 
     private static DiskException Taken(string path, Exception? inner) =>

@@ -20,6 +20,7 @@ internal static partial class UnixFiles
     private const int NoReuse = 5; // POSIX_FADV_NOREUSE
     private const int HugePage = 14; // MADV_HUGEPAGE
     private const short WriteLock = 1; // F_WRLCK
+    private const short NoLock = 2; // F_UNLCK
 
     /// <summary>Makes the names in a folder durable.</summary>
     public static void FlushDirectory(string directory) => FolderFlush.Run(directory, new FolderCalls());
@@ -54,13 +55,13 @@ internal static partial class UnixFiles
     }
 
     /// <summary>
-    /// Locks the whole file for an open handle. Such a lock also excludes the record locks of a JVM, so that Apache Kafka never uses the
-    /// folder at the same time, and it survives closing another handle of the file. Returns false if the file is locked. Linux, 64 bit
-    /// only.
+    /// Locks or unlocks the whole file for an open handle. Such a lock also excludes the record locks of a JVM, so that Apache Kafka never
+    /// uses the folder at the same time, and it survives closing another handle of the file. Returns false if the file is locked. Linux, 64
+    /// bit only.
     /// </summary>
-    public static bool TryLock(SafeFileHandle handle)
+    public static bool TrySetLock(SafeFileHandle handle, bool isLocked)
     {
-        LockRange whole = new() { Type = WriteLock };
+        LockRange whole = new() { Type = isLocked ? WriteLock : NoLock };
         return Retry(() => fcntl(handle, SetOpenFileLock, ref whole)) == 0;
     }
 
