@@ -139,16 +139,20 @@ internal sealed class ClusterRestore
             [
                 .. source.Shortfalls,
                 .. FindUnsaved().ExceptBy(source.Shortfalls.Select(PartitionOf), PartitionOf),
-                .. SortedDamage()
-                    .Where(static each => each.From < each.To)
-                    .Select(static each => each.ToShortfall() with { IsAccepted = true }),
+                .. FindDamaged().Select(static each => each with { IsAccepted = true }),
             ],
-            Notes = [.. source.Notes, .. PlannedWarnings(), .. RestoreWarnings.OfReplicas(topics, directories.Brokers.Count()), .. Skipped],
+            Notes = [.. source.Notes, .. PlannedWarnings(), .. RestoreWarnings.OfReplicas(topics, directories.Brokers.Count())],
         };
         return this;
 
         static (Uuid, int) PartitionOf(Shortfall loss) => (loss.TopicId, loss.Partition);
     }
+
+    // A damaged catalog, round or metadata object does not tell which offsets it costs.
+    private IEnumerable<Shortfall> FindDamaged() =>
+        SortedDamage()
+            .Select(static each => each.From < each.To ? each.ToShortfall() : new(ShortfallKind.Damaged, each.Partition.Topic, $"{each}"))
+            .Concat(Skipped.Select(static warning => new Shortfall(ShortfallKind.Damaged, "", warning)));
 
     // A new partition belongs to the tail of the lost cluster until the backup has had its time for it.
     private IEnumerable<Shortfall> FindUnsaved()
@@ -224,6 +228,7 @@ internal sealed class ClusterRestore
                 .. PlannedWarnings(),
                 .. RestoreWarnings.OfRetention(raised.Select(static each => $"{each.Key} ({each.Value.Value})")),
                 .. RestoreWarnings.OfSalvage(found, Skipped, options.TakesOver),
+                .. takeOver?.Warnings ?? [],
             ],
         };
     }

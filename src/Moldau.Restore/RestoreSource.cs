@@ -30,7 +30,7 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
     /// <summary>Gets what the restore point lacks of the time that was asked for.</summary>
     public IReadOnlyList<Shortfall> Shortfalls { get; private init; } = [];
 
-    /// <summary>Gets the notes on the distance between the restore point and that time.</summary>
+    /// <summary>Gets the notes on the distance between the restore point and that time, or on a point that cannot be read.</summary>
     public IReadOnlyList<string> Notes { get; private init; } = [];
 
     /// <summary>Gets the time of the restore point as which a take-over keeps the newest state. Needs <see cref="Points"/>.</summary>
@@ -142,7 +142,10 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
         catch (BackupException failure)
         {
             return takesAny || options.Salvages
-                ? plain
+                ? plain with
+                {
+                    Notes = [$"The restore point {name} is not used, because {failure.Message}."],
+                }
                 : throw new BackupException(
                     $"{failure.Message}. Name an earlier time with --at, or restore the newest state with --inconsistent",
                     failure

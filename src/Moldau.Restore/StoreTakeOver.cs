@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Moldau.Broker;
 using Moldau.Broker.Backups;
@@ -20,6 +21,7 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
 {
     private readonly BackupReader reader = new(store);
     private readonly BackupState state = source.Newest;
+    private readonly ConcurrentQueue<string> warnings = new();
 
     /// <summary>Gets what tells whether the old cluster still writes.</summary>
     public WriterWatch Writers { get; } =
@@ -30,6 +32,9 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
                 + "object store was not taken over. Stop that cluster, or leave out --take-over for a drill. "
                 + "With --force it loses its backup and its tiered storage, and its newer records are not restored",
         };
+
+    /// <summary>Gets the warnings about objects that <see cref="BranchAsync"/> could not read.</summary>
+    public IEnumerable<string> Warnings => warnings.Order(StringComparer.Ordinal);
 
     private long NowMs => scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -127,9 +132,12 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
                 Topics = [.. other.Topics, .. gone.Select(topic => topic with { DeletedAtMs = topic.DeletedAtMs ?? last.TimeMs })],
             };
         }
-        catch (BackupException)
+        catch (BackupException failure)
         {
-            // That point is lost too.
+            warnings.Enqueue(
+                "The restore point that ends the backup of the old cluster lacks its latest changes of topics, users, ACLs and settings: "
+                    + $"the newest metadata are lost, and {failure.Message}."
+            );
             return left;
         }
     }
@@ -155,9 +163,9 @@ internal sealed class StoreTakeOver(IObjectStore store, RestoreSource source, Se
         {
             catalog = await reader.ReadCatalogAsync(log, cancellation);
         }
-        catch (BackupException)
+        catch (BackupException failure)
         {
-            // Its segments stay in the store.
+            warnings.Enqueue($"Unused tiered segments of {log.Partition} may stay in the object store, because {failure.Message}.");
             return;
         }
 

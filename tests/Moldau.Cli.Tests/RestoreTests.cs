@@ -296,6 +296,22 @@ public sealed class RestoreTests : IAsyncDisposable
 
     [Fact]
     [Trait("category", "full")]
+    public async Task The_plan_of_a_salvage_does_not_rule_out_a_gap_that_the_download_finds()
+    {
+        NodeProcess old = (await StartAsync(Single("old") with { Settings = BackupSettings }))[0];
+        (await RunAsync(old, "a\nb\n", "produce", "lines")).Succeeded();
+        await old.StopAsync();
+        Array.ForEach(Directory.GetFiles(Path.Combine(Store, "moldau", "backup", "tails")), File.Delete);
+        string data = Single("drill").DataFolder;
+
+        Finished restore = await RunAsync(old, null, "restore", "--from", Store, "--data", data, "--salvage", "--download", "0");
+
+        Assert.Contains("lines-0 lacks the offsets 0", restore.Succeeded().Errors, StringComparison.Ordinal);
+        Assert.DoesNotContain("no shortfall", restore.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("category", "full")]
     public async Task The_wait_for_a_topic_ends_when_it_is_deleted()
     {
         NodeProcess node = (await StartAsync(Single("old") with { Settings = BackupSettings }))[0];

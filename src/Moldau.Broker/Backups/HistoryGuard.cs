@@ -92,11 +92,11 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
         || (state.Metadata is null ? remembered?.StartsWith(TextOf(state), StringComparison.Ordinal) == true : remembered == TextOf(state))
         || (state.Metadata?.Topics.Select(static topic => topic.Id) ?? LiveTopicsOf(state)).Any(topic => Knows(topic, image));
 
-    // If the metadata are lost, the rounds still name the topics.
+    // If the metadata are lost, the rounds still name the topics. A take-back writes its deleted topics before any metadata.
     private static IEnumerable<Uuid> LiveTopicsOf(BackupState state) =>
         state.Metadata?.LiveTopics.Select(static topic => topic.Id)
         ?? state
-            .Logs.Where(static each => each.Value.Log.Status != SavedLogStatus.Final)
+            .Logs.Where(static each => each.Value.Log.Status != SavedLogStatus.Final && !each.Value.Round.IsOfTakeBack)
             .Select(static each => each.Key.TopicId)
             .Distinct();
 

@@ -135,7 +135,7 @@ internal sealed class MetadataSaver(BackupServices services, TopicSettings setti
 
         if (end?.Only(topic => image.Topics.Find(topic.Id) is null) is not { Logs: [_, ..] } kept)
             return state;
-        var round = new BackupRound(new RoundHeader(RoundHeader.NoNode, RandomIds.Next(services.Scheduler), kept.BeganMs), kept.Logs);
+        var round = new BackupRound(RoundHeader.OfTakeBack(RandomIds.Next(services.Scheduler), kept.BeganMs), kept.Logs);
         await services.PutAsync(round.Header.Key, BackupCodec.Encode(round), cancellation);
         lock (deleted)
         {

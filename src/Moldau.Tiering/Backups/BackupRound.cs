@@ -17,6 +17,9 @@ public sealed record RoundHeader(int NodeId, Uuid Run, long TimeMs)
     /// <summary>Stands for the node in the rounds that a take-over writes.</summary>
     public const int NoNode = -1;
 
+    // The upper half of the run of a take-back: "TakeBack" in ASCII. Earlier releases read it as a random id.
+    private const long TakeBackMark = 0x5461_6B65_4261_636B;
+
     /// <summary>Gets what a restore has to know of the node; null if its release does not tell.</summary>
     public WriterTraits? Traits { get; init; }
 
@@ -28,6 +31,12 @@ public sealed record RoundHeader(int NodeId, Uuid Run, long TimeMs)
 
     /// <summary>Gets the key of the round's object.</summary>
     public string Key => field ??= BackupKeys.Round(this);
+
+    /// <summary>Gets whether a take-back has written the round, which then describes only deleted topics.</summary>
+    public bool IsOfTakeBack => NodeId == NoNode && Run.MostSignificant == TakeBackMark;
+
+    /// <summary>Returns the header of the round in which a take-back keeps the deleted topics. The random id makes it unique.</summary>
+    public static RoundHeader OfTakeBack(Uuid random, long timeMs) => new(NoNode, new Uuid(TakeBackMark, random.LeastSignificant), timeMs);
 
     /// <summary>Returns whether both name the same round.</summary>
     public bool Equals(RoundHeader? other) => other is not null && Run == other.Run && TimeMs == other.TimeMs;

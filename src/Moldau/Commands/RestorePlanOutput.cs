@@ -24,6 +24,9 @@ internal sealed class RestorePlanOutput(RestorePlan plan, string cluster, string
             HelpName = "PLAN",
         };
 
+    /// <summary>Gets whether the restore goes on after damage that it finds later, so that the shortfalls may be incomplete.</summary>
+    public bool Salvages { get; init; }
+
     /// <summary>Writes the plan to standard error.</summary>
     public void Write(TimeProvider clock)
     {
@@ -32,10 +35,14 @@ internal sealed class RestorePlanOutput(RestorePlan plan, string cluster, string
         Line("Asked", time is { } at ? $"{asked} as of {at.Describe(clock)}" : asked);
         Line("Chosen", plan.Chosen + (plan.CompleteAtMs > 0 ? $", complete up to {PointName.Format(plan.CompleteAtMs)}{distance}" : ""));
         Line("Result", plan.Result);
-        foreach (string loss in plan.Shortfalls.Take(ShortfallsMax).Select(static each => each.Text).DefaultIfEmpty("no shortfall"))
+        foreach (string loss in plan.Shortfalls.Take(ShortfallsMax).Select(static each => each.Text))
             Line("Lost", loss);
         if (plan.Shortfalls.Count > ShortfallsMax)
             Line("Lost", $"{plan.Shortfalls.Count - ShortfallsMax} more, which --json shows");
+        if (Salvages)
+            Line("Lost", "any damaged records that the download finds. The plan has not read them; the restore names each gap");
+        else if (plan.Shortfalls.Count == 0)
+            Line("Lost", "no shortfall");
         foreach (string note in plan.Notes)
             Line("Note", note);
     }

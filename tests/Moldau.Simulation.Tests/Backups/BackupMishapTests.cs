@@ -100,12 +100,43 @@ public sealed class BackupMishapTests
                 string named = (await BackupChecks.AuditAsync(world, store)).Problems.Single().Reason;
                 Assert.Contains(BackupKeys.AllMetadata, named, StringComparison.Ordinal);
                 await Assert.ThrowsAsync<BackupException>(() => SavedCluster.RestoreAsync(world, store, "no", 1));
-                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, Salvage);
+                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, Salvage, before: AssertPlannedAsync);
                 await restored.ProduceAsync("first", 5, 1);
                 Assert.Equal(6, (await restored.ReadAsync("first")).Count);
                 RestoreReport report = restored.Report;
                 Assert.Equal([("first", 5L)], report.Topics.Select(static topic => (topic.Name, topic.Offsets)));
                 Assert.Contains("latest changes", report.Warnings.Single(), StringComparison.Ordinal);
+
+                async Task AssertPlannedAsync(SavedCluster _, RestoreOptions options)
+                {
+                    ClusterRestore restore = await ClusterRestore.PlanAsync(options, world.Driver.Scheduler, default);
+                    Assert.Contains("latest changes", Assert.Single(restore.Plan.Shortfalls).Text, StringComparison.Ordinal);
+                }
+            }
+        );
+
+    [Fact]
+    public void A_take_over_warns_of_a_damaged_last_point_that_would_replace_lost_metadata() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, KeepsGarbage, BackupChecks.LongWindow);
+                await cluster.CreateAsync("first", 1);
+                await cluster.SavedAsync();
+                await cluster.CreateAsync("second", 1);
+                await cluster.PointAsync();
+                await cluster.LoseAsync();
+                // Requests that were on their way arrive meanwhile.
+                await cluster.PauseAsync(SavedCluster.Age);
+                string point = (await new BackupReader(store.Inner).ListPointsAsync(default))[^1].Key;
+                await store.Inner.DeleteAsync([(await SavedCluster.VerifyAsync(store.Memory)).MetadataKey!], default);
+                await BackupChecks.HalveAsync(store, point);
+
+                SavedCluster restored = await SavedCluster.RestoreAsync(world, store, "new", 1, TakeOver);
+
+                Assert.Contains(restored.Report.Warnings, warning => warning.Contains(point, StringComparison.Ordinal));
+
+                static RestoreOptions TakeOver(RestoreOptions options) => options with { Salvages = true, TakesOver = true };
             }
         );
 

@@ -298,6 +298,38 @@ public sealed class TruthfulBackupTests
         );
 
     [Fact]
+    public void A_new_broker_starts_after_a_take_back_has_failed_to_save_its_metadata() =>
+        Play(
+            static async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 3, LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                await cluster.CreateAsync("gone", 1);
+                await cluster.ProduceAsync("gone", 0, 5);
+                await cluster.PointAsync();
+                static RestoreOptions Force(RestoreOptions options) => options with { TakesOver = true, IsForced = true };
+                SavedCluster mistake = await SavedCluster.RestoreAsync(world, store, "mistake", 1, Force, more: LongWindow);
+                await mistake.Nodes[0].StopForGoodAsync();
+                await cluster.Client.Admin.Topics.DeleteAsync(["gone"]);
+                RefusePuts(store, BackupKeys.AllMetadata);
+                var giving = new StoreReturn(store, world.Driver.Scheduler);
+                await giving.RunAsync(await giving.PlanAsync(mistake.Report.OriginClusterId, default), null, null, default);
+                await cluster.UntilAsync(() => Has(BackupKeys.Rounds));
+                Assert.False(Has(BackupKeys.AllMetadata));
+
+                await cluster.AddBrokerAsync();
+
+                store.BeforeRequest = null;
+                await cluster.SavedAsync();
+                BackupState state = await new BackupReader(store).RefreshAsync(BackupState.Empty, default);
+                SavedTopic gone = Assert.Single(state.Metadata!.Topics, static each => each.DeletedAtMs is not null);
+                Assert.Equal(5, state.Find(gone.Id, 0)?.Log.EndOffset);
+
+                bool Has(string prefix) => store.Memory.Keys.Any(key => key.StartsWith(prefix, StringComparison.Ordinal));
+            }
+        );
+
+    [Fact]
     public void The_deleted_topics_of_the_other_cluster_are_given_up_only_with_the_id_of_the_plan() =>
         Play(
             static async (world, store) =>

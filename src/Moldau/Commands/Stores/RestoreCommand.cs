@@ -144,7 +144,10 @@ internal static class RestoreCommand
             progress.End();
             List<string> tables = options.TakesOver ? await TableTakeOver.PlanAsync(restore, stores.Values, clock, signals.Token) : [];
             RestorePlan plan = restore.Plan with { Notes = [.. restore.Plan.Notes, .. tables] };
-            var shown = new RestorePlanOutput(plan, $"in {options.Store.Address}", time is null ? "the latest state" : "the cluster", time);
+            var shown = new RestorePlanOutput(plan, $"in {options.Store.Address}", time is null ? "the latest state" : "the cluster", time)
+            {
+                Salvages = options.Salvages,
+            };
             (bool json, string? accepted) = (parsed.GetValue(BackupStores.Json), parsed.GetValue(RestorePlanOutput.AcceptLoss));
             if (!json)
                 shown.Write(clock);
