@@ -153,6 +153,28 @@ public sealed class InputTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task Producing_reports_why_it_retries()
+    {
+        await using var node = new TemporaryNode();
+        await node.LaunchAsync(new Dictionary<string, string>());
+        // The node is killed between two lines.
+        const string script = """
+            export MOLDAU_BOOTSTRAP=$1
+            "$0" topic create t --partitions 1 > /dev/null
+            mkfifo "$3"; exec 3<>"$3"
+            "$0" produce t <&3 2> "$4" & echo a >&3
+            "$0" consume t --from beginning --max 1
+            kill -KILL "$2"; echo b >&3
+            for i in {1..200}; do grep -q retrying "$4" && break; sleep 0.1; done
+            kill -KILL $!
+            cat "$4" >&2
+            """;
+        string[] arguments = [node.Node.Setup.Bootstrap, $"{node.Node.ProcessId}", node.PathOf("input"), node.PathOf("errors")];
+        Finished run = await cli.ShellAsync(script, arguments);
+        Assert.Contains("warning: records are not being delivered; retrying: ", run.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_overlong_line_stops_producing_and_is_reported()
     {
         string topic = MoldauCli.NewName("endless"),

@@ -79,8 +79,8 @@ internal sealed class BrokerLifecycle(
     /// <summary>Gets the comparison of logs with their other replicas, which precedes the first registration; null for none.</summary>
     public TailRecovery? Tails { get; init; }
 
-    /// <summary>Gets a function that returns why the voters refuse this node or each other, or null if they do not.</summary>
-    public Func<string?>? QuorumRefusal { get; init; }
+    /// <summary>Gets a function that returns why the quorum does not serve this node, or null if no reason is known.</summary>
+    public Func<string?>? QuorumProblem { get; init; }
 
     /// <summary>Gets what runs when the broker has the metadata up to its registration, and is still fenced; null for nothing.</summary>
     public Func<CancellationToken, Task>? BeforeFirstHeartbeat { get; init; }
@@ -195,7 +195,7 @@ internal sealed class BrokerLifecycle(
         ended.Cancel();
         throw new NodeStartException(
             $"broker {node.Options.NodeId} could not register with the controller within {timeoutMs} ms "
-                + $"(initial.broker.registration.timeout.ms): {lastError ?? QuorumRefusal?.Invoke() ?? "it did not answer"}"
+                + $"(initial.broker.registration.timeout.ms): {lastError ?? QuorumProblem?.Invoke() ?? "it did not answer"}"
         );
     }
 

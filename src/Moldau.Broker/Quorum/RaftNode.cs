@@ -42,6 +42,11 @@ public sealed class RaftNode
         "this voter has lost metadata, or the disk that had it, and the quorum has no leader. Start the other voters. If most voters have "
         + $"lost theirs for good, stop all nodes, and start the voter with the latest metadata with {MetadataRecovery.PlanSetting}";
 
+    private static readonly string NoLeader =
+        "the KRaft quorum has no leader that this node can reach. Start a majority of the voters, and check their addresses and logs. If "
+        + "most voters have lost their metadata for good, stop all nodes, and start the voter with the latest metadata with "
+        + MetadataRecovery.PlanSetting;
+
     /// <summary>The partition of the metadata log.</summary>
     public static readonly TopicPartition Partition = new("__cluster_metadata", 0);
 
@@ -114,6 +119,9 @@ public sealed class RaftNode
 
     /// <summary>Gets why this replica and others that run do not work together; null if none refuses, or is refused.</summary>
     internal string? Refusal => RefusedVoters.Reason ?? voters.Refusal ?? (Status.HasLostRecords ? LostRecords : null);
+
+    /// <summary>Gets why the quorum does not serve this node; null if unknown. After a start, the leader id may be a stale one.</summary>
+    internal string? Problem => Refusal ?? (Status is { LeaderId: < 0 } or { CommittedAtStart: < 0 } ? NoLeader : null);
 
     /// <summary>Gets the need for a snapshot that replaces damaged files, which the owner of the metadata image meets.</summary>
     internal SnapshotDemand SnapshotDemand { get; } = new();

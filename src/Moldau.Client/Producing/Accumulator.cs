@@ -47,6 +47,16 @@ internal sealed class Accumulator(ProducerOptions options, IScheduler scheduler)
         }
     }
 
+    /// <summary>Gets a retriable error of a partition that has batches; null if there is none.</summary>
+    public KafkaException? RetriedFailure
+    {
+        get
+        {
+            lock (gate)
+                return order.FirstOrDefault(static queue => queue is { IsEmpty: false, LastFailure.IsRetriable: true })?.LastFailure;
+        }
+    }
+
     /// <summary>Gets or sets what is called when a batch was compressed.</summary>
     public Action Compressed { get; set; } = static () => { };
 

@@ -54,6 +54,12 @@ public sealed class Producer : IProducer, IAsyncDisposable
         sender.Start();
     }
 
+    /// <summary>Gets the number of batches that were delivered or have failed.</summary>
+    internal long CompletedBatches => sender.Completed;
+
+    /// <inheritdoc cref="Accumulator.RetriedFailure"/>
+    internal KafkaException? RetriedFailure => accumulator.RetriedFailure;
+
     /// <summary>
     /// Appends a record to the buffer. Waits only for metadata and for free memory. Await the returned <see cref="Delivery"/> to know that
     /// the record is in the log.

@@ -60,7 +60,12 @@ internal sealed class ProducerIdSource(
                 cancellation
             );
             lock (accumulator.Gate)
+            {
                 current = given;
+                foreach (PartitionQueue queue in accumulator.Queues.Where(each => each.LastFailure == lastFailure))
+                    queue.LastFailure = null;
+            }
+
             lastFailure = null;
         }
         catch (OperationCanceledException)
@@ -81,9 +86,31 @@ internal sealed class ProducerIdSource(
         KafkaConnection connection = await cluster.AnyAsync(isRepeated, cancellation);
         var request = new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = int.MaxValue };
         InitProducerIdResponse response = await connection.SendAsync(request, cancellation: cancellation);
-        if (response.ErrorCode != 0)
-            throw KafkaException.Of((ErrorCode)response.ErrorCode, "id for the idempotent producer", ApiKey.InitProducerId);
-        return new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
+        var error = (ErrorCode)response.ErrorCode;
+        if (error == ErrorCode.None)
+            return new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
+        // The response has no field for a message.
+        string? explanation =
+            error == ErrorCode.CoordinatorLoadInProgress
+                ? "the broker has no memory for another producer, or no producer ids from the controller yet; see its log"
+                : null;
+        KafkaException refusal = KafkaException.Of(error, "id for the idempotent producer", ApiKey.InitProducerId, explanation);
+        RecordRefusal(refusal);
+        throw refusal;
+    }
+
+    // The retries last for the delivery timeout. Batches that fail earlier need the cause too.
+    private void RecordRefusal(KafkaException refusal)
+    {
+        lastFailure = refusal;
+        lock (accumulator.Gate)
+        {
+            foreach (PartitionQueue queue in accumulator.Queues)
+            {
+                if (queue.Head is not null && !queue.TryIdentify(current))
+                    queue.LastFailure = refusal;
+            }
+        }
     }
 
     private void FailUnidentified(KafkaException reason)

@@ -57,6 +57,9 @@ internal sealed partial class OperatedCluster
 
     public SimulatedCluster Cluster { get; }
 
+    /// <summary>Gets the last message of each node that has waited in vain for the others, and is started again.</summary>
+    public Dictionary<int, string> Timeouts { get; } = [];
+
     /// <summary>Gets whether the voters are in the metadata log.</summary>
     public bool IsDynamic { get; }
 
@@ -321,11 +324,15 @@ internal sealed partial class OperatedCluster
     private bool Refused(int id, Exception refusal)
     {
         world.Driver.Note($"reads the refusal of node {id}: {refusal.Message}");
-        if (
-            refusal.Message.Contains("could not register", StringComparison.Ordinal)
-            && !refusal.Message.Contains(Recover, StringComparison.Ordinal)
-        )
+        bool mustRecover =
+            refusal.Message.Contains(Recover, StringComparison.Ordinal)
+            && !refusal.Message.Contains("no leader that this node can reach", StringComparison.Ordinal);
+        if (refusal.Message.Contains("could not register", StringComparison.Ordinal) && !mustRecover)
+        {
+            Timeouts[id] = refusal.Message;
             return true;
+        }
+
         refusals[id] = refusal.Message;
         this[id].IsSupervised = false;
         return true;

@@ -183,6 +183,25 @@ public sealed class VoterRemedyTests
             await RecoverFromFirstAsync(cluster);
         });
 
+    [Fact]
+    public void The_intact_voter_reports_that_there_is_no_leader_when_it_starts_beside_two_that_were_formatted_again() =>
+        Play(Three, isDynamic: true, static async (cluster, business) =>
+        {
+            await business.WorkAsync();
+            await cluster.WholeAsync();
+            await cluster.KillAsync(1);
+            await FormatAgainAsync(cluster, 2, 3);
+            cluster.Launch(1);
+            await cluster.PauseAsync(TimeSpan.FromSeconds(5));
+            cluster.Launch(2, 3);
+            await cluster.UntilAsync(() => cluster.Timeouts.ContainsKey(1) ? null : "node 1 has not timed out");
+            Assert.Contains("the KRaft quorum has no leader", cluster.Timeouts[1], StringComparison.Ordinal);
+            await cluster.EndAsync(2);
+            await cluster.EndAsync(3);
+            await cluster.KillAsync(1);
+            await RecoverFromFirstAsync(cluster);
+        });
+
     /// <summary>Both histories have the epoch after the copies, and the new one is the longer.</summary>
     [Theory]
     [InlineData(true, true)]

@@ -60,7 +60,7 @@ internal sealed class RegistrationPart(
                     backup?.Witness
                 ),
                 Delays = delays,
-                QuorumRefusal = () => quorum.Raft.Refusal,
+                QuorumProblem = () => quorum.Raft.Problem,
                 BeforeFirstHeartbeat = storage.HadReplicas ? null : InheritAsync,
             };
             storage.DirectoriesChanged += broker.DirectoriesChanged;

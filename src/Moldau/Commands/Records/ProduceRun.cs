@@ -37,6 +37,7 @@ internal sealed class ProduceRun(Session session, ProducerOptions options, strin
         // Each failure is reported with its line.
         await using (var producer = new Producer(session.Client, options with { ThrowOnUnobservedFailures = false }))
         {
+            await using ITimer watch = new RetryWatch(producer).Start(session.Time);
             if (options.TransactionalId is null)
                 await SendAllAsync(producer, record => producer.EnqueueAsync(record), lines, Show);
             else
