@@ -38,6 +38,9 @@ public sealed record MarkerFile(string Name)
     /// </summary>
     public static readonly MarkerFile Promised = new("moldau.promised");
 
+    /// <summary>Marks a log that stays closed after another program has run on it, because the checkpoints stop showing that.</summary>
+    public static readonly MarkerFile Foreign = new("moldau.foreign");
+
     /// <summary>Creates the file without a flush, unless it exists.</summary>
     public void Write(IFileSystem files, string folder) => files.Open(Path.Join(folder, Name), FileOpen.OpenOrCreate).Dispose();
 

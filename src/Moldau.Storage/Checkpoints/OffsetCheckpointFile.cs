@@ -16,7 +16,7 @@ internal readonly record struct CheckpointEntry(TopicPartition Partition, long O
 /// The first entry is <c>moldau:crc32c:CHECKSUM 0 0</c>, over the name of the file and the other entries. No topic has such a name, so Apache
 /// Kafka and earlier versions pass over it, and drop it when they write the file. A file without it is taken as it is. In the same way,
 /// <c>moldau@ID 0 0</c> has the topic id of the entries after it. A partition may have an entry for each of several topics with its name.
-/// The last one is its offset, as in Apache Kafka.
+/// The last one is its offset, as in Apache Kafka. A missing log may have two for one topic: its known end, then its high watermark.
 /// </remarks>
 internal static class OffsetCheckpointFile
 {

@@ -32,7 +32,7 @@ internal static class CheckpointCheck
         if (name == OffsetCheckpointFile.LogStart)
             offsets = RestoreLogStarts(directory, offsets, problem);
         else if (problem is not null)
-            Heal(directory, name, problem, FromLogs, offsets);
+            Heal(directory, name, problem, FromLogs, []);
         directory.Checkpointed[name] = [.. offsets.Keys];
         return offsets;
     }
@@ -50,11 +50,12 @@ internal static class CheckpointCheck
             offsets = recoveryPoints
                 .Where(each => !directory.Files.DirectoryExists(Path.Join(directory.Path, $"{each.Key}")))
                 .ToDictionary();
-            all = [.. offsets.Select(static each => new CheckpointEntry(each.Key, each.Value))];
+            // They are ends, of which nothing is known to be committed.
+            all = [.. EntriesOf(offsets), .. offsets.Keys.Select(static each => new CheckpointEntry(each, 0))];
         }
 
         if (problem is not null)
-            Heal(directory, Name, problem, FromLogs, offsets);
+            Heal(directory, Name, problem, FromLogs, all);
         directory.Checkpointed[Name] = [.. offsets.Keys];
         return all;
     }
@@ -134,7 +135,7 @@ internal static class CheckpointCheck
                     OffsetCheckpointFile.LogStart,
                     problem ?? "the file is missing or empty",
                     "restored from the logs",
-                    offsets = known
+                    EntriesOf(offsets = known)
                 );
         }
 
@@ -161,14 +162,11 @@ internal static class CheckpointCheck
         return starts;
     }
 
-    private static void Heal(
-        LogDirectory directory,
-        string name,
-        string problem,
-        string remedy,
-        Dictionary<TopicPartition, long> offsets
-    ) =>
+    private static void Heal(LogDirectory directory, string name, string problem, string remedy, IEnumerable<CheckpointEntry> entries) =>
         FileHealing.Run(directory, Path.Join(directory.Path, name), problem, remedy, () =>
-            OffsetCheckpointFile.Write(directory.Files, directory.Path, name, offsets)
+            OffsetCheckpointFile.WriteWithTopics(directory.Files, directory.Path, name, [.. entries])
         );
+
+    private static IEnumerable<CheckpointEntry> EntriesOf(Dictionary<TopicPartition, long> offsets) =>
+        offsets.Select(static each => new CheckpointEntry(each.Key, each.Value));
 }

@@ -190,7 +190,8 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
             IEnumerable<FoundLog> vanished = store.Vanished.Logs.Where(lost => !logs.Exists(log => log.Partition == lost.Partition));
             // The entries of logs that are not open stay. That of a vanished one is the only trace of it.
             foreach (FoundLog log in store.Untouched.Logs.Concat(vanished).Where(IsNamed))
-                entries.Add(new(log.Partition, OffsetFor(name, log.Checkpoints), log.Checkpoints.TopicId));
+            foreach (long offset in OffsetsFor(name, log.Checkpoints))
+                entries.Add(new(log.Partition, offset, log.Checkpoints.TopicId));
             entries.RemoveAll(entry => entry.Partition == without);
             if (name != OffsetCheckpointFile.HighWatermark)
                 entries = entries.ConvertAll(static entry => entry with { TopicId = Uuid.Zero });
@@ -257,13 +258,14 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
         return durable;
     }
 
-    private static long OffsetFor(string name, in LogCheckpoints stored) =>
+    private static long[] OffsetsFor(string name, in LogCheckpoints stored) =>
         name switch
         {
-            OffsetCheckpointFile.RecoveryPoint => stored.RecoveryPoint,
-            OffsetCheckpointFile.HighWatermark => stored.HighWatermark,
-            OffsetCheckpointFile.Cleaner => stored.CleanedTo,
-            _ => stored.LogStartOffset,
+            OffsetCheckpointFile.RecoveryPoint => [stored.RecoveryPoint],
+            OffsetCheckpointFile.HighWatermark when stored.Committed is { } at && at < stored.HighWatermark => [stored.HighWatermark, at],
+            OffsetCheckpointFile.HighWatermark => [stored.HighWatermark],
+            OffsetCheckpointFile.Cleaner => [stored.CleanedTo],
+            _ => [stored.LogStartOffset],
         };
 
     private static long? OffsetFor(string name, LogState log) =>

@@ -190,6 +190,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     private void Leave(List<FoundLog> logs)
     {
         HashSet<TopicPartition> left = [.. logs.Select(static log => log.Partition)];
+        foreach (FoundLog log in logs.Where(static log => log.Checkpoints.IsForeign && !log.Directory.IsOffline))
+            log.Directory.Attempt(() => MarkerFile.Foreign.WriteDurably(store.Files, log.Folder));
         logs.ForEach(log => store.Untouched.Add(log));
         work.RemoveAll(log => left.Contains(log.Partition));
     }

@@ -42,6 +42,9 @@ internal sealed class StoredCheckpoints
             ProvenEnd = directory.HasDurableWatermarks ? own.Offset : 0,
             IsForeign = directory.HasForeignCheckpoints,
             TopicId = own.TopicId,
+            Committed = own.TopicId.IsOtherThan(topicId)
+                ? 0
+                : watermarks[partition].LastOrDefault(each => each.TopicId == own.TopicId).Offset,
         };
     }
 }

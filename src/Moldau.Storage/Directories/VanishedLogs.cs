@@ -58,7 +58,7 @@ public sealed class VanishedLogs
     public void AddDisplacedBy(PartitionLog other)
     {
         // Without a topic id, it is certain only if the checkpoints reach beyond the folder.
-        var checkpoints = new LogCheckpoints(other.Directory.WasClean, 0, 0, other.HighWatermark, -1);
+        var checkpoints = new LogCheckpoints(other.Directory.WasClean, 0, 0, other.HighWatermark, -1) { Committed = 0 };
         if (Find(other.Partition) is null)
             Add(other.Directory, other.Partition, checkpoints, isExplained: !other.Damage.Any(range => range.To >= other.LogEndOffset));
     }
@@ -82,7 +82,7 @@ public sealed class VanishedLogs
         store.Files.CreateDirectory(lost.Folder);
         PartitionMetadataFile.Write(store.Files, lost.Folder, topicId);
         lost.Directory.NamesChanged();
-        LogCheckpoints checkpoints = lost.Checkpoints with { Clean = false, ProvenEnd = lost.Checkpoints.HighWatermark };
+        LogCheckpoints checkpoints = lost.Checkpoints with { Clean = false, ProvenEnd = lost.Checkpoints.HighWatermark, Committed = null };
         PartitionLog log = StoreOpening.Open(store, lost with { Checkpoints = checkpoints }, config, lost.Directory.NowMs);
         Forget(partition);
         return log;

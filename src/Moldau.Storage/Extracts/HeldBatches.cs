@@ -38,7 +38,7 @@ internal sealed class HeldBatches : IDisposable
             : segment.Find(from, out BatchPlace first) ? (first.Position, Math.Min(from, first.BaseOffset))
             : (whole.Size, from);
         int end = to < nextSegment && segment.Find(to, out BatchPlace after) ? after.Position : whole.Size;
-        bounds = whole with { NextOffset = Math.Min(to, nextSegment), Size = Math.Max(start, end) };
+        bounds = whole with { NextOffset = Math.Min(to, nextSegment), Size = Math.Max(start, end), RecordedEnd = null };
         if (Array.Find(segment.Damage, range => Concerns(range) || (range.Position < end && start < range.EndPosition)) is { } known)
             throw new DamagedRangeException(known);
         opened = end > start ? segment.Log.Acquire() : null;

@@ -25,6 +25,9 @@ public readonly record struct SegmentBounds(long BaseOffset, long NextOffset, in
     /// <summary>Gets whether the log may be compacted. Otherwise a first gap does not pass before a batch that is followed by damage.</summary>
     public bool IsCompacted { get; init; } = true;
 
+    /// <summary>Gets the offset after the last batch of a closed segment, as the manifest records it; null if it is not known.</summary>
+    internal long? RecordedEnd { get; init; }
+
     /// <summary>Gets the offset below which the cleaner has worked; -1 if it is not known to have.</summary>
     public long CleanedTo { get; init; } = -1;
 

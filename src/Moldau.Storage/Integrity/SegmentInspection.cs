@@ -95,6 +95,7 @@ internal sealed class SegmentInspection : IDisposable
             Damaged = [.. log.Damage.Opening?.Remembered ?? [], .. segment.Damage.Select(KnownDamage.Of)],
             IsCompacted = log.Config.Compact || log.CleanedTo >= 0 || log.Damage.WasCompacted || log.Damage.Opening is not null,
             CleanedTo = log.CleanedTo,
+            RecordedEnd = RecordedEndOf(log, segment),
             IndexedPosition = position => IndexedPosition(segment, position),
         };
     }
@@ -104,7 +105,10 @@ internal sealed class SegmentInspection : IDisposable
     {
         // A segment whose offsets an index cannot hold may overlap the next one, into which it was being split.
         bool isBounded = segment != log.Active && segment.Reaches(log.NextOffsetOf(segment) - 1);
-        return new SegmentBounds(segment.BaseOffset, isBounded ? log.NextOffsetOf(segment) : long.MaxValue, segment.Size);
+        return new SegmentBounds(segment.BaseOffset, isBounded ? log.NextOffsetOf(segment) : long.MaxValue, segment.Size)
+        {
+            RecordedEnd = RecordedEndOf(log, segment),
+        };
     }
 
     /// <summary>Moves to the next batch or damaged range. At the end it records the findings, and returns false.</summary>
@@ -130,6 +134,9 @@ internal sealed class SegmentInspection : IDisposable
         validator.Dispose();
         opened?.Release();
     }
+
+    private static long? RecordedEndOf(LogState log, LogSegment segment) =>
+        segment != log.Active && segment.Size == (segment.RecordedSize ?? segment.Size) ? segment.Checksum?.EndOffset : null;
 
     private static int IndexedPosition(LogSegment segment, int position)
     {

@@ -220,10 +220,10 @@ public sealed class SegmentValidator : IDisposable
     // The last batch of a file has no neighbour if it follows damage. The end of the segment or the damaged header may still refute it.
     private bool IsMisplaced(in PlacedBatch last, DamageKind kind)
     {
-        if (hasGaps || last.IsLegacy || last.BaseOffset < bounds.CleanedTo)
+        if (last.IsLegacy || (bounds.RecordedEnd is null && (hasGaps || last.BaseOffset < bounds.CleanedTo)))
             return false;
         if (bounds.NextOffset != long.MaxValue)
-            return last.LastOffset + 1 != bounds.NextOffset;
+            return last.LastOffset + 1 != (bounds.RecordedEnd ?? bounds.NextOffset);
         int bytes = last.Position - Position;
         return kind != DamageKind.Offsets
             && reader.Window(Position, RecordBatchLayout.HeaderBytes) is { Length: >= RecordBatchLayout.HeaderBytes } stored

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
@@ -28,6 +29,9 @@ internal readonly record struct LogCheckpoints(bool Clean, long RecoveryPoint, l
     /// <summary>Gets whether the last run was one of Apache Kafka, or of a release that wrote no checksums into the checkpoints.</summary>
     public bool IsForeign { get; init; }
 
+    /// <summary>Gets the committed offset, or null if it is the high watermark. For a missing folder, that may be a flushed end.</summary>
+    public long? Committed { get; init; }
+
     /// <summary>Gets the topic whose high watermark this is; zero if the checkpoint does not tell.</summary>
     public Uuid TopicId { get; init; }
 }
@@ -55,6 +59,8 @@ internal static class LogLoader
             CleanedTo = checkpoints.CleanedTo,
         };
         IReadOnlyList<string> names = log.Files.ListFiles(folder);
+        if (names.Contains(MarkerFile.Foreign.Name))
+            checkpoints = checkpoints with { IsForeign = true, ProvenEnd = 0 };
         OpeningDamage damage = log.Damage.BeginOpening(names);
         BehindHole.Load(log, names);
         damage.Recorded = ManifestCheck.Read(log, names, checkpoints.Clean);
@@ -83,6 +89,8 @@ internal static class LogLoader
         damage.Finish(log);
         log.TransactionChecksums.Save();
         ManifestCheck.Finish(log, names, checkpoints.IsForeign);
+        if (names.Contains(MarkerFile.Foreign.Name))
+            MarkerFile.Foreign.RemoveDurably(log.Files, folder);
         if (isRecovered)
             MarkUnflushed(log, checkpoints);
         log.Active.UnloadIndexes();
@@ -96,7 +104,7 @@ internal static class LogLoader
         log.Epochs.TruncateFromStart(log.LogStartOffset);
         // What replaces a lost end may be less compacted.
         log.CleanedTo = Math.Min(log.CleanedTo, log.End.Offset);
-        log.SetHighWatermark(Math.Max(checkpoints.HighWatermark, log.LocalStartOffset));
+        log.SetHighWatermark(Math.Max(checkpoints.Committed ?? checkpoints.HighWatermark, log.LocalStartOffset));
         log.Verify();
     }
 

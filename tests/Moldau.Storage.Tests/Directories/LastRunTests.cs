@@ -243,6 +243,34 @@ public sealed class LastRunTests
         Assert.Equal((500, true), store.Logs.Vanished.Find(name, other, LogConfig.Default, null));
     }
 
+    [Theory]
+    [InlineData(null, "/a/aside")]
+    [InlineData("0\n7\n", "/a/aside")]
+    [InlineData(null, "/a/ta-0.77777777777777777777777777777777-future")]
+    public async Task A_recovery_point_does_not_become_the_high_watermark_of_a_folder_that_returns(string? watermarks, string folder)
+    {
+        await CrashAsync(5);
+        TestStore first = await TestStore.Open(disk, "/a,/b");
+        first["ta", 0].AppendAsLeader(TestBatch.Of(5, "uncommitted"), Client);
+        await first.Close();
+        disk.Rename("/a/ta-0", folder);
+        disk.DeleteFile($"/a/{OffsetCheckpointFile.HighWatermark}");
+        if (watermarks is not null)
+            AtomicFile.Write(disk, "/a", OffsetCheckpointFile.HighWatermark, watermarks);
+        if (folder == "/a/aside")
+        {
+            // A damaged file is replaced at the start, and a missing one at a clean stop.
+            await (await TestStore.Open(disk, "/a,/b")).Close(clean: watermarks is null);
+            disk.Rename(folder, "/a/ta-0");
+        }
+        else
+            MarkerFile.MoveComplete.WriteDurably(disk, folder);
+
+        await using TestStore store = await TestStore.Open(disk, "/a,/b");
+
+        Assert.Equal((2, 0), (store["ta", 0].LogEndOffset.Value, store["ta", 0].HighWatermark.Value));
+    }
+
     [Fact]
     public async Task A_log_with_the_longer_folder_of_another_topic_in_its_place_is_remembered()
     {
@@ -270,13 +298,18 @@ public sealed class LastRunTests
         await CrashAsync(5);
         await (await TestStore.Open(disk, "/a,/b")).Logs.CloseAsync(clean: true, brokerEpoch: 5);
         disk.Damage.Lose(ManifestFile.PathOf("/a/ta-0", new Uuid(1, 1)));
-        bool isFlushed = false;
-        disk.BeforeOperation += each => isFlushed |= each is { Kind: DiskOperationKind.FlushDirectory, Path: "/a/ta-0" };
 
         await using TestStore store = await TestStore.Open(disk, "/a,/b");
 
-        Assert.True(isFlushed);
-        Assert.Equal(new Uuid(1, 1), ManifestFile.TopicIdIn(disk.ListFiles("/a/ta-0")));
+        // Whether a name survives without an fsync depends on the seed.
+        for (ulong seed = 0; seed < 20; seed++)
+        {
+            SimulatedDisk crashed = disk.Clone(seed);
+            crashed.PowerCut();
+            crashed.Damage.Lose("/a/ta-0/partition.metadata");
+            await using TestStore restarted = await TestStore.Open(crashed, "/a,/b");
+            Assert.Equal(new Uuid(1, 1), restarted["ta", 0].TopicId);
+        }
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Storage.Tests.Directories;
 
@@ -161,6 +162,27 @@ public sealed class TieredTopicTests
 
         await using TestStore next = await TestStore.Open(disk, "/data");
         Assert.Equal(5, next.Logs.PreviousBrokerEpoch);
+    }
+
+    /// <summary>Apache Kafka has truncated the offsets that were damaged, and has crashed.</summary>
+    [Fact]
+    public async Task A_log_that_stays_closed_after_a_run_of_Apache_Kafka_is_adopted_by_a_later_start()
+    {
+        SimulatedDisk disk = await KafkaDirectoryAsync(("remote.storage.enable", "true"));
+        AtomicFile.Write(disk, "/data/tiered-0", DamageFile.Name, TextChecksum.Seal("tiered-0", "missing 101 105\n"));
+        AtomicFile.Write(disk, "/data", OffsetCheckpointFile.HighWatermark, "0\n1\ntiered 0 105\n");
+        disk.DeleteFile("/data/.kafka_cleanshutdown");
+        await using (TestStore first = await TestStore.Open(disk, "/data"))
+        {
+            await first.Logs.EndRunAsync(5, new Uuid(1, 1));
+            disk.PowerCut();
+        }
+
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        PartitionLog log = store.Logs.OpenUntouched(Tiered, LogConfig.Default)!;
+
+        Assert.Equal((101, 0), (log.LogEndOffset.Value, log.Damage.Count));
+        Assert.False(disk.FileExists("/data/tiered-0/moldau.foreign"));
     }
 
     [Fact]

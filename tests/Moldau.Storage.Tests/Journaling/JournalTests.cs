@@ -191,6 +191,22 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public async Task The_end_in_the_journal_does_not_become_the_high_watermark_of_a_folder_that_returns()
+    {
+        PartitionLog log = (await WriteAsync())["a", 0];
+        OffsetCheckpointFile.WriteWithTopics(disk, "/one", OffsetCheckpointFile.HighWatermark, [new(log.Partition, 1, log.TopicId)]);
+        disk.Kill();
+        disk.Rename("/one/a-0", "/one/aside");
+        for (int start = 0; start < 2; start++)
+            await (await TestStore.Open(disk, "/one")).Close(clean: start == 1);
+        disk.Rename("/one/aside", "/one/a-0");
+
+        await using TestStore store = await TestStore.Open(disk, "/one");
+
+        Assert.Equal((Records, 1), (store["a", 0].LogEndOffset.Value, store["a", 0].HighWatermark.Value));
+    }
+
+    [Fact]
     public async Task Verification_reports_a_lost_folder_of_which_only_the_journal_knows()
     {
         await CrashAsync();

@@ -97,6 +97,33 @@ public sealed class TwoFaultsTests
         Assert.Equal([(1, 4)], DamageOf(store));
     }
 
+    /// <summary>The gaps would explain that the offset 7 of the last batch has become 6.</summary>
+    [Theory]
+    [InlineData(false, 7)]
+    [InlineData(true, 8)]
+    public async Task The_manifest_judges_the_last_batch_after_damage_in_a_segment_with_gaps(bool isMisplaced, long damagedTo)
+    {
+        TestStore first = await TestStore.Open(disk, "/data");
+        PartitionLog log = first.Create("t");
+        foreach (long offset in (long[])[0, 2, 4, 7, 8])
+        {
+            if (offset == 8)
+                log.Roll();
+            byte[] batch = TestBatch.At(offset, 0, TestStore.Epoch.ToUnixTimeMilliseconds(), "a");
+            Assert.Equal(ErrorCode.None, log.AppendAsFollower(batch).Error);
+        }
+
+        await first.Close();
+        Flip(0, 2, Value, bit: 0);
+        if (isMisplaced)
+            Flip(0, 3, BaseOffset, bit: 0);
+
+        await using TestStore store = await TestStore.Open(disk, "/data");
+        store["t", 0].Inspect(Offset.Zero);
+
+        Assert.Equal([(3, damagedTo)], DamageOf(store));
+    }
+
     [Fact]
     public async Task Damage_at_the_end_stays_damage_when_the_checkpoints_that_proved_it_are_lost()
     {
