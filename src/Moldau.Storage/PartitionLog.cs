@@ -71,6 +71,9 @@ public sealed class PartitionLog
     /// <summary>Gets the first offset of the whole log, on the disk or in the tier.</summary>
     public Offset LogStartOffset => (Offset)log.LogStartOffset;
 
+    /// <summary>Gets the leader epoch of the last deleted record; -1 unless a leader is known to have deleted it (docs/adr/0039).</summary>
+    public int StartEpoch => log.StartEpoch;
+
     /// <summary>Gets the first offset on the disk, below which <see cref="Read"/> returns OFFSET_OUT_OF_RANGE.</summary>
     public Offset LocalStartOffset => (Offset)log.LocalStartOffset;
 
@@ -340,10 +343,10 @@ public sealed class PartitionLog
     }
 
     /// <summary>
-    /// Raises the log start (DeleteRecords). OFFSET_OUT_OF_RANGE above the high watermark. Not durable before <see cref="PersistLogStart"/>
-    /// returns.
+    /// Raises the log start (DeleteRecords), by default to one that a leader has set. OFFSET_OUT_OF_RANGE above the high watermark. Not
+    /// durable before <see cref="PersistLogStart"/> returns.
     /// </summary>
-    public ErrorCode DeleteRecords(Offset before)
+    public ErrorCode DeleteRecords(Offset before, bool isLeaders = true)
     {
         if (log.Directory.IsOffline)
             return ErrorCode.KafkaStorageError;
@@ -354,7 +357,7 @@ public sealed class PartitionLog
             return ErrorCode.None;
         try
         {
-            held.State.Retention.RaiseStart(before);
+            held.State.Retention.RaiseStart(before, isLeaders);
             held.State.Directory.LogStartsChanged = true;
             return ErrorCode.None;
         }
@@ -362,6 +365,15 @@ public sealed class PartitionLog
         {
             throw;
         }
+    }
+
+    /// <summary>Takes a later <see cref="StartEpoch"/> of a leader with the same start: a copy may lack the epoch. Returns whether it has.</summary>
+    public bool TakeStartEpoch(long start, int epoch)
+    {
+        if (epoch <= StartEpoch || !TryHold(out HeldLog held))
+            return false;
+        using (held)
+            return start == held.State.LogStartOffset && (held.State.StartEpoch = epoch) >= 0;
     }
 
     /// <summary>

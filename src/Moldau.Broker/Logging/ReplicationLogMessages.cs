@@ -65,6 +65,13 @@ internal static partial class ReplicationLogMessages
     public static partial void ReplicaRestarted(this ILogger logger, string partition, int leader, long end, long offset);
 
     [LoggerMessage(
+        814,
+        LogLevel.Information,
+        "Follower of {Partition}: the empty log begins at offset {Offset} instead of {End}, because broker {Leader} has not deleted the records between them"
+    )]
+    public static partial void StartGivenUp(this ILogger logger, string partition, int leader, long end, long offset);
+
+    [LoggerMessage(
         240,
         LogLevel.Information,
         "Follower of {Partition}: the log is copied again from offset {Offset}, because broker {Leader} has compacted the records from offset {End} on, "

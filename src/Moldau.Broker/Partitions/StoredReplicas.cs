@@ -32,7 +32,7 @@ internal readonly record struct ReplicaRecords(ErrorCode Error, long LogStart = 
     /// <summary>Gets where the replica ends the reader's epoch or an earlier one, if it does not continue the reader's log.</summary>
     public EpochStart? Divergence { get; init; }
 
-    /// <summary>Gets the offset after the damaged range that has caused CORRUPT_MESSAGE; -1 if it is not known.</summary>
+    /// <summary>Gets the offset after the damage that has caused CORRUPT_MESSAGE; -1 if unknown, 0 if it begins later and may be repaired.</summary>
     public long DamageEnd { get; init; } = -1;
 
     /// <summary>Gets the epoch in which the replica leads; null if it does not lead, or is on an Apache Kafka broker.</summary>
@@ -43,6 +43,9 @@ internal readonly record struct ReplicaRecords(ErrorCode Error, long LogStart = 
 
     /// <summary>Gets whether the replica is in <see cref="LogStore.Uncompared"/>; null if its broker does not tell.</summary>
     public bool? IsUncompared { get; init; }
+
+    /// <summary>Gets <see cref="PartitionLog.StartEpoch"/>; -1 also if the broker does not tell.</summary>
+    public int StartEpoch { get; init; } = -1;
 }
 
 /// <summary>
@@ -100,6 +103,9 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
         await threads.RunAsync(log.Directory.Path, () =>
             read = Copy(log, new ReadRange(range.From, log.LogEndOffset, range.MaxBytes, atLeastOneBatch))
         );
+        // Compaction has removed the offset, which only the repaired batch after it can show.
+        if (read.DamageEnd > 0 && !log.Damage.Any(each => each.Overlaps(range.From, range.From + 1)) && !IsLost(log, range.From))
+            read = read with { DamageEnd = 0 };
         // A truncation may have replaced the records meanwhile. That is why they are copied, and not sent from the file later.
         return Compare(log, range) ?? Result(log, read.Error) with { Records = read.Records, DamageEnd = read.DamageEnd };
     }
@@ -123,6 +129,9 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
         }
     }
 
+    private bool IsLost(PartitionLog log, long offset) =>
+        hosted.Find(log.TopicId, log.Partition.Partition)?.Damage.ErrorAt(offset) == ErrorCode.CorruptMessage;
+
     private Dictionary<Uuid, string> StoredNames() =>
         store
             .LogsWhere(static log => log.TopicId != Uuid.Zero)
@@ -141,7 +150,7 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
 
     private ReplicaRecords Result(PartitionLog log, ErrorCode error)
     {
-        var result = new ReplicaRecords(error, log.LogStartOffset, log.HighWatermark);
+        var result = new ReplicaRecords(error, log.LogStartOffset, log.HighWatermark) { StartEpoch = log.StartEpoch };
         (LeaderEpoch Epoch, int InSyncSince)? leading = hosted.Find(log.TopicId, log.Partition.Partition)?.Leading;
         return result with { LeadsIn = leading?.Epoch, InSyncSince = leading?.InSyncSince };
     }

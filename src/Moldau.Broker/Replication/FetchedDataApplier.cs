@@ -131,6 +131,21 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         return TryAsync(followed, () => TruncateAsync(followed, (Offset)start));
     }
 
+    /// <summary>Lets a log without records begin at the earlier start of its leader. Returns false if that fails.</summary>
+    public Task<bool> TryStartAtAsync(FollowedPartition followed, Offset start)
+    {
+        logger.StartGivenUp(followed.ToString(), followed.Leader, followed.Partition.Log.LogStartOffset, start);
+        return TryAsync(followed, () => RestartAsync(followed, start));
+    }
+
+    /// <summary>Ends the question to the leader. A log that never had the last deleted record takes its epoch from the answer.</summary>
+    public async Task LeaderAnsweredAsync(FollowedPartition followed, ReplicaRecords answer)
+    {
+        followed.MustAskLeader = false;
+        if (followed.Partition.Log is var log && log.TakeStartEpoch(answer.LogStart, answer.StartEpoch))
+            await scheduler.ComputeOn(log.Directory.Path, log.PersistLogStart);
+    }
+
     /// <summary>Returns how a partition continues after an error of its leader.</summary>
     public static FetchOutcome OutcomeOf(ErrorCode error) =>
         error switch
@@ -296,6 +311,7 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         PartitionLog log = followed.Partition.Log;
         bool isCleaned = CutRecords.IsMarked(followed.Partition) && log.LogStartOffset < to && to < new LocalPart(log).CleanedTo;
         Offset cut = isCleaned ? log.LogStartOffset : to;
+        followed.MustAskLeader |= followed.CanAskLeader && cut > 0 && cut <= log.LogStartOffset;
         return ChangeAsync(followed, isUnknown ? cut : to, (_, epoch) => followed.Partition.TruncateAsFollower(cut, epoch));
     }
 
@@ -307,6 +323,7 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         ErrorCode error = await ChangeAsync(followed, start, followed.Partition.RestartAsFollower);
         if (error == ErrorCode.None)
             followed.Partition.CopyBegins(followed.Epoch);
+        followed.MustAskLeader |= followed.CanAskLeader && start > 0;
         return error;
     }
 

@@ -40,15 +40,25 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     /// <summary>Gets or sets whether the partition may be fetched without a <see cref="HistoryComparison"/>.</summary>
     public bool IsCompared
     {
-        get => partition.IsHistoryUnknown ? field : !MustAskLeader;
+        get => !MustAskLeader && (field || !partition.IsHistoryUnknown);
         set;
     }
 
     /// <summary>Gets or sets how many comparisons have proven nothing. Each refused fetch is followed by one.</summary>
     public int VainComparisons { get; set; }
 
-    /// <summary>Gets or sets whether the leader has yet to be asked if its log is marked as uncompared.</summary>
+    /// <summary>Gets whether the leader answers the question of a <see cref="HistoryComparison"/>.</summary>
+    public bool CanAskLeader { get; init; }
+
+    /// <summary>Gets or sets whether the leader has yet to be asked whether its log is marked as uncompared, and where it starts.</summary>
     public bool MustAskLeader { get; set; }
+
+    /// <summary>Gets whether the log has nothing but a start, on which neither an election nor this leader counts.</summary>
+    public bool HasOnlyStart =>
+        !IsAccepted
+        && !partition.IsCandidate
+        && partition.Log is { LogStartOffset.Value: > 0 } log
+        && log.LogStartOffset == log.LogEndOffset;
 
     /// <summary>Gets or sets the <see cref="Moldau.Replication.PartitionState.InSyncSince"/> of the leader; null if it has not told.</summary>
     public int? LeaderInSyncSince { get; set; }

@@ -26,29 +26,41 @@ internal sealed class HistoryComparison(
     /// <exception cref="Client.KafkaException">The leader cannot be reached, or the connection was lost.</exception>
     public async Task RunAsync(List<NextFetch> ready)
     {
-        ILookup<bool, FollowedPartition> byMark = ready
+        ILookup<bool, FollowedPartition> byStep = ready
             .Select(static each => each.Followed)
             .Where(static each => !each.IsCompared)
-            .ToLookup(static each => each.Partition.IsHistoryUnknown);
-        if (byMark.Contains(false))
-            await TakeMarksAsync([.. byMark[false]]);
-        if (byMark.Contains(true))
-            await CompareAsync([.. byMark[true].Take(PartitionsAtOnce)]);
+            .ToLookup(static each => each.MustAskLeader);
+        if (byStep.Contains(true))
+            await AskAsync([.. byStep[true]]);
+        if (byStep.Contains(false))
+            await CompareAsync([.. byStep[false].Take(PartitionsAtOnce)]);
         ready.RemoveAll(static each => !each.Followed.IsCompared);
     }
 
-    // The mark goes with the records, because this replica may lead before the others have compared. No log has offset -1, so no disk is read.
-    private async Task TakeMarksAsync(FollowedPartition[] due)
+    // No log has these offsets, so no disk is read. The answer to the second question tells where the epoch ends.
+    private static ReplicaRange QuestionOf(FollowedPartition followed) =>
+        followed.HasOnlyStart
+            ? new(followed.Partition.Name, followed.Key.TopicId, long.MaxValue, Math.Max(0, followed.Partition.Log.StartEpoch), MaxBytes: 0)
+            : new(followed.Partition.Name, followed.Key.TopicId, From: -1, LastEpoch: 0, MaxBytes: 0);
+
+    // An unclean election may have put other records below the start. No fetch would show that, because an empty log has nothing to compare.
+    private static bool HasUnprovenStart(FollowedPartition followed, in ReplicaRecords answer) =>
+        followed is { HasOnlyStart: true, Partition: { Log: var log, IsHistoryUnknown: var isMarked } }
+        && answer.LogStart < log.LogStartOffset
+        && (isMarked || answer.Divergence is not { } end || end.Epoch != log.StartEpoch || end.StartOffset < log.LogStartOffset);
+
+    // The mark goes with the records, because this replica may lead before the others have compared.
+    private async Task AskAsync(FollowedPartition[] due)
     {
-        ReplicaRecords[] answers = await reader.ReadAsync([
-            .. due.Select(static each => new ReplicaRange(each.Partition.Name, each.Key.TopicId, From: -1, LastEpoch: 0, MaxBytes: 0)),
-        ]);
+        ReplicaRange[] questions = Array.ConvertAll(due, QuestionOf);
         int marked = 0;
-        foreach ((FollowedPartition followed, ReplicaRecords answer) in due.Zip(answers))
+        foreach (
+            (FollowedPartition followed, ReplicaRange asked, ReplicaRecords answer) in due.Zip(questions, await reader.ReadAsync(questions))
+        )
         {
             followed.LeaderInSyncSince = answer.InSyncSince;
             // The leader has taken this broker for a consumer.
-            if (answer is { IsUncompared: null, Error: ErrorCode.OffsetOutOfRange or ErrorCode.TopicAuthorizationFailed })
+            if (answer is { IsUncompared: null, Error: ErrorCode.None or ErrorCode.OffsetOutOfRange or ErrorCode.TopicAuthorizationFailed })
                 delay(followed, FetchOutcome.BackOff, ErrorCode.ClusterAuthorizationFailed);
             else if (answer.IsUncompared is null || answer.LeadsIn != followed.Epoch)
                 delay(followed, FetchOutcome.RetrySoon, answer.LogStart < 0 ? answer.Error : ErrorCode.NotLeaderOrFollower);
@@ -56,8 +68,11 @@ internal sealed class HistoryComparison(
                 continue;
             else if (answer.IsUncompared is true && !await services.Logs.TryMarkAsync(followed))
                 delay(followed, FetchOutcome.Failed, ErrorCode.None);
-            else
-                followed.MustAskLeader = false;
+            else if (asked.From < 0 || !HasUnprovenStart(followed, answer))
+                await services.Logs.LeaderAnsweredAsync(followed, answer);
+            // The question stays open, because the fetch that is ready would tell the old end.
+            else if (!await services.Logs.TryStartAtAsync(followed, (Offset)answer.LogStart))
+                delay(followed, FetchOutcome.Failed, ErrorCode.None);
         }
     }
 

@@ -141,9 +141,9 @@ internal sealed class ReplicaFetcherPool(
             return;
         var partition = new FollowedPartition(hosted!, next.Leader, next.LeaderEpoch)
         {
-            MustAskLeader =
-                next.LeaderEpoch > 0 && !hosted!.IsHistoryUnknown && metadata.Cluster.Broker(next.Leader) is { ComparesHistories: true },
+            CanAskLeader = metadata.Cluster.Broker(next.Leader) is { ComparesHistories: true },
         };
+        partition.MustAskLeader = partition.CanAskLeader && next.LeaderEpoch > 0 && (!hosted!.IsHistoryUnknown || partition.HasOnlyStart);
         ReplicaFetcher fetcher = FetcherOf(next.Leader, FetcherNumbers.Of(hosted!.Name, spread));
         followed.Add(key, (partition, fetcher));
         byLog[hosted.Log] = (partition, fetcher);

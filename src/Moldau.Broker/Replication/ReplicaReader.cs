@@ -117,5 +117,6 @@ internal sealed class ReplicaReader(LeaderConnection connection)
             LeadsIn = partition.CurrentLeader.LeaderId == Broker ? (LeaderEpoch)partition.CurrentLeader.LeaderEpoch : null,
             IsUncompared = OwnTags.Fetch.IsUncompared.Int32In(partition.UnknownTags) is { } told ? told != 0 : null,
             InSyncSince = OwnTags.Fetch.InSyncSince.Int32In(partition.UnknownTags),
+            StartEpoch = OwnTags.Fetch.StartEpoch.Int32In(partition.UnknownTags) ?? -1,
         };
 }

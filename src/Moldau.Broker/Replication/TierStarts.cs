@@ -115,6 +115,7 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find, CutReco
             if (error != ErrorCode.None)
                 return;
             followed.Partition.CopyBegins(followed.Epoch);
+            followed.MustAskLeader |= followed.CanAskLeader && logStart > 0;
             partition.Counts.Starts.Succeeded();
             partition.Services.Logger.StartedFromTier(partition.Name, followed.Leader, segment.EndOffset + 1);
         }

@@ -88,6 +88,9 @@ public static class OwnTags
 
         /// <summary>Beside it, from a leader: the leader epoch since which it has been in the ISR without a restart (int32, docs/adr/0042).</summary>
         public static readonly OwnField InSyncSince = new(0x4D51);
+
+        /// <summary>Beside it, if a leader has set the log start: the leader epoch of the record before it (int32, docs/adr/0039).</summary>
+        public static readonly OwnField StartEpoch = new(0x4D52);
     }
 
     /// <summary>The fields of ListOffsets.</summary>

@@ -69,7 +69,7 @@ internal sealed class LogRetention(LogState log)
         if (due == log.Segments.Length && (!TryRoll(nowMs, isNeeded: due == 1) || limits.IsLocal))
             due--;
         if (due > below && !limits.IsLocal)
-            RaiseStart(log.Segments[due].BaseOffset);
+            RaiseStart(log.Segments[due].BaseOffset, isLeaders: !isFollower);
         return due;
     }
 
@@ -99,13 +99,13 @@ internal sealed class LogRetention(LogState log)
     /// <summary>Returns the number of segments below the log start.</summary>
     public int CountBelowStart() => LogState.Floor(log.Segments, Math.Min(log.LogStartOffset, log.HighWatermark));
 
-    /// <summary>Raises the log start. Called with the lock held.</summary>
-    public void RaiseStart(long offset)
+    /// <summary>Raises the log start, and records the epoch below one that a leader has set. Called with the lock held.</summary>
+    public void RaiseStart(long offset, bool isLeaders = false)
     {
         log.AssertHeld();
         if (offset <= log.LogStartOffset)
             return;
-        log.LogStartOffset = offset;
+        (log.LogStartOffset, log.StartEpoch) = (offset, isLeaders ? log.Epochs.EpochAt(offset - 1) : -1);
         if (log.Config.IsTiered)
             log.Directory.LogStartsChanged = true;
         log.Epochs.TruncateFromStart(offset);

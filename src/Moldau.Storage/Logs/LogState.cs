@@ -138,8 +138,15 @@ internal sealed class LogState
     public long LogStartOffset
     {
         get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
+        set
+        {
+            StartEpoch = value == field ? StartEpoch : -1;
+            Volatile.Write(ref field, value);
+        }
     }
+
+    /// <summary>Gets or sets <see cref="PartitionLog.StartEpoch"/>. Any change of the start resets it.</summary>
+    public int StartEpoch { get; set; } = -1;
 
     /// <summary>Gets the first offset that can be read from the disk.</summary>
     public long LocalStartOffset => Math.Max(LogStartOffset, segments[0].BaseOffset);

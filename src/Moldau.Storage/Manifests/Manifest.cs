@@ -21,6 +21,9 @@ internal sealed record Manifest
     /// <summary>Gets the start of the whole log.</summary>
     public long LogStart { get; init; }
 
+    /// <summary>Gets <see cref="PartitionLog.StartEpoch"/>.</summary>
+    public int StartEpoch { get; init; } = -1;
+
     /// <summary>Gets the base offset of the first segment; -1 if it is not recorded.</summary>
     public long First { get; init; } = -1;
 
@@ -46,11 +49,12 @@ internal sealed record Manifest
     public static Manifest Parse(string text)
     {
         ILookup<string, string[]> lines = Lines(text).ToLookup(static words => words[0], static words => words[1..]);
-        if (lines["log"].FirstOrDefault() is not [var start, var first, var end, var cleaned, ..])
+        if (lines["log"].FirstOrDefault() is not [var start, var first, var end, var cleaned, .. var more])
             return None;
         return new Manifest
         {
             LogStart = Number(start),
+            StartEpoch = more is [var epoch, ..] ? (int)Number(epoch) : -1,
             First = Number(first),
             End = Number(end),
             CleanedTo = Number(cleaned),
@@ -77,7 +81,7 @@ internal sealed record Manifest
         if (this is { End: 0, LogStart: 0, CleanedTo: < 0, Aborted: "" })
             return "";
         CultureInfo culture = CultureInfo.InvariantCulture;
-        StringBuilder text = new StringBuilder().Append(culture, $"log {LogStart} {First} {End} {CleanedTo}\nepochs");
+        StringBuilder text = new StringBuilder().Append(culture, $"log {LogStart} {First} {End} {CleanedTo} {StartEpoch}\nepochs");
         foreach (EpochStart entry in Epochs)
             text.Append(culture, $" {entry.Epoch.Value} {entry.StartOffset}");
         foreach (RecordedSegment segment in Segments)

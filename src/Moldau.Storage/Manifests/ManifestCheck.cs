@@ -43,7 +43,8 @@ internal static class ManifestCheck
             // The checkpoints may be older, or those of the directory from which the folder was moved by hand.
             if (recorded.LogStart > log.LogStartOffset && recorded.LogStart != recorded.First)
                 log.Directory.LogStartsChanged = true;
-            log.LogStartOffset = Math.Max(log.LogStartOffset, recorded.LogStart);
+            if (recorded.LogStart >= log.LogStartOffset)
+                (log.LogStartOffset, log.StartEpoch) = (recorded.LogStart, recorded.StartEpoch);
             long cleanedTo = log.CleanedTo;
             log.CleanedTo = cleanedTo < 0 ? recorded.CleanedTo : Math.Min(cleanedTo, recorded.CleanedTo);
             log.IsWhollyDirty = cleanedTo < 0 && recorded.CleanedTo >= 0;

@@ -19,7 +19,7 @@ internal sealed class ManifestKeeper(LogState log)
     private string? saved = "";
 
     // What the file is complete for, so that most flushes compare a few words.
-    private (LogSegment[], EpochStart[], long LogStart, long CleanedTo, string Aborted)? covered;
+    private (LogSegment[], EpochStart[], long LogStart, int StartEpoch, long CleanedTo, string Aborted)? covered;
 
     // The closed segments from first to before end are recorded, apart from those that are being changed.
     private long first,
@@ -170,8 +170,8 @@ internal sealed class ManifestKeeper(LogState log)
         }
     }
 
-    private (LogSegment[], EpochStart[], long, long, string) State =>
-        (log.Segments, log.Epochs.Entries, log.LogStartOffset, log.CleanedTo, log.TransactionChecksums.Words);
+    private (LogSegment[], EpochStart[], long, int, long, string) State =>
+        (log.Segments, log.Epochs.Entries, log.LogStartOffset, log.StartEpoch, log.CleanedTo, log.TransactionChecksums.Words);
 
     private string PathOfFile => ManifestFile.PathOf(log.Folder, log.TopicId);
 
@@ -195,6 +195,7 @@ internal sealed class ManifestKeeper(LogState log)
             return new Manifest
             {
                 LogStart = log.LogStartOffset,
+                StartEpoch = log.StartEpoch,
                 First = first,
                 End = end,
                 CleanedTo = log.CleanedTo,

@@ -93,7 +93,7 @@ internal static class LogSwap
         target.Flush.IsOnAppend = source.Flush.IsOnAppend;
         target.Producers = source.Producers;
         target.Epochs = new Epochs.EpochTable(source.Epochs.Entries, dirty: true);
-        target.LogStartOffset = source.LogStartOffset;
+        (target.LogStartOffset, target.StartEpoch) = (source.LogStartOffset, source.StartEpoch);
         target.Retention.ForgetTierIfOff();
         target.HighWatermark = source.HighWatermark;
         target.UpdateLastStableOffset();

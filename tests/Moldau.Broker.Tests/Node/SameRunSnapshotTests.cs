@@ -3,6 +3,7 @@ using Moldau.Broker.Recovery.Tails;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Simulation.Disk;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Tests.Node;
@@ -49,18 +50,19 @@ public sealed class SameRunSnapshotTests : TailScenario
             ("moldau.journal.bytes", "0")
         );
 
+    /// <summary>No leader has set the start of broker 3, as after its own retention on release 61ca94c8.</summary>
     [Theory]
-    [InlineData(true, 0, false)]
-    [InlineData(false, 0, false)]
-    [InlineData(true, 4, true)]
-    [InlineData(false, 4, true)]
-    public void A_log_takes_the_lowest_start_of_the_other_replicas(bool areInSync, int startOfThird, bool isTaken) =>
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public void A_log_takes_only_a_start_that_a_leader_has_set(bool areInSync, bool isTaken) =>
         Run(
             async () =>
             {
                 await CreateAndWriteAsync(1, records: 5, 1, 3, 2);
-                await DeleteOnAsync(2, before: 3);
-                await DeleteOnAsync(3, startOfThird);
+                await DeleteOnAsync(2, before: 3, isLeaders: isTaken);
+                await DeleteOnAsync(3, before: 4, isLeaders: false);
                 foreach (int broker in areInSync ? [] : (int[])[2, 3])
                     await Cluster.StopAsync(broker);
                 await Cluster.UntilAsync(() => Registration(0).IsOnlyCandidate(1) != areInSync);
@@ -80,6 +82,8 @@ public sealed class SameRunSnapshotTests : TailScenario
     [Theory]
     [InlineData(4, 0)]
     [InlineData(5, 0)]
+    [InlineData(5, 2)]
+    [InlineData(6, 1)]
     [InlineData(4, 2)]
     public void The_start_of_a_replica_that_an_unclean_election_has_left_behind_is_not_taken(int before, int laterRecords) =>
         Run(
@@ -91,14 +95,147 @@ public sealed class SameRunSnapshotTests : TailScenario
                 await ReplaceLeaderAsync(1, 2);
                 for (int i = 0; i < 4; i++)
                     await Cluster.AskAsync(2, Batches.Produce("t", 0, Batches.Of(0, "xx")), 9);
-                await DeleteOnAsync(2, before);
+                await DeleteAsync(2, before);
                 await ReplaceLeaderAsync(2, 1);
                 await WriteAsync(laterRecords);
                 CutPower();
 
                 await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
 
-                Assert.Equal(0, Cluster.Node(1).Services.Store.Find(new TopicPartition("t", 0))!.LogStartOffset.Value);
+                PartitionLog log = Cluster.Node(1).Services.Store.Find(new TopicPartition("t", 0))!;
+                Assert.Equal((0, Written), (log.LogStartOffset.Value, log.LogEndOffset.Value));
+            },
+            ("min.insync.replicas", "1")
+        );
+
+    /// <summary>Broker 2 wins the last election, and writes nothing that would show broker 1 the new epoch.</summary>
+    [Theory]
+    [InlineData(4)]
+    [InlineData(5)]
+    public void The_start_of_an_abandoned_history_does_not_count_although_its_epoch_is_the_later_one(int start) =>
+        Run(async () =>
+        {
+            await CreateAndWriteAsync(1, records: 5, 1, 2, 3);
+            var tail = new LogTail(Cluster.Replica(1, "t")!.Log, Registration(0) with { LeaderEpoch = 2, Isr = [1] }, [3]);
+
+            bool Counts(int epoch) => tail.CountsStartOf(3, new ReplicaRecords(ErrorCode.None, start, start) { StartEpoch = epoch });
+
+            Assert.Equal((false, true, false), (Counts(-1), Counts(0), Counts(1)));
+        });
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    [InlineData(9, false)]
+    public void The_start_of_an_eligible_replica_does_not_count_above_records_of_a_later_epoch(int start, bool counts) =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 2, 2, 1);
+                await Cluster.StopAsync(2);
+                await Cluster.UntilAsync(() => Registration(0).Leader == 1);
+                await WriteAsync(records: 2);
+                var tail = new LogTail(Cluster.Replica(1, "t")!.Log, Registration(0) with { Isr = [1, 2] }, [2]);
+
+                Assert.Equal(counts, tail.CountsStartOf(2, new ReplicaRecords(ErrorCode.None, start, start) { StartEpoch = 0 }));
+            },
+            ("min.insync.replicas", "1")
+        );
+
+    [Fact]
+    public void A_follower_that_never_had_the_deleted_records_learns_their_epoch_and_keeps_it_through_a_power_cut() =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 2, 1, 2);
+                await Cluster.StopAsync(2);
+                await WriteAsync(records: 3);
+                await DeleteAsync(1, before: 4);
+                await Cluster.StartAsync(2);
+                await Cluster.UntilAsync(() => Registration(0).IsCandidate(2));
+                await ForgetDeletionAsync(before: 4);
+
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
+
+                Assert.Contains("before offset 4", Assert.Single(Lines.Of(StartTaken)), StringComparison.Ordinal);
+                await AssertNothingLostAsync(1, 2);
+            },
+            ("min.insync.replicas", "1")
+        );
+
+    [Fact]
+    public void The_only_candidate_takes_a_start_that_was_set_in_an_earlier_epoch() =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 5, 2, 1);
+                await DeleteAsync(2, before: 3);
+                await Cluster.StopAsync(2);
+                await Cluster.UntilAsync(() => Registration(0).Leader == 1 && Registration(0).IsOnlyCandidate(1));
+                await WriteAsync(records: 2);
+                await ForgetDeletionAsync(before: 3);
+
+                await RestartAsync(othersAfter: TimeSpan.FromSeconds(2));
+
+                Assert.Contains("before offset 3", Assert.Single(Lines.Of(StartTaken)), StringComparison.Ordinal);
+                await AssertNothingLostAsync(1, 2);
+            },
+            ("min.insync.replicas", "1")
+        );
+
+    /// <summary>Broker 3 has copied a log without records, so that no leader epoch shows where it differs from that of broker 2.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void An_empty_follower_gives_up_a_start_below_which_the_winner_of_an_unclean_election_has_written(int records) =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 2, 1, 2, 3);
+                await Cluster.StopAsync(2);
+                await Cluster.StopAsync(3);
+                await WriteAsync(records: 3);
+                await DeleteAsync(1, before: 5);
+                await Cluster.StartAsync(3);
+                await Cluster.UntilAsync(() => Registration(0).IsCandidate(3));
+                await Cluster.StopAsync(3);
+                await ReplaceLeaderAsync(1, 2);
+                for (Written = 2; Written < 2 + records; Written++)
+                    await Cluster.AskAsync(2, Batches.Produce("t", 0, Batches.Of(0, $"{Written:D2}")), 9);
+
+                await Cluster.StartAllAsync(1, 3);
+
+                await AssertNothingLostAsync(1, 2, 3);
+                Assert.Equal(0, Cluster.Replica(3, "t")!.Log.LogStartOffset.Value);
+            },
+            ("min.insync.replicas", "1")
+        );
+
+    /// <summary>Broker 1 answers the winner, but cannot reach it to follow it.</summary>
+    [Fact]
+    public void A_repair_does_not_take_damaged_records_for_those_that_an_abandoned_history_has_deleted() =>
+        Run(
+            async () =>
+            {
+                await CreateAndWriteAsync(1, records: 2, 1, 2);
+                await Cluster.StopAsync(2);
+                await WriteAsync(records: 3);
+                await DeleteAsync(1, before: 5);
+                await ReplaceLeaderAsync(1, 2);
+                for (int i = 0; i < 4; i++)
+                    await Cluster.AskAsync(2, Batches.Produce("t", 0, Batches.Of(0, "xx")), 9);
+                Cluster.World.Network.Reject(Cluster.Machines[0], Cluster.Machines[1]);
+                await Cluster.StartAsync(1);
+                (PartitionLog log, DiskDamage disk) = (Cluster.Replica(2, "t")!.Log, Cluster.Machines[1].Disk.Damage);
+                disk.Zero(SegmentOf(0), 0, 5 * BatchBytes);
+                disk.Evict(SegmentOf(0));
+
+                await Cluster.Machines[1].Process!.Scheduler.RunBlocking(() => log.Inspect(Offset.Zero));
+                await PassAsync(TimeSpan.FromSeconds(10));
+
+                Assert.Contains("another history", Assert.Single(Cluster.Node(2).Context.Damage.Open).Reason, StringComparison.Ordinal);
+                Assert.Equal(0, log.LogStartOffset.Value);
             },
             ("min.insync.replicas", "1")
         );
@@ -147,22 +284,27 @@ public sealed class SameRunSnapshotTests : TailScenario
         await PassAsync(TimeSpan.FromSeconds(1));
     }
 
-    private async Task DeleteOnAsync(int broker, int before)
-    {
-        PartitionLog log = Cluster.Replica(broker, "t")!.Log;
-        await Cluster.UntilAsync(() => log.DeleteRecords((Offset)before) == ErrorCode.None);
-        log.PersistLogStart();
-    }
-
-    // Deletes records, cuts the power, and takes the files that know of the deletion from broker 1.
-    private async Task ForgetDeletionAsync(int before)
+    private async Task DeleteAsync(int leader, int before)
     {
         var delete = new DeleteRecordsRequest
         {
             TimeoutMs = 5000,
             Topics = [new() { Name = "t", Partitions = [new() { Offset = before }] }],
         };
-        Assert.Equal(before, (await Cluster.AskAsync(1, delete, 2)).Topics[0].Partitions[0].LowWatermark);
+        Assert.Equal(before, (await Cluster.AskAsync(leader, delete, 2)).Topics[0].Partitions[0].LowWatermark);
+    }
+
+    private async Task DeleteOnAsync(int broker, int before, bool isLeaders)
+    {
+        PartitionLog log = Cluster.Replica(broker, "t")!.Log;
+        await Cluster.UntilAsync(() => log.DeleteRecords((Offset)before, isLeaders) == ErrorCode.None);
+        log.PersistLogStart();
+    }
+
+    // Deletes records, cuts the power, and takes the files that know of the deletion from broker 1.
+    private async Task ForgetDeletionAsync(int before)
+    {
+        await DeleteAsync(1, before);
         await PassAsync(TimeSpan.FromSeconds(1));
         CutPower();
         string manifest = Disk.ListFiles("/data/t-0").Single(static name => name.StartsWith("moldau.manifest.", StringComparison.Ordinal));

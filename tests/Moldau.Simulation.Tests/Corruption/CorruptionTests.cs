@@ -73,6 +73,7 @@ public sealed class CorruptionTests
     [InlineData(2015110, true)] // The raised offset of the last batch was believed, because the length of the one before it was wrong too.
     [InlineData(2015345, true)] // The scrubber passed a raised offset in an index, whose next entry was still in memory.
     [InlineData(2200356)] // A follower of an idle partition ignored the last high watermark, which came for its previous leader epoch.
+    [InlineData(2250227)] // A gap of compaction was called lost, because the only replica that had it was repairing the next segment.
     public void A_seed_that_has_found_a_fault_passes(ulong seed, bool isStrict = false) =>
         CorruptionScenario.Play(seed, Lie.None, isStrict: isStrict);
 

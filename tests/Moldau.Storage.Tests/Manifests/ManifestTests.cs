@@ -287,7 +287,10 @@ public sealed class ManifestTests
 
         Assert.Equal((new Uuid(1, 1), 1), (store["t", 0].TopicId, store["t", 0].LogStartOffset.Value));
         Assert.Equal(isDamaged ? [(4, 8, DamageKind.Missing)] : [], DamageOf(store));
-        Assert.Equal($"log 1 0 12 -1\nepochs 1 1\nsegment 0 4 {size}\nsegment 4 8 {size}\nsegment 8 12 {size + 2}\n", Recorded().Format());
+        Assert.Equal(
+            $"log 1 0 12 -1 -1\nepochs 1 1\nsegment 0 4 {size}\nsegment 4 8 {size}\nsegment 8 12 {size + 2}\n",
+            Recorded().Format()
+        );
         Assert.DoesNotContain(disk.Damage.ListFiles(), static path =>
             EarlierMarks.HasName(Path.GetFileName(path)) || path.Contains("moldau.log-start", StringComparison.Ordinal)
         );

@@ -69,6 +69,8 @@ internal sealed class AnyReplicaFetch(StoredReplicas replicas, int nodeId)
         partition.UnknownTags = [OwnTags.Fetch.IsUncompared.WithInt32(read.IsUncompared is true ? 1 : 0)];
         if (read.InSyncSince is { } since)
             partition.UnknownTags = [.. partition.UnknownTags, OwnTags.Fetch.InSyncSince.WithInt32(since)];
+        if (read.StartEpoch >= 0)
+            partition.UnknownTags = [.. partition.UnknownTags, OwnTags.Fetch.StartEpoch.WithInt32(read.StartEpoch)];
         if (read.LeadsIn is { } epoch)
             (partition.CurrentLeader.LeaderId, partition.CurrentLeader.LeaderEpoch) = (nodeId, epoch);
     }

@@ -98,7 +98,8 @@ internal sealed class CompactedCopy(
         foreach (DamagedRange range in refusal.IsUnproven ? ranges : [])
             account.Judge(range.From, range.To, DamageState.Waiting, $"{source.Name}: {refusal.Reason}");
         bool isForced = gap is { IsForced: true } && ranges.Any(range => range.Overlaps(gap.From, gap.To));
-        return refusal.IsUnproven && isForced ? RepairRead.Absent(refusal.Reason) : refusal;
+        // Its repair may wait for a copy of this log in turn.
+        return refusal.IsRepairing || (refusal.IsUnproven && isForced) ? RepairRead.Absent(refusal.Reason) : refusal;
     }
 
     private IEnumerable<DamagedRange> DamageIn(long segment) => Log.Damage.Where(range => range.SegmentBase == segment);

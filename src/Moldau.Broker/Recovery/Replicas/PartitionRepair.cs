@@ -212,7 +212,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
             && await OnDiskAsync(() =>
                 // A follower may have replaced the range while the sources were asked.
                 Log.Damage.Any(range => range.From < first.To && range.To > first.From)
-                && Log.DeleteRecords((Offset)otherLogStart) == ErrorCode.None
+                && Log.DeleteRecords((Offset)otherLogStart, isLeaders: false) == ErrorCode.None
                 && Log.PersistLogStart() == ErrorCode.None
             )
         )

@@ -42,6 +42,9 @@ internal readonly record struct RepairRead(RepairOutcome Outcome, ReadOnlyMemory
     /// <summary>Gets whether the source counts as unreachable only because nothing proves that it is of this history.</summary>
     public bool IsUnproven { get; init; }
 
+    /// <summary>Gets whether the source counts as unreachable only until it has repaired its own next records.</summary>
+    public bool IsRepairing { get; init; }
+
     public static RepairRead Of(ReadOnlyMemory<byte> batches) => new(RepairOutcome.Read, batches, "");
 
     public static RepairRead Absent(string reason) => new(RepairOutcome.Absent, default, reason);

@@ -52,6 +52,10 @@ internal sealed class ReplicaRepairSource(LeaderConnection connection, Func<Host
     private async Task<RepairRead> AskAsync(HostedPartition partition, long offset, int maxBytes)
     {
         ReplicaRecords found = await reader.ReadAsync(new ReplicaRange(partition.Name, partition.TopicId, offset, LastEpoch: -1, maxBytes));
+        // This log has later records below that start than the replica has deleted, so an unclean election has left it behind.
+        LeaderEpoch latest = partition.Log.EpochForOffset((Offset)(Math.Min(found.LogStart, partition.Log.LogEndOffset) - 1));
+        if (found.LogStart > offset && found.StartEpoch >= 0 && latest > found.StartEpoch && !isInSync(partition))
+            return RepairRead.Absent("its log is of another history");
         if (found.Records.IsEmpty || !(found.IsUncompared is true || partition.IsHistoryUnknown))
             return ResultOf(found, offset);
         long next = partition.Log.Damage.FirstOrDefault(each => each.From <= offset && offset < each.To)?.To ?? offset;
@@ -90,6 +94,10 @@ internal sealed class ReplicaRepairSource(LeaderConnection connection, Func<Host
             ErrorCode.None => RepairRead.Absent($"its log ends at offset {offset}") with { IsAtEnd = true, ResumesAt = long.MaxValue },
             ErrorCode.OffsetOutOfRange => RepairRead.Absent($"its log does not have offset {offset}"),
             ErrorCode.OffsetMovedToTieredStorage => RepairRead.Absent($"it has offset {offset} only in tiered storage"),
+            ErrorCode.CorruptMessage when found.DamageEnd == 0 => RepairRead.Unreachable("it has to repair its next records") with
+            {
+                IsRepairing = true,
+            },
             ErrorCode.CorruptMessage => RepairRead.Absent("its copy is damaged too") with { ResumesAt = found.DamageEnd },
             // Also a broker without the log: it may be starting or stopping.
             _ => RepairRead.Unreachable($"it has answered {found.Error.KafkaName()}"),

@@ -4,6 +4,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Replication;
 using Moldau.Storage;
+using Moldau.Storage.Epochs;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;
 
@@ -36,7 +37,6 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
 
     private readonly List<int> damaged = [];
     private readonly Dictionary<int, long> starts = [];
-    private readonly LeaderEpoch ownEpoch = log.LatestEpoch;
     private long committedEnd = committedEnd;
 
     public PartitionLog Log { get; } = log;
@@ -84,19 +84,28 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
     public override bool IsDue(int broker) => AskedWithoutEpoch >= 0 ? broker == AskedWithoutEpoch : base.IsDue(broker);
 
     /// <summary>
-    /// Returns whether the log start of a replica counts. An eligible one would make it that of all as the leader. If there is none, another
-    /// must have had the same records below it, which one that an unclean election has left behind may not.
+    /// Returns whether a leader has deleted the records of this log below the start of a replica, and not others that an unclean election
+    /// has given up. This log may lack the epoch of an eligible one, to damage or compaction.
     /// </summary>
     public bool CountsStartOf(int broker, in ReplicaRecords answer)
     {
-        if (Witnesses.Any(IsEligible))
-            return IsEligible(broker);
-        // The winner of such an election stores its epoch at once. A replica reports its log start as the end of a deleted epoch.
-        return answer.Error == ErrorCode.None
-            && LastEpoch >= Math.Max(0, ownEpoch)
-            && Registration.RecoveryState != LeaderRecoveryState.Recovering
-            && (answer.Divergence is not { } end || (end.Epoch == LastEpoch && end.StartOffset > answer.LogStart));
+        LeaderEpoch own = EpochBefore(answer.LogStart);
+        bool isSame = answer.StartEpoch >= 0 && (IsEligible(broker) ? own <= answer.StartEpoch : own == answer.StartEpoch);
+        return answer.LogStart <= Log.LogEndOffset && answer.IsUncompared is not true && (isSame || answer.LeadsIn == Epoch);
     }
+
+    /// <summary>Adds the divergence of a replica that begins where this log ends. It has deleted the epochs that it would have compared.</summary>
+    public ReplicaRecords WithDivergenceAtStart(in ReplicaRecords answer) =>
+        answer is { Error: ErrorCode.None, StartEpoch: >= 0 }
+        && answer.LogStart == Log.LogEndOffset
+        && LastEpoch >= 0
+        && answer.StartEpoch != LastEpoch
+            ? answer with
+            {
+                Records = default,
+                Divergence = new EpochStart(LastEpoch, answer.LogStart - 1),
+            }
+            : answer;
 
     /// <summary>Records that the replica of a broker is damaged at the end of the log. It may have the records after that.</summary>
     public void Postpone(int broker) => damaged.Add(broker);

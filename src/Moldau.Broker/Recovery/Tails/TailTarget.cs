@@ -30,9 +30,8 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
     // The epochs that an eligible replica has for the damaged end.
     private readonly List<EpochStart> offeredEpochs = [];
 
-    // The log starts that count, and the latest of an eligible replica that had committed records which the log lacked.
-    private readonly Dictionary<int, long> starts = [];
-    private long newerStart;
+    // The last answer of each broker. Its log start is judged when this log is complete.
+    private readonly Dictionary<int, ReplicaRecords> answers = [];
 
     // Whether all records are from one broker, which has kept the tombstones that they need.
     private bool isFreshCopy = tail.Log.LogEndOffset == tail.Log.LogStartOffset;
@@ -74,8 +73,12 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
     public bool TryTakeStart()
     {
         PartitionLog log = tail.Log;
-        long start = Math.Max(newerStart, starts.Values.DefaultIfEmpty().Min());
-        if (start <= log.LogStartOffset || start > log.LogEndOffset || node.Uncompared.Includes(log.TopicId, log.Partition.Partition))
+        long start = answers
+            .Where(each => tail.CountsStartOf(each.Key, each.Value))
+            .Select(static each => each.Value.LogStart)
+            .Append(0)
+            .Max();
+        if (start <= log.LogStartOffset || node.Uncompared.Includes(log.TopicId, log.Partition.Partition))
             return false;
         node.Logger.TailStartTaken(log.Partition.ToString(), start);
         // Only committed records are deleted.
@@ -109,7 +112,7 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
             if (read.Error == ErrorCode.CorruptMessage)
                 tail.Postpone(source.Broker);
             TailVerdict verdict = tail.Judge(source.Broker, read, hadRoom);
-            NoteStart(source.Broker, read);
+            answers[source.Broker] = read with { Records = default };
             if (verdict == TailVerdict.Lacking && await TryAllowGapsAsync(read.Records, source.Broker))
                 verdict = TailVerdict.Append;
             if (verdict == TailVerdict.Append && tail.TakesEpochs)
@@ -138,17 +141,6 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
         }
 
         return tail.Open.Contains(source.Broker) ? RepairRead.Unreachable("it is not its turn") : RepairRead.Absent("it has no more");
-    }
-
-    // Followers on Apache Kafka and on 61ca94c8 delete by their own clocks.
-    private void NoteStart(int broker, in ReplicaRecords read)
-    {
-        bool isShared = read.LeadsIn == tail.Epoch || node.Metadata.Image.Cluster.Broker(broker) is { ComparesHistories: true };
-        if (!isShared || !tail.CountsStartOf(broker, read) || read.LogStart < 0 || read.IsUncompared is true)
-            return;
-        starts[broker] = read.LogStart;
-        if (tail.IsEligible(broker) && tail.LacksCommitted)
-            newerStart = Math.Max(newerStart, read.LogStart);
     }
 
     // As a follower does. The log needs the settings of its topic, or its gaps would be damage.
@@ -221,6 +213,7 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
         // Apache Kafka does not name the leader, and answers only when it is registered.
         if (tail.Registration.Leader == broker && node.Metadata.Image.Cluster.Broker(broker) is { IsMoldau: false })
             read = read with { LeadsIn = tail.Epoch };
+        read = tail.WithDivergenceAtStart(read);
         // Each of the two may have what the other has lost.
         bool isAtEnd = hadRoom && read is { Error: ErrorCode.None, Divergence: null, LeadsIn: null };
         (PartitionLog log, ReadOnlyMemory<byte> own) = (tail.Log, default);
