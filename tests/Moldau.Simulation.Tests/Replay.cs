@@ -135,6 +135,7 @@ internal static class Replay
             ["echo"] = EchoScenario.Play,
             ["groups"] = GroupsScenario.Play,
             ["memory"] = static (seed, lines) => Memory.MemoryScenarios.Play(seed, lines).Hash,
+            ["memory-recovery"] = static (seed, lines) => Memory.MemoryScenarios.Play(seed, lines, isRecovery: true).Hash,
             ["memory-unguarded"] = Memory.MemoryScenarios.PlayUnguarded,
             ["mirror"] = static (seed, lines) => Mirrors.MirrorScenario.Play(seed, Lie.None, lines).Hash,
             ["node"] = NodeScenario.Play,

@@ -69,11 +69,13 @@ internal sealed class BackupScenario
             _ = clients.Scheduler.Start("load", () => work(clients, client));
         for (int faults = 3 + random.Below(6); faults > 0; faults--)
         {
+            Memory.MemoryFaults.Current?.Arm(world, old.Nodes);
             await PauseAsync(4);
             await new BackupFaults(world, old, store, random).StrikeAsync();
             await SavedCluster.VerifyAsync(store.Memory);
         }
 
+        Memory.MemoryFaults.Current?.Disarm();
         (store.FailurePermille, store.LostAnswerPermille) = (0, 0);
         if (random.Chance(500))
             await old.SavedAsync();

@@ -25,6 +25,9 @@ internal sealed class MemoryFaults(bool aimsAtAppends = false, bool isUnguarded 
     /// <summary>Gets the number of allocations that have failed.</summary>
     public int Failed { get; private set; }
 
+    /// <summary>Gets whether each second process also fails an allocation of its repairs, if it has any.</summary>
+    public bool AimsAtRepairs { get; init; }
+
     /// <summary>Plays a scenario with these faults.</summary>
     public T Play<T>(Func<T> scenario)
     {
@@ -55,9 +58,18 @@ internal sealed class MemoryFaults(bool aimsAtAppends = false, bool isUnguarded 
                 FillState(world, node, running.Memory.State);
                 break;
             default:
-                FailFileUse(node, pathContains: random.Pick(["", "", "-0/", "checkpoint", "index", "snapshot", "clean"]));
+                string part = random.Pick(["", "", "-0/", "checkpoint", "index", "snapshot", "clean"]);
+                FailFileUse(node, part, nth: 1 + random.Below(part.Length == 0 ? 60 : 10));
+                withdrawals.Add(() => node.Host.Disk.Faults.Allocating = null);
                 break;
         }
+    }
+
+    /// <summary>Called when a process begins. Its repairs may follow the last of the other faults, so this one is not withdrawn.</summary>
+    public void Starting(SimulatedWorld world, SimulatedNode node)
+    {
+        if (AimsAtRepairs && (random ??= world.Random.Fork()).Chance(500))
+            FailFileUse(node, random.Pick([".repair", ".repair", "moldau.quarantine", "moldau.damage"]), nth: 1 + random.Below(10));
     }
 
     /// <summary>Withdraws the faults that have not struck.</summary>
@@ -82,15 +94,14 @@ internal sealed class MemoryFaults(bool aimsAtAppends = false, bool isUnguarded 
         withdrawals.Add(() => state.Growing = null);
     }
 
-    private void FailFileUse(SimulatedNode node, string pathContains)
+    private void FailFileUse(SimulatedNode node, string pathContains, int nth)
     {
-        Action<string> allocate = FailOnce(node, nth: 1 + random!.Below(pathContains.Length == 0 ? 60 : 10));
+        Action<string> allocate = FailOnce(node, nth);
         node.Host.Disk.Faults.Allocating = operation =>
         {
             if (operation.Path.Contains(pathContains, StringComparison.Ordinal))
                 allocate($"{operation.Kind} {operation.Path}");
         };
-        withdrawals.Add(() => node.Host.Disk.Faults.Allocating = null);
     }
 
     // Checks read the disk of the node too, outside of its process.

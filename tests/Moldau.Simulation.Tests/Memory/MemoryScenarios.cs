@@ -1,4 +1,6 @@
+using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Corruption;
 using Moldau.Simulation.Tests.Groups;
 using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
@@ -23,11 +25,21 @@ internal static class MemoryScenarios
         static (seed, lines) => TierScenario.Play(seed, Lie.None, lines).Hash,
     ];
 
+    private static readonly Func<ulong, Action<string>?, ulong>[] Recoveries =
+    [
+        static (seed, lines) => CorruptionScenario.Play(seed, Lie.None, lines, isStrict: true).Hash,
+        BackupScenario.Play,
+    ];
+
     /// <summary>Returns the trace hash, and the number of allocations that have failed.</summary>
-    public static (ulong Hash, int Failed) Play(ulong seed, Action<string>? lines = null)
+    /// <param name="seed">The seed.</param>
+    /// <param name="lines">Receives the trace.</param>
+    /// <param name="isRecovery">Whether the nodes repair damaged files, or keep a backup.</param>
+    public static (ulong Hash, int Failed) Play(ulong seed, Action<string>? lines = null, bool isRecovery = false)
     {
-        var faults = new MemoryFaults();
-        return (faults.Play(() => Scenarios[seed % (ulong)Scenarios.Length](seed, lines)), faults.Failed);
+        var faults = new MemoryFaults { AimsAtRepairs = isRecovery };
+        Func<ulong, Action<string>?, ulong>[] scenarios = isRecovery ? Recoveries : Scenarios;
+        return (faults.Play(() => scenarios[seed % (ulong)scenarios.Length](seed, lines)), faults.Failed);
     }
 
     /// <summary>Plays one node that goes on after an interrupted append.</summary>

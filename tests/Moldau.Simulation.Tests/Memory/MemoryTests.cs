@@ -7,25 +7,10 @@ namespace Moldau.Simulation.Tests.Memory;
 public sealed class MemoryTests
 {
     [Fact]
-    public void Nodes_that_run_out_of_memory_keep_their_promises_or_stop_with_that_cause()
-    {
-        int failedAllocations = 0,
-            seeds = (int)NodeTests.Setting("MOLDAU_SEEDS", 16);
+    public void Nodes_that_run_out_of_memory_keep_their_promises_or_stop_with_that_cause() => PlaySeeds("memory", usual: 16);
 
-        (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
-            ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
-            : (seeds, Seeds.PlayAll(NodeTests.FirstSeed, seeds, Play));
-
-        string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail";
-        TestContext.Current.TestOutputHelper?.WriteLine($"{summary}. {failedAllocations} allocations have failed");
-        IEnumerable<string> lines = failures
-            .Take(20)
-            .Select(static failure => $"{failure.Value.Message}{Environment.NewLine}  {Replay.Command(failure.Key, "memory")}");
-        Assert.True(failures.Count == 0, $"{summary}:{Environment.NewLine}{string.Join(Environment.NewLine, lines)}");
-        Assert.True(count < 10 || failedAllocations > 0, "no allocation has failed");
-
-        void Play(ulong seed) => Interlocked.Add(ref failedAllocations, MemoryScenarios.Play(seed).Failed);
-    }
+    [Fact]
+    public void Repairs_and_backups_that_run_out_of_memory_keep_their_promises_too() => PlaySeeds("memory-recovery", usual: 6);
 
     [Fact]
     public void A_failed_flush_loses_nothing_although_memory_runs_out_for_its_marker() =>
@@ -45,5 +30,26 @@ public sealed class MemoryTests
         LieSearch.Find(unguarded, kept: 31, static (seed, lie) =>
             new MemoryFaults(aimsAtAppends: true, isUnguarded: lie != Lie.None).Play(() => NodeScenario.Play(seed))
         );
+    }
+
+    private static void PlaySeeds(string scenario, int usual)
+    {
+        int failedAllocations = 0,
+            seeds = (int)NodeTests.Setting("MOLDAU_SEEDS", usual);
+
+        (int count, SortedDictionary<ulong, Exception> failures) = NodeTests.Setting("MOLDAU_MINUTES", 0) is > 0 and var minutes
+            ? Seeds.PlayFor(NodeTests.FirstSeed, TimeSpan.FromMinutes(minutes), Play)
+            : (seeds, Seeds.PlayAll(NodeTests.FirstSeed, seeds, Play));
+
+        string summary = $"{failures.Count} of {count} seeds from {NodeTests.FirstSeed} fail";
+        TestContext.Current.TestOutputHelper?.WriteLine($"{summary}. {failedAllocations} allocations have failed");
+        IEnumerable<string> lines = failures
+            .Take(20)
+            .Select(failure => $"{failure.Value.Message}{Environment.NewLine}  {Replay.Command(failure.Key, scenario)}");
+        Assert.True(failures.Count == 0, $"{summary}:{Environment.NewLine}{string.Join(Environment.NewLine, lines)}");
+        Assert.True(count < 10 || failedAllocations > 0, "no allocation has failed");
+
+        void Play(ulong seed) =>
+            Interlocked.Add(ref failedAllocations, MemoryScenarios.Play(seed, isRecovery: scenario != "memory").Failed);
     }
 }

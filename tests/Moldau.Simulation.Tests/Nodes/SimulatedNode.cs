@@ -179,6 +179,7 @@ internal sealed class SimulatedNode
     private async Task LiveAsync(SimulatedProcess process)
     {
         Inspecting?.Invoke();
+        Memory.MemoryFaults.Current?.Starting(world, this);
         BrokerNode starting = node = new BrokerNode(
             NodeOptions.Parse(Properties),
             Seam(process.Transport),
