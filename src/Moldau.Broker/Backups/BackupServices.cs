@@ -119,6 +119,12 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     public static bool IsFailure(Exception exception) =>
         exception is ObjectStoreException or TierException or BackupException or IOException or OutOfMemoryException;
 
+    /// <summary>Returns <see cref="RestoreCommand"/>, or the command for a restore point if a state has lost its metadata.</summary>
+    public string RestoreCommandFor(BackupState? state) =>
+        state is { Metadata: null }
+            ? $"{RestoreCommand[..^1]} --at TIME' (without its metadata the backup needs a restore point: see 'moldau backup list')"
+            : RestoreCommand;
+
     /// <summary>Returns a random number for the name of an object.</summary>
     public long Random() => BinaryPrimitives.ReadInt64BigEndian(RandomIds.Bytes(scheduler, sizeof(long)));
 
@@ -205,20 +211,18 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
     /// <summary>Reads the state for a node that starts. A damaged object does not hide the others, unless the node needs them all.</summary>
     /// <inheritdoc cref="AskAtStartAsync" path="/exception"/>
     public Task<BackupState?> ReadAtStartAsync() =>
-        AskAtStartAsync(late => RefreshAsync(BackupState.Empty, late, skipsDamaged: !options.IsNeededAtStart));
+        AskAtStartAsync(late => RefreshAsync(BackupState.Empty, late, options.IsNeededAtStart ? null : static (_, _) => { }));
 
-    /// <summary>Reads what is new in the store.</summary>
-    public async Task<BackupState> RefreshAsync(BackupState known, CancellationToken cancellation, bool skipsDamaged = false)
+    /// <summary>Reads what is new in the store. Without a handler, a damaged object fails the call with the advice to delete it.</summary>
+    public async Task<BackupState> RefreshAsync(BackupState known, CancellationToken token, Action<string, BackupException>? damaged = null)
     {
-        BackupState state = await (
-            skipsDamaged ? Reader.RefreshAsync(known, static (_, _) => { }, cancellation) : Reader.RefreshAsync(known, cancellation)
-        );
+        BackupState state = await (damaged is null ? Reader.RefreshAsync(known, token) : Reader.RefreshAsync(known, damaged, token));
         // What another cluster has inherited says nothing about the logs of this one.
         string clusterId = Claim.ClusterId;
         if (clusterId == inheritance.ClusterId || IsForeign(state) || (state.Metadata is null && state.Logs.IsEmpty))
             return state;
         string key = BackupKeys.TakeOver(clusterId);
-        byte[]? content = await Reader.GetAsync(key, cancellation);
+        byte[]? content = await Reader.GetAsync(key, token);
         // Without the record, a description that its log contradicts is held until the operator decides.
         bool isIntact = content is not null && BackupCodec.IsIntact(content);
         if (content is not null && !isIntact)

@@ -65,22 +65,28 @@ internal sealed class BackupWitness(
             await MarkShortenedAsync(logs());
         }
 
+        // The caller compares the logs of a broker that is not whole. Release 61ca94c8 writes no note, so only a shorter log is reported.
+        bool IsOwn(string key) => BackupKeys.IsLaterRound(key, thanMs: 0, services.NodeId);
+        if (isRead && noted is null && isWhole && (await ListRoundsAsync())?.Exists(IsOwn) == true && await MarkShortenedAsync(logs()))
+            services.Logger.BackupNotAsked($"{Path.Join(directory, FileName)} is missing. Only the ends of the logs are compared");
         if (
             TextChecksum.Unseal(FileName, noted)?.Split(' ') is not [var time, var settings, var covered]
             || !long.TryParse(time, CultureInfo.InvariantCulture, out long notedMs)
             || !long.TryParse(covered, CultureInfo.InvariantCulture, out long lastMs)
-            || await services.AskAtStartAsync(late => services.Reader.ListAsync(BackupKeys.Rounds, late)) is not { } rounds
+            || await ListRoundsAsync() is not { } rounds
             || !rounds.Exists(key => BackupKeys.IsLaterRound(key, lastMs))
         )
             return;
         bool isCopy = rounds.Exists(key => BackupKeys.IsLaterRound(key, notedMs, services.NodeId));
         BackupState state = BackupState.Empty;
+        // Without the usual advice to delete a damaged object: that may be the only witness of the copy.
+        Task<BackupState> RefreshAsync() => services.RefreshAsync(state, cancellation, static (_, failure) => throw failure);
         async Task ReadAsync()
         {
-            state = isCopy ? await services.RefreshAsync(state, cancellation) : await services.ReadAtStartAsync() ?? state;
+            state = isCopy ? await RefreshAsync() : await services.ReadAtStartAsync() ?? state;
             // A listing can have a round without the metadata that were written just before.
             if (isCopy && state.LostMetadataOffset is not null)
-                state = await services.RefreshAsync(state, cancellation);
+                state = await RefreshAsync();
         }
 
         if (!await services.TryAsync("Comparing the directories with the backup", ReadAsync, CancellationToken.None))
@@ -92,10 +98,10 @@ internal sealed class BackupWitness(
         if (Behind() is not null)
             await services.Scheduler.Delay(HistoryGuard.LagTime, cancellation);
         if (Behind() is { } behind)
-            throw Refusal($"records of {behind.Partition}");
+            throw Refusal($"records of {behind.Partition}", state);
         SavedMetadata? saved = state.LostMetadataOffset is null ? state.Metadata : null;
         if (saved is null && isCopy && !state.LastRounds.IsEmpty)
-            throw Refusal("rounds of this broker, whose metadata are lost");
+            throw Refusal("rounds of this broker, whose metadata are lost", state);
         if (saved is null)
             return;
         // Offsets do not tell: a new metadata log overtakes the lost one. Settings that are still as noted must equal the saved ones.
@@ -112,25 +118,22 @@ internal sealed class BackupWitness(
     }
 
     /// <summary>
-    /// Marks the logs that lack the end of what is saved, for a broker that may have lost records. None of them leads before it has got that.
+    /// Marks the logs that lack the end of what is saved, so that none leads before it has got that. Returns whether there are any.
     /// </summary>
     /// <exception cref="NodeStartException">A mark cannot be written.</exception>
-    public async Task MarkShortenedAsync(IEnumerable<PartitionLog> logs)
+    public async Task<bool> MarkShortenedAsync(IEnumerable<PartitionLog> logs)
     {
         if (await services.ReadAtStartAsync() is not { } state || services.IsForeign(state))
-            return;
-        foreach (PartitionLog log in logs)
+            return false;
+        PartitionLog[] shortened = [.. logs.Where(log => IsShortened(log, state))];
+        foreach (PartitionLog log in shortened)
         {
-            if (
-                state.Find(log.TopicId, log.Partition.Partition)?.Log is { Status: not SavedLogStatus.Final } saved
-                && services.Inheritance.Find(saved) is null
-                && saved.EndOffset > log.LogEndOffset
-                && SavePlan.LacksRecords(saved, TierView.LeaderLogOf(log))
-                && !await services.TryAsync($"Marking {log.Partition}", () => store.Returned.MarkAsync(log), CancellationToken.None)
-                && !log.Directory.IsOffline
-            )
-                throw Refusal($"records of {log.Partition}. {services.LastFailure!.Message}");
+            Task MarkAsync() => store.Returned.MarkAsync(log);
+            if (!await services.TryAsync($"Marking {log.Partition}", MarkAsync, CancellationToken.None) && !log.Directory.IsOffline)
+                throw Refusal($"records of {log.Partition}. {services.LastFailure!.Message}", state);
         }
+
+        return shortened.Length > 0;
     }
 
     // A hash of topics, settings, ACLs and producer ids. The defaults depend on the file of the broker that has saved them.
@@ -141,6 +144,14 @@ internal sealed class BackupWitness(
         return Convert.ToHexString(SHA256.HashData(BackupCodec.Encode(bare)));
     }
 
+    private Task<List<string>?> ListRoundsAsync() => services.AskAtStartAsync(late => services.Reader.ListAsync(BackupKeys.Rounds, late));
+
+    private bool IsShortened(PartitionLog log, BackupState state) =>
+        state.Find(log.TopicId, log.Partition.Partition)?.Log is { Status: not SavedLogStatus.Final } saved
+        && services.Inheritance.Find(saved) is null
+        && saved.EndOffset > log.LogEndOffset
+        && SavePlan.LacksRecords(saved, TierView.LeaderLogOf(log));
+
     // A later log start counts only against a copy: another leader may have deleted records while this broker was down.
     private bool IsOutdated(PartitionLog log, BackupState state, long lastMs, bool isCopy) =>
         state.Find(log.TopicId, log.Partition.Partition) is var (saved, round)
@@ -148,11 +159,11 @@ internal sealed class BackupWitness(
         && services.Inheritance.Find(saved) is null
         && (isCopy ? SavePlan.IsOutdated(saved, TierView.LeaderLogOf(log)) : SavePlan.LacksRecords(saved, TierView.LeaderLogOf(log)));
 
-    private NodeStartException Refusal(string what) =>
+    private NodeStartException Refusal(string what, BackupState? state = null) =>
         new(
             $"{directory} has gone back in time: the backup in {services.Store.Address} has later {what}. Put the latest directories back. "
                 + "Or empty them if the other nodes are no copies, so that the replicas and the backup fill them. "
-                + $"Or restore the cluster with {services.RestoreCommand}. To give up what is later, delete the objects below {BackupKeys.Root} "
-                + "if all nodes are copies, and otherwise start this one once with unclean.leader.election.enable=true"
+                + $"Or restore the cluster with {services.RestoreCommandFor(state)}. To give up what is later, delete the objects below "
+                + $"{BackupKeys.Root} if all nodes are copies, and otherwise start this one once with unclean.leader.election.enable=true"
         );
 }

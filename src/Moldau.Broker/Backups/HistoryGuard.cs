@@ -109,6 +109,6 @@ internal sealed class HistoryGuard(BackupServices services, IFileSystem files, s
                 : "and this cluster has that id but none of them, as after its disks were formatted again"
         )
         + ". The backup has not been changed. Restore "
-        + $"it with {services.RestoreCommand}. To begin without its data, use another object store or prefix, "
+        + $"it with {services.RestoreCommandFor(state)}. To begin without its data, use another object store or prefix, "
         + "and delete any .moldau_store beside the metadata log";
 }

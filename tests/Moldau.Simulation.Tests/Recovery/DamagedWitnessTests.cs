@@ -1,3 +1,4 @@
+using Moldau.Broker.Backups;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Rewinds;
 using Moldau.Tiering.Backups;
@@ -9,6 +10,8 @@ namespace Moldau.Simulation.Tests.Recovery;
 [Trait("category", "full")]
 public sealed class DamagedWitnessTests
 {
+    private const string Note = SavedCluster.Data + "/moldau.backup-round";
+
     [Fact]
     public void A_copy_is_refused_by_the_rounds_of_a_backup_whose_metadata_are_lost() =>
         Play(static async incident =>
@@ -26,10 +29,55 @@ public sealed class DamagedWitnessTests
         });
 
     [Fact]
+    public void A_copy_with_all_records_is_refused_if_the_metadata_of_its_later_rounds_are_lost() =>
+        Play(static async incident =>
+        {
+            DiskCopy latest = await PutBackCopyAsync(incident, laterRecords: 0);
+            await incident.DeleteObjectsAsync(BackupKeys.AllMetadata);
+
+            Task started = incident.StartAsync(1);
+
+            await incident.UntilLoggedAsync("has later rounds of this broker, whose metadata are lost");
+            Assert.False(started.IsCompleted);
+            Assert.True(incident.HasLogged("--take-over --at TIME"));
+            await KillAndPutBackAsync(incident, latest);
+            await incident.StartAsync(1);
+            await incident.AssertGoesOnAndIsSavedAsync(30);
+        });
+
+    [Fact]
+    public void A_copy_whose_note_of_the_last_round_is_lost_gets_the_saved_records() =>
+        Play(static async incident =>
+        {
+            await PutBackCopyAsync(incident);
+            DiskCopy.Remove(incident[1].Host.Disk, Note);
+
+            await incident.StartAsync(1);
+
+            await incident.AssertGoesOnAsync(Numbers(0, 40), 40);
+            Assert.True(incident.HasLogged("moldau.backup-round is missing"));
+        });
+
+    // As after an upgrade from 61ca94c8, which writes rounds without the file.
+    [Fact]
+    public void A_broker_with_all_saved_records_starts_without_its_note_and_without_a_warning() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            await incident.StopAsync(1);
+            DiskCopy.Remove(incident[1].Host.Disk, Note);
+
+            await incident.StartAsync(1);
+
+            await incident.AssertGoesOnAndIsSavedAsync(30);
+            Assert.False(incident.HasLogged("starts without checking"));
+            Assert.False(incident.HasLogged("has lost its last records"));
+        });
+
+    [Fact]
     public void A_copy_whose_note_of_the_last_round_is_damaged_gets_the_saved_records() =>
         Play(static async incident =>
         {
-            const string Note = SavedCluster.Data + "/moldau.backup-round";
             await PutBackCopyAsync(incident);
             incident[1].Host.Disk.Damage.FlipBit(Note, 9, 1);
             incident[1].Host.Disk.Damage.Evict(Note);
@@ -45,6 +93,7 @@ public sealed class DamagedWitnessTests
         Play(static async incident =>
         {
             await incident.BeginAsync(1, [1], hasBackup: true);
+            await incident.Cluster.PointAsync();
             await incident.StopAsync(1);
             await incident.DeleteObjectsAsync(BackupKeys.AllMetadata);
             string[] before = [.. incident.Store.Memory.Keys];
@@ -55,14 +104,23 @@ public sealed class DamagedWitnessTests
             await incident.Cluster.PauseAsync(3 * SavedCluster.Age);
             Assert.False(incident[1].IsServing);
             Assert.Equal(before, incident.Store.Memory.Keys);
+            Assert.True(incident.HasLogged("--take-over --at TIME"));
+
+            incident.Kill(1);
+            long lastMs = (await new BackupReader(incident.Store.Memory).ListPointsAsync(CancellationToken.None))[^1].TimeMs;
+            incident.Cluster = await SavedCluster.RestoreAsync(incident.World, incident.Store, "new", 1, options =>
+                options with { TakesOver = true, AtMs = lastMs }
+            );
+
+            await incident.AssertGoesOnAndIsSavedAsync(30);
         });
 
-    // Leaves the node with 30 records and its backup with 40. Returns its latest directory.
-    private static async Task<DiskCopy> PutBackCopyAsync(Incident incident)
+    // Leaves the node with 30 records and its backup with later rounds and records. Returns its latest directory.
+    private static async Task<DiskCopy> PutBackCopyAsync(Incident incident, int laterRecords = 10)
     {
         await incident.BeginAsync(1, [1], hasBackup: true);
         var copy = new DiskCopy(incident[1].Host.Disk);
-        await incident.Cluster.ProduceAsync(Lines.Topic, 30, 10);
+        await incident.Cluster.ProduceAsync(Lines.Topic, 30, laterRecords);
         await incident.Cluster.SavedAsync();
         await incident.StopAsync(1);
         var latest = new DiskCopy(incident[1].Host.Disk);

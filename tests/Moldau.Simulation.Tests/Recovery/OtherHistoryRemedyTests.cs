@@ -197,6 +197,8 @@ public sealed class OtherHistoryRemedyTests
             await incident.Store.Inner.PutAsync(round, "damaged"u8.ToArray(), default);
             Task starting = incident.StartAsync(1);
             await incident.UntilLoggedAsync("has later rounds of this broker");
+            Assert.True(incident.HasLogged(round));
+            Assert.False(incident.HasLogged("goes on if it is deleted"));
 
             await incident.DeleteObjectsAsync(BackupKeys.Root);
             await starting;
