@@ -175,7 +175,7 @@ internal static class Limits
     public const int InUseWaitMs = 10_000;
 
     /// <summary>The longest pause between two attempts during that wait.</summary>
-    public const int InUsePauseMsMax = 250;
+    public static readonly TimeSpan InUsePauseMax = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The time after which a delayed deletion is tried again whose file was still held.</summary>
     public const int InUseDeletionRetryMs = 30_000;

@@ -4,6 +4,13 @@ using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Configuration;
 
+/// <summary>Provides the keystores and truststores that the listeners for nodes have accepted. Thread-safe.</summary>
+internal interface IAcceptedStores
+{
+    /// <summary>Returns the accepted contents of a file; null if no such listener uses the file.</summary>
+    byte[]? FileAt(string path);
+}
+
 /// <summary>
 /// Provides how this node connects to others, with the dynamic configuration. If a change makes it invalid, the last one stays.
 /// Thread-safe.
@@ -17,7 +24,8 @@ internal sealed class PeerSecurity
     /// <summary>Initializes the provider.</summary>
     /// <param name="config">The configuration.</param>
     /// <param name="claim">The claim that the connections present.</param>
-    public PeerSecurity(DynamicConfig config, NodeClaim claim)
+    /// <param name="accepted">Preferred to the files: presenting a certificate that a listener refuses would lock this node out.</param>
+    public PeerSecurity(DynamicConfig config, NodeClaim claim, IAcceptedStores? accepted = null)
     {
         this.config = config;
         brokers = new Cached(values => Complete(NodeSecurity.ToBrokers(values)), config);
@@ -25,22 +33,15 @@ internal sealed class PeerSecurity
 
         ClientSecurity Complete(ClientSecurity security) =>
             NodeClaim.AddTo(security with { Tls = security.Tls with { ReadFile = ReadStore } }, () => claim);
-    }
 
-    /// <summary>
-    /// Gets or sets the function that returns a keystore or truststore as the listeners for nodes have accepted it, or null if none uses
-    /// the file; null without TLS. A certificate that a listener refuses, for example for its name, would lock this node out if it were
-    /// presented to the others.
-    /// </summary>
-    public Func<string, byte[]?>? Accepted { get; set; }
+        byte[] ReadStore(string path) => accepted?.FileAt(path) ?? File.ReadAllBytes(path);
+    }
 
     /// <summary>Gets the security of connections to brokers.</summary>
     public ClientSecurity ToBrokers => brokers.Get(config.Current.Values);
 
     /// <summary>Gets the security of connections to controllers.</summary>
     public ClientSecurity ToControllers => controllers.Get(config.Current.Values);
-
-    private byte[] ReadStore(string path) => Accepted?.Invoke(path) ?? File.ReadAllBytes(path);
 
     // The same object is returned until the configuration changes, because clients keep parsed certificates for it.
     private sealed class Cached(Func<ConfigValues, ClientSecurity> read, DynamicConfig config)

@@ -39,6 +39,8 @@ internal sealed class NodeContext(
     Action<Exception> fatal
 ) : IDisposable
 {
+    private TlsListeners? tls;
+
     /// <summary>Gets the configuration that the node was started with.</summary>
     public NodeOptions Options => options;
 
@@ -46,7 +48,10 @@ internal sealed class NodeContext(
     public DynamicConfig DynamicConfig { get; } = new(options, logger);
 
     /// <summary>Gets how this node connects to others.</summary>
-    public PeerSecurity PeerSecurity => field ??= new PeerSecurity(DynamicConfig, Claim);
+    public PeerSecurity PeerSecurity => field ??= new PeerSecurity(DynamicConfig, Claim, Tls);
+
+    /// <summary>Gets the certificates of the listeners. All threads get the same instance.</summary>
+    public TlsListeners Tls => LazyInitializer.EnsureInitialized(ref tls, () => new TlsListeners(this));
 
     /// <summary>Gets the claim with which this node and its services identify themselves to the nodes of the cluster.</summary>
     public NodeClaim Claim => new(options.NodeId, IncarnationId);

@@ -7,26 +7,15 @@ using Moldau.Security.Tls;
 namespace Moldau.Broker.Node;
 
 /// <summary>Reads the certificates of the listeners that use TLS, and replaces them when the configuration or their files change.</summary>
-internal sealed class TlsListeners
+internal sealed class TlsListeners(NodeContext node) : IAcceptedStores
 {
     /// <summary>Interval at which the files of certificates are read again.</summary>
     private static readonly TimeSpan CertificateCheck = TimeSpan.FromSeconds(10);
 
-    private readonly NodeContext node;
     private readonly Lock renewal = new();
     private readonly List<(ListenerTls Tls, string Protocol)> listeners = [];
     private volatile ListenerTls[] ofNodes = [];
     private BackgroundLoop? watch;
-
-    public TlsListeners(NodeContext node)
-    {
-        this.node = node;
-        node.DynamicConfig.WhenChanged(next =>
-        {
-            if (listeners.Count > 0)
-                _ = node.Scheduler.RunBlocking(Renew);
-        });
-    }
 
     /// <summary>Gets the certificates of all listeners that use TLS.</summary>
     public IReadOnlyList<ListenerTls> All => [.. listeners.Select(static listener => listener.Tls)];
@@ -44,10 +33,12 @@ internal sealed class TlsListeners
                 node.Scheduler.Time,
                 node.Logger
             );
-            if (listeners.Count == 0)
+            listeners.Add((created, listener.SecurityProtocol));
+            ofNodes = [.. All.Where(static each => each.Options.ServesNodes)];
+            if (listeners.Count == 1)
             {
                 node.DynamicConfig.CheckChanges(CheckAsync);
-                node.PeerSecurity.Accepted = FileAt;
+                node.DynamicConfig.WhenChanged(next => _ = node.Scheduler.RunBlocking(Renew));
                 watch = BackgroundLoop.Every(
                     node.Scheduler,
                     "certificates",
@@ -56,8 +47,6 @@ internal sealed class TlsListeners
                 );
             }
 
-            listeners.Add((created, listener.SecurityProtocol));
-            ofNodes = [.. All.Where(static each => each.Options.ServesNodes)];
             return created;
         }
         catch (Exception e) when (e is TlsStoreException or ConfigException)

@@ -309,9 +309,10 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
             logger.ReplicaCut(followed.ToString(), followed.Leader, followed.Epoch, to, end - 1);
         // The cleaner may have removed records below the cut in favour of those after it. A leader of the same history still has them.
         PartitionLog log = followed.Partition.Log;
-        bool isCleaned = CutRecords.IsMarked(followed.Partition) && log.LogStartOffset < to && to < new LocalPart(log).CleanedTo;
-        Offset cut = isCleaned ? log.LogStartOffset : to;
-        followed.MustAskLeader |= followed.CanAskLeader && cut > 0 && cut <= log.LogStartOffset;
+        Offset start = log.LogStartOffset;
+        bool isCleaned = CutRecords.IsMarked(followed.Partition) && start < to && to < new LocalPart(log).CleanedTo;
+        Offset cut = isCleaned ? start : to;
+        followed.MustAskLeader |= followed.CanAskLeader && cut > 0 && cut <= start;
         return ChangeAsync(followed, isUnknown ? cut : to, (_, epoch) => followed.Partition.TruncateAsFollower(cut, epoch));
     }
 

@@ -36,8 +36,14 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find, CutReco
             && partition.Services.Settings.Get(ReplicationKeys.FollowerFetchLastTieredOffsetEnable);
         if (await ChooseAsync(view.Remote, localStart, skipsCopied, followed, leader) is { } segment)
         {
+            // The log is dropped for a finished copy only, which leaves no gap before the leader's local records.
+            Invariant.That(segment.State == RemoteSegmentState.CopyFinished && segment.EndOffset + 1 >= localStart.Value);
             followed.IsStartingFromTier = true;
-            partition.RunBeside(cancellation => StartAsync(partition, followed, segment, start, cancellation));
+            // Not repeated after a failed allocation: the fetcher then asks again, and the log may have caught up since.
+            int runs = 0;
+            partition.RunBeside(cancellation =>
+                runs++ > 0 ? Task.CompletedTask : StartAsync(partition, followed, segment, start, cancellation)
+            );
         }
         else if (followed.Errors > 0)
             Fail(partition, new TierException($"no remote segment is known that reaches to the leader's local start {localStart}"));

@@ -176,7 +176,7 @@ public sealed class ReopeningFileSystem : IFileSystem
 
     private T RetryWhileInUse<T>(Func<T> operation)
     {
-        for (int waitedMs = 0; ; )
+        for (int waitedMs = 0, pauses = 0; ; pauses++)
         {
             try
             {
@@ -184,9 +184,9 @@ public sealed class ReopeningFileSystem : IFileSystem
             }
             catch (DiskException held) when (held.Failure == DiskFailure.InUse && waitedMs < Limits.InUseWaitMs)
             {
-                int pauseMs = Math.Clamp(waitedMs, 1, Limits.InUsePauseMsMax);
-                scheduler.Pause(TimeSpan.FromMilliseconds(pauseMs));
-                waitedMs += pauseMs;
+                TimeSpan pause = Backoff.WithoutJitter(TimeSpan.FromMilliseconds(1), Limits.InUsePauseMax, pauses - 1);
+                scheduler.Pause(pause);
+                waitedMs += (int)pause.TotalMilliseconds;
             }
         }
     }

@@ -64,7 +64,7 @@ internal sealed class RetryingFileSystem(IFileSystem files, IScheduler scheduler
         ReclaimDescriptors();
         // Pauses of 1, 4, 16 and 64 ms: the caller may be a socket thread whose connections hold the missing descriptors.
         if (attempt > 0)
-            scheduler.Pause(TimeSpan.FromMilliseconds(1 << (2 * (attempt - 1))));
+            scheduler.Pause(Backoff.WithoutJitter(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(64), 2 * (attempt - 1)));
         return true;
     }
 

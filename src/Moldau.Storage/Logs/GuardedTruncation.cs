@@ -61,6 +61,7 @@ internal static class GuardedTruncation
                 long start = state.LogStartOffset;
                 state.Damage.SaveBelow(offset);
                 cut(state, argument, now);
+                Invariant.That(state.End.Offset <= argument);
                 // The log was replaced by an empty one below its first segment, or it is tiered, and its segments do not tell its start.
                 isStartToSave = state.LogStartOffset < start || (state.Config.IsTiered && state.LogStartOffset != start);
                 state.Directory.LogStartsChanged |= isStartToSave;

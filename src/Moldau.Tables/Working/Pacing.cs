@@ -1,3 +1,5 @@
+using Moldau.Protocol.Transport;
+
 namespace Moldau.Tables.Working;
 
 /// <summary>Represents the intervals of a worker and the thresholds of its upkeep, which only tests change.</summary>
@@ -7,7 +9,7 @@ internal sealed record Pacing
     public TimeSpan Poll { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Gets the first pause after a failure. It doubles up to 32 times this.</summary>
-    public TimeSpan Backoff { get; init; } = TimeSpan.FromMilliseconds(500);
+    public TimeSpan FirstPause { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Gets the interval at which an idle table looks for new partitions and for a rollback.</summary>
     public TimeSpan Check { get; init; } = TimeSpan.FromSeconds(20);
@@ -49,5 +51,5 @@ internal sealed record Pacing
     public long RewriteBytesMax { get; init; } = 10L * 1024 * 1024 * 1024;
 
     /// <summary>Returns the pause after a number of failures in a row.</summary>
-    public TimeSpan PauseAfter(int failures) => Backoff * (1 << Math.Clamp(failures - 1, 0, 5));
+    public TimeSpan PauseAfter(int failures) => Backoff.WithoutJitter(FirstPause, FirstPause * 32, failures - 1);
 }

@@ -1,3 +1,4 @@
+using Moldau.Broker.Tests.Coordination;
 using Moldau.Broker.Tests.Insight;
 using Moldau.Broker.Tests.Metrics;
 using Moldau.Broker.Tests.Node;
@@ -138,6 +139,41 @@ public sealed class StateBudgetTests
         );
 
     [Fact]
+    public void Replicated_groups_count_twice_and_are_served_after_a_failover_at_the_limit() =>
+        ClusterWorld.Run(
+            seed: 1,
+            brokers: 3,
+            controllers: 0,
+            static async cluster =>
+            {
+                (cluster.World.Weather.WindowBytes, cluster.World.Weather.PacketBytesMax) = (32 * 1024, 32 * 1024);
+                cluster.Calm();
+                await cluster.StartAllAsync(1, 2, 3);
+                await cluster.CreateTopicAsync("t", [.. Enumerable.Repeat<int[]>([1, 2, 3], 10)]);
+                int first = await FindCoordinatorAsync(cluster);
+                RawClient client = await cluster.ConnectAsync(first);
+                string large = new('x', 4000);
+                int groups = 0;
+                while ((await CommitAsync(client, $"g{groups}", partitions: 10, metadata: large))[0] == ErrorCode.None)
+                    groups++;
+                Assert.Equal([NoMemory], await CommitAsync(client, "new", partitions: 1));
+                StateMemory state = cluster.Node(first).Memory.State;
+                Assert.Equal(state.Groups.Bytes, state.Groups.Headroom);
+                Assert.InRange((double)state.Groups.Bytes / state.NewClientsLimit, 0.45, 0.55);
+
+                cluster.Kill(first);
+                client = await cluster.ConnectAsync(await FindCoordinatorAsync(cluster));
+                for (int group = 0; group < groups; group++)
+                    Assert.Equal(Enumerable.Repeat(1L, 10), await OffsetsAsync(client, $"g{group}"));
+                Assert.Equal(Enumerable.Repeat(ErrorCode.None, 10), await CommitAsync(client, "g0", partitions: 10, offset: 2, large));
+                Assert.Equal(Enumerable.Repeat(2L, 10), await OffsetsAsync(client, "g0"));
+            },
+            Small,
+            ("offsets.topic.num.partitions", "1"),
+            ("offsets.topic.replication.factor", "3")
+        );
+
+    [Fact]
     public void A_start_loads_more_state_than_its_share_and_warns() =>
         SmallNode.Run(
             static async (world, lines) =>
@@ -162,6 +198,14 @@ public sealed class StateBudgetTests
                 Assert.Equal(ErrorCode.None, await ProduceAsync(world, client, producer: 1000, sequence: 1));
             }
         );
+
+    // Returns when the coordinator has loaded its groups.
+    private static async Task<int> FindCoordinatorAsync(ClusterWorld cluster)
+    {
+        var finder = new CoordinatorClient(cluster, "g0");
+        await finder.AskAsync(new OffsetFetchRequest { GroupId = "g0" }, 7, static answer => answer.ErrorCode);
+        return finder.Node;
+    }
 
     private static async Task<ErrorCode> JoinAsync(RawClient client, string group)
     {

@@ -109,7 +109,11 @@ public sealed class DamagedWitnessTests
             incident.Kill(1);
             long lastMs = (await new BackupReader(incident.Store.Memory).ListPointsAsync(CancellationToken.None))[^1].TimeMs;
             incident.Cluster = await SavedCluster.RestoreAsync(incident.World, incident.Store, "new", 1, options =>
-                options with { TakesOver = true, AtMs = lastMs }
+                options with
+                {
+                    TakesOver = true,
+                    AtMs = lastMs,
+                }
             );
 
             await incident.AssertGoesOnAndIsSavedAsync(30);

@@ -27,7 +27,6 @@ internal sealed class ListenersPart(
     private string? earlyListener;
     private NetworkServer? network;
     private SaslListeners? sasl;
-    private TlsListeners? tls;
 
     /// <summary>Gets the listeners with their actual ports. Set by the start.</summary>
     public IReadOnlyList<ListenerOptions> Bound { get; private set; } = [];
@@ -36,7 +35,7 @@ internal sealed class ListenersPart(
     public NetworkServer Network => network!;
 
     /// <summary>Gets the certificates of the listeners that use TLS. Set by the start.</summary>
-    public IReadOnlyList<ListenerTls> Certificates => tls!.All;
+    public IReadOnlyList<ListenerTls> Certificates => node.Tls.All;
 
     /// <summary>Gets the handlers of all parts. Empty until the node serves the first listeners.</summary>
     public HandlerTable Table { get; private set; } = new([]);
@@ -88,7 +87,6 @@ internal sealed class ListenersPart(
         node.DynamicConfig.WhenChanged(next => _ = network.ApplyAsync(NetworkOptions.From(next.Values)));
         await network.ApplyAsync(options);
         sasl = new SaslListeners(node, quorum.Raft);
-        tls = new TlsListeners(node);
         Bound = [.. node.Options.Listeners.Select(Bind)];
     }
 
@@ -121,7 +119,7 @@ internal sealed class ListenersPart(
     {
         gate.Abandon();
         sasl?.Stop();
-        tls?.Stop();
+        node.Tls.Stop();
         if (network is not null && clean)
             await network.StopAsync();
         else
@@ -138,7 +136,7 @@ internal sealed class ListenersPart(
     private ListenerOptions Bind(ListenerOptions listener)
     {
         ListenerKind kind = (listener.ServesBroker ? ListenerKind.Broker : 0) | (listener.ServesController ? ListenerKind.Controller : 0);
-        ListenerTls? encryption = tls!.Create(listener);
+        ListenerTls? encryption = node.Tls.Create(listener);
         ListenerEndpoint endpoint = network!.Bind(
             new ListenerEndpoint(listener.Name, listener.SecurityProtocol, listener.Host, listener.Port, kind)
             {

@@ -37,7 +37,7 @@ public sealed class TlsListenersTests
             new NodeLogger(NullLogger.Instance),
             static _ => { }
         );
-        ListenerTls listener = new TlsListeners(node).Create(options.Listeners[0])!;
+        ListenerTls listener = node.Tls.Create(options.Listeners[0])!;
         var stored = new StoredConfigs();
         foreach (string demand in (string[])["requested", "required"])
         {
@@ -72,7 +72,7 @@ public sealed class TlsListenersTests
             new NodeLogger(NullLogger.Instance),
             static _ => { }
         );
-        ListenerTls listener = new TlsListeners(node).Create(options.Listeners[0])!;
+        ListenerTls listener = node.Tls.Create(options.Listeners[0])!;
 
         Write("CN=broker1,O=Example");
         Assert.Equal(first, PresentedAfterRenewal());
