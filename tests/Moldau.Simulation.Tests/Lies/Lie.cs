@@ -23,6 +23,12 @@ internal sealed record Lie(string Name, string Finding, DiskLie Disk)
     /// <summary>Gets the ends of the paths of files that go back in time with a folder, as if a single node did not read them.</summary>
     public (Rewinds.Rewind Of, string[] Files)? Witnesses { get; init; }
 
+    /// <summary>Gets whether each round of a rewind repeats the first format of the voter that has led last.</summary>
+    public bool RepeatsFormat { get; init; }
+
+    /// <summary>Gets the path of a file that stays current when all disks go back behind their backup; null: none does.</summary>
+    public string? LatestFile { get; init; }
+
     /// <summary>Gets what alters the objects of the store after each request has taken effect; null: nothing does.</summary>
     public Func<MemoryObjectStore, StoreRequest, Task>? Store { get; init; }
 

@@ -2,6 +2,7 @@ using Moldau.Client.Admin;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Simulation.Tests.Backups;
+using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Recovery;
 using Moldau.Tiering.Backups;
 using static Moldau.Simulation.Tests.Recovery.Incident;
@@ -12,7 +13,7 @@ namespace Moldau.Simulation.Tests.Rewinds;
 /// One node or three with a backup, whose disks all go back to an earlier time, so that the backup is the only witness. If it has nothing
 /// later they go on. Otherwise they refuse again and again, and the operator takes one of the remedies.
 /// </summary>
-internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom random)
+internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom random, Lie lie)
 {
     private const int Copied = 30;
 
@@ -20,7 +21,7 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
     private int saved = Copied;
 
     /// <summary>Plays a seed.</summary>
-    public static RewindOutcome Play(ulong seed, Action<string>? lines = null)
+    public static RewindOutcome Play(ulong seed, Lie lie, Action<string>? lines = null)
     {
         using SimulatedWorld world = new(seed);
         world.Weather.PacketBytesMax = Math.Max(world.Weather.PacketBytesMax, 1460);
@@ -30,7 +31,7 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
             async () =>
             {
                 var incident = new Incident(world, new SimulatedObjectStore(world.Driver.Scheduler));
-                outcome = await new BackedUpRewindScenario(incident, world.Random).RunAsync();
+                outcome = await new BackedUpRewindScenario(incident, world.Random, lie).RunAsync();
             },
             TimeSpan.FromMinutes(20)
         );
@@ -65,6 +66,8 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
         await KillAsync();
         DiskCopy[] latest = Copy();
         PutBack(copies);
+        if (lie.LatestFile is { } spared)
+            Array.ForEach(latest, copy => copy.PutBack(spared));
         await incident.Cluster.RestartClientAsync();
         bool hasRefused = await RefusesAsync();
         // A start takes producer ids. A stop may raise the leader epochs, which a start may catch up with.

@@ -28,15 +28,18 @@ internal sealed class RewindScenario
     private RewindScenario(SimulatedWorld world, Lie lie, bool isOfSameRun)
     {
         (this.world, this.lie, this.isOfSameRun) = (world, lie, isOfSameRun);
-        bool isAlone = !isOfSameRun && (Random.Chance(400) || IsLying);
+        // A repeated format loses records only if the disk regains its id, has all replicas of its node, and is the last in their ISRs.
+        bool isAlone = !isOfSameRun && !lie.RepeatsFormat && (Random.Chance(400) || IsLying);
         SortedDictionary<string, string> properties = new(StringComparer.Ordinal)
         {
-            ["min.insync.replicas"] = isAlone ? "1" : Random.Pick(["1", "2"]),
+            ["min.insync.replicas"] = isAlone || lie.RepeatsFormat ? "1" : Random.Pick(["1", "2"]),
         };
         NodeProperties.DrawQuietCluster(properties, Random);
-        cluster = new OperatedCluster(world, isAlone ? Remedies.One : Remedies.Three, isDynamic: Random.Chance(500), properties);
-        if (Random.Chance(500))
+        bool isDynamic = lie.RepeatsFormat || Random.Chance(500);
+        cluster = new OperatedCluster(world, isAlone ? Remedies.One : Remedies.Three, isDynamic, properties);
+        if (lie.RepeatsFormat || Random.Chance(500))
             Array.ForEach(cluster.Ids, id => cluster[id].Properties["log.dirs"] = OperatedCluster.Data);
+        Array.ForEach(cluster.Ids, id => cluster[id].Host.Disk.Lie = lie.Disk);
         business = new Business(world, cluster);
     }
 
@@ -53,8 +56,8 @@ internal sealed class RewindScenario
     /// </summary>
     public static RewindOutcome Play(ulong seed, Lie lie, Action<string>? lines = null)
     {
-        if (seed % 8 == 0 && lie == Lie.None)
-            return BackedUpRewindScenario.Play(seed, lines);
+        if (lie.LatestFile is not null || (seed % 8 == 0 && lie == Lie.None))
+            return BackedUpRewindScenario.Play(seed, lie, lines);
         using SimulatedWorld world = new(seed);
         world.Trace.Lines = lines;
         RewindScenario scenario = new(world, lie, isOfSameRun: seed % 8 is 1 or 2 && lie == Lie.None);
@@ -141,11 +144,11 @@ internal sealed class RewindScenario
     private async Task<(int[] Down, Task Working)> EndAsync(int victim)
     {
         await cluster.WholeAsync();
-        bool endsAll = IsAlone || Random.Chance(500);
+        bool endsAll = IsAlone || lie.RepeatsFormat || Random.Chance(500);
         Task working = endsAll ? Task.CompletedTask : world.Driver.Scheduler.Start("work", business.WorkAsync);
         await cluster.PauseAsync(IsAlone ? TimeSpan.FromSeconds(6) : Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
         int[] down = endsAll ? [.. cluster.Ids.Where(id => id != victim), victim] : [victim];
-        int graceful = IsLying ? down.Length : Random.Pick([0, down.Length - 1, down.Length]);
+        int graceful = IsLying || lie.RepeatsFormat ? down.Length : Random.Pick([0, down.Length - 1, down.Length]);
         await cluster.StopAsync(down[..graceful]);
         await cluster.KillAsync(down[graceful..]);
         return (down, working);
@@ -156,7 +159,7 @@ internal sealed class RewindScenario
         SimulatedNode node = cluster[victim];
         node.MayBeDamaged = true;
         string? what = null;
-        if (!IsAlone && !isOfSameRun && Random.Chance(120))
+        if (lie.RepeatsFormat || (!IsAlone && !isOfSameRun && Random.Chance(120)))
         {
             cluster.Empty(victim);
             await cluster.FormatAsync(victim);
@@ -205,6 +208,13 @@ internal sealed class RewindScenario
         string? refusal = others.Any(cluster.HasRefused) ? null : await cluster.OutcomeAsync(victim);
         // An empty voter and a second one wait for the third.
         while (!IsAlone && refusal?.Contains("could not register", StringComparison.Ordinal) == true)
+        {
+            cluster.Launch(victim);
+            refusal = await cluster.OutcomeAsync(victim);
+        }
+
+        // The first start writes the mark of an unused directory and reads it, so a disk can hide the mark only from the second.
+        if (lie.RepeatsFormat && refusal is not null)
         {
             cluster.Launch(victim);
             refusal = await cluster.OutcomeAsync(victim);

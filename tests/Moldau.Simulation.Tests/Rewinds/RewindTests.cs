@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Moldau.Simulation.Disk;
 using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
 
@@ -63,7 +64,7 @@ public sealed class RewindTests
         ];
         // In the first seed followers run on their copies and take producer ids, so that the latest directories are refused in turn.
         foreach (int seed in Enumerable.Range(1, 400).Select(static each => 8 * each).Prepend(1950504).TakeWhile(_ => unplayed.Count > 0))
-            unplayed.ExceptWith(BackedUpRewindScenario.Play((ulong)seed).Rounds);
+            unplayed.ExceptWith(BackedUpRewindScenario.Play((ulong)seed, Lie.None).Rounds);
         Assert.Empty(unplayed);
     }
 
@@ -76,6 +77,17 @@ public sealed class RewindTests
     [Trait("category", "full")]
     [InlineData("no-promises", 2)]
     [InlineData("no-watermarks", 1)]
-    public void Each_injected_bug_is_detected(string name, ulong kept) =>
-        LieSearch.Find(RewindLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => RewindScenario.Play(seed, lie));
+    [InlineData("no-unused", 1)]
+    [InlineData("no-manifest", 1)]
+    [InlineData("no-backup", 8)]
+    public void Each_injected_bug_is_detected(string name, ulong kept)
+    {
+        Lie planted = RewindLies.All.Single(lie => lie.Name == name);
+        ulong found = LieSearch.Find(planted, kept, static (seed, lie) => RewindScenario.Play(seed, lie)).Seed;
+        // A lie also selects the kind of round, which has to pass with the witness.
+        if (planted.LatestFile is not null)
+            BackedUpRewindScenario.Play(found, Lie.None);
+        else if (planted.Disk != DiskLie.None)
+            RewindScenario.Play(found, planted with { Disk = DiskLie.None });
+    }
 }
