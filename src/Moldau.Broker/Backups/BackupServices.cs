@@ -121,7 +121,7 @@ internal sealed class BackupServices(BackupOptions options, IObjectStore store, 
 
     /// <summary>Returns <see cref="RestoreCommand"/>, or the command for a restore point if a state has lost its metadata.</summary>
     public string RestoreCommandFor(BackupState? state) =>
-        state is { Metadata: null }
+        state is { Metadata: null } or { LostMetadataOffset: not null }
             ? $"{RestoreCommand[..^1]} --at TIME' (without its metadata the backup needs a restore point: see 'moldau backup list')"
             : RestoreCommand;
 

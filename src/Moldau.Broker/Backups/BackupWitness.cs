@@ -58,19 +58,11 @@ internal sealed class BackupWitness(
         bool isRead = await services.TryOnDiskAsync(directory, FileName, () =>
             noted = AtomicFile.Read(files, directory, FileName, FileBytesMax)
         );
-        if (!isRead || (noted is not null && TextChecksum.Unseal(FileName, noted) is null))
-        {
-            // Nothing tells whether the directories are a copy, but the records that they lack can be brought back either way.
-            services.Logger.BackupNotAsked($"{Path.Join(directory, FileName)} is damaged. Only the ends of the logs are compared");
-            await MarkShortenedAsync(logs());
-        }
-
-        // The caller compares the logs of a broker that is not whole. Release 61ca94c8 writes no note, so only a shorter log is reported.
-        bool IsOwn(string key) => BackupKeys.IsLaterRound(key, thanMs: 0, services.NodeId);
-        if (isRead && noted is null && isWhole && (await ListRoundsAsync())?.Exists(IsOwn) == true && await MarkShortenedAsync(logs()))
-            services.Logger.BackupNotAsked($"{Path.Join(directory, FileName)} is missing. Only the ends of the logs are compared");
+        string? note = TextChecksum.Unseal(FileName, noted);
+        if (note is null)
+            await CheckWithoutNoteAsync(logs, isDamaged: !isRead || noted is not null, isWhole);
         if (
-            TextChecksum.Unseal(FileName, noted)?.Split(' ') is not [var time, var settings, var covered]
+            note?.Split(' ') is not [var time, var settings, var covered]
             || !long.TryParse(time, CultureInfo.InvariantCulture, out long notedMs)
             || !long.TryParse(covered, CultureInfo.InvariantCulture, out long lastMs)
             || await ListRoundsAsync() is not { } rounds
@@ -117,14 +109,45 @@ internal sealed class BackupWitness(
             throw Refusal("metadata");
     }
 
-    /// <summary>
-    /// Marks the logs that lack the end of what is saved, so that none leads before it has got that. Returns whether there are any.
-    /// </summary>
+    /// <summary>Marks the logs that lack the end of what is saved, so that none leads before it has got that.</summary>
     /// <exception cref="NodeStartException">A mark cannot be written.</exception>
-    public async Task<bool> MarkShortenedAsync(IEnumerable<PartitionLog> logs)
+    public async Task MarkShortenedAsync(IEnumerable<PartitionLog> logs)
     {
+        if (await services.ReadAtStartAsync() is { } state && !services.IsForeign(state))
+            await MarkShortenedAsync(logs, state);
+    }
+
+    // A hash of topics, settings, ACLs and producer ids. The defaults depend on the file of the broker that has saved them.
+    private static string SettingsOf(SavedMetadata saved, bool withDefaults = true)
+    {
+        byte[] records = withDefaults ? saved.Records : PortableMetadata.WithoutDefaults(saved.Records);
+        SavedMetadata bare = new SavedMetadata { ClusterId = "", Offset = 0 } with { Topics = [.. saved.LiveTopics], Records = records };
+        return Convert.ToHexString(SHA256.HashData(BackupCodec.Encode(bare)));
+    }
+
+    // Nothing tells whether the directories are a copy. Missing records can be brought back either way, and producer ids never fall.
+    private async Task CheckWithoutNoteAsync(Func<IEnumerable<PartitionLog>> logs, bool isDamaged, bool isWhole)
+    {
+        if (isDamaged)
+            Report("damaged");
+        else if ((await ListRoundsAsync())?.Exists(key => BackupKeys.IsLaterRound(key, thanMs: 0, services.NodeId)) != true)
+            return;
         if (await services.ReadAtStartAsync() is not { } state || services.IsForeign(state))
-            return false;
+            return;
+        long nextId = state.Metadata is { } saved ? PortableMetadata.NextProducerIdIn(saved.Records) : -1;
+        if (!await metadata.HoldsWithinAsync(image => image.NextProducerId >= nextId, HistoryGuard.LagTime, services.Scheduler))
+            throw Refusal("producer ids", state);
+        // The caller compares the logs of a broker that is not whole. Release 61ca94c8 writes no note, so only a shorter log is reported.
+        if ((isDamaged || isWhole) && await MarkShortenedAsync(logs(), state) && !isDamaged)
+            Report("missing, and logs are shorter than the backup");
+
+        void Report(string problem) =>
+            services.Logger.BackupNotAsked($"{Path.Join(directory, FileName)} is {problem}. Only log ends and producer ids are compared");
+    }
+
+    // Returns whether there are any.
+    private async Task<bool> MarkShortenedAsync(IEnumerable<PartitionLog> logs, BackupState state)
+    {
         PartitionLog[] shortened = [.. logs.Where(log => IsShortened(log, state))];
         foreach (PartitionLog log in shortened)
         {
@@ -134,14 +157,6 @@ internal sealed class BackupWitness(
         }
 
         return shortened.Length > 0;
-    }
-
-    // A hash of topics, settings, ACLs and producer ids. The defaults depend on the file of the broker that has saved them.
-    private static string SettingsOf(SavedMetadata saved, bool withDefaults = true)
-    {
-        byte[] records = withDefaults ? saved.Records : PortableMetadata.WithoutDefaults(saved.Records);
-        SavedMetadata bare = new SavedMetadata { ClusterId = "", Offset = 0 } with { Topics = [.. saved.LiveTopics], Records = records };
-        return Convert.ToHexString(SHA256.HashData(BackupCodec.Encode(bare)));
     }
 
     private Task<List<string>?> ListRoundsAsync() => services.AskAtStartAsync(late => services.Reader.ListAsync(BackupKeys.Rounds, late));

@@ -84,6 +84,10 @@ internal static class PortableMetadata
         }
     }
 
+    /// <summary>Returns the first producer id that encoded records have not handed out; -1 if they have handed out none.</summary>
+    public static long NextProducerIdIn(byte[] records) =>
+        Decode(records).Max(static each => (each.Message as ProducerIdsRecord)?.NextProducerId) ?? -1;
+
     /// <summary>Returns encoded records without the defaults of the cluster.</summary>
     public static byte[] WithoutDefaults(byte[] records) =>
         Encode(Decode(records).Where(static each => each.Message is not ConfigRecord { ResourceType: (sbyte)ConfigResourceType.Broker }));

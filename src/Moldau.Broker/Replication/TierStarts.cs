@@ -39,11 +39,7 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find, CutReco
             // The log is dropped for a finished copy only, which leaves no gap before the leader's local records.
             Invariant.That(segment.State == RemoteSegmentState.CopyFinished && segment.EndOffset + 1 >= localStart.Value);
             followed.IsStartingFromTier = true;
-            // Not repeated after a failed allocation: the fetcher then asks again, and the log may have caught up since.
-            int runs = 0;
-            partition.RunBeside(cancellation =>
-                runs++ > 0 ? Task.CompletedTask : StartAsync(partition, followed, segment, start, cancellation)
-            );
+            partition.RunBeside(cancellation => StartAsync(partition, followed, segment, start, cancellation));
         }
         else if (followed.Errors > 0)
             Fail(partition, new TierException($"no remote segment is known that reaches to the leader's local start {localStart}"));
@@ -118,12 +114,13 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find, CutReco
                     cuts.KeepFrom(followed, unrepaired ?? logStart, isLastCopy: !isUnknown);
                 return followed.Partition.RestartAsFollower(start, followed.Epoch);
             });
-            if (error != ErrorCode.None)
-                return;
-            followed.Partition.CopyBegins(followed.Epoch);
-            followed.MustAskLeader |= followed.CanAskLeader && logStart > 0;
-            partition.Counts.Starts.Succeeded();
-            partition.Services.Logger.StartedFromTier(partition.Name, followed.Leader, segment.EndOffset + 1);
+            if (error == ErrorCode.None)
+            {
+                followed.Partition.CopyBegins(followed.Epoch);
+                followed.MustAskLeader |= followed.CanAskLeader && logStart > 0;
+                partition.Counts.Starts.Succeeded();
+                partition.Services.Logger.StartedFromTier(partition.Name, followed.Leader, segment.EndOffset + 1);
+            }
         }
         catch (Exception failure) when (failure is TierException or IOException)
         {
@@ -133,11 +130,10 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find, CutReco
         {
             // The next leader is asked again.
         }
-        finally
-        {
-            followed.IsStartingFromTier = false;
-            followed.RenewFlushRequest();
-        }
+
+        // Not after a failed allocation: this is then repeated, and must not drop records that were fetched meanwhile.
+        followed.IsStartingFromTier = false;
+        followed.RenewFlushRequest();
     }
 
     private static void Fail(TieredPartition partition, Exception failure)

@@ -58,6 +58,39 @@ public sealed class DamagedWitnessTests
             Assert.True(incident.HasLogged("moldau.backup-round is missing"));
         });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_copy_without_an_intact_note_is_refused_if_it_would_hand_out_producer_ids_again(bool isLost) =>
+        Play(async incident =>
+        {
+            await incident.BeginAsync(1, [1], hasBackup: true);
+            await incident.StopAsync(1);
+            var copy = new DiskCopy(incident[1].Host.Disk);
+            await incident.StartAsync(1);
+            await incident.Cluster.RestartClientAsync();
+            await incident.Cluster.ProduceAsync(Lines.Topic, 30, 10);
+            await incident.Cluster.SavedAsync();
+            await incident.StopAsync(1);
+            var latest = new DiskCopy(incident[1].Host.Disk);
+            await KillAndPutBackAsync(incident, copy);
+            if (isLost)
+                DiskCopy.Remove(incident[1].Host.Disk, Note);
+            else
+            {
+                incident[1].Host.Disk.Damage.FlipBit(Note, 9, 1);
+                incident[1].Host.Disk.Damage.Evict(Note);
+            }
+
+            Task started = incident.StartAsync(1);
+
+            await incident.UntilLoggedAsync("has later producer ids");
+            Assert.False(started.IsCompleted);
+            await KillAndPutBackAsync(incident, latest);
+            await incident.StartAsync(1);
+            await incident.AssertGoesOnAndIsSavedAsync(40);
+        });
+
     // As after an upgrade from 61ca94c8, which writes rounds without the file.
     [Fact]
     public void A_broker_with_all_saved_records_starts_without_its_note_and_without_a_warning() =>

@@ -112,7 +112,8 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
             if (read.Error == ErrorCode.CorruptMessage)
                 tail.Postpone(source.Broker);
             TailVerdict verdict = tail.Judge(source.Broker, read, hadRoom);
-            answers[source.Broker] = read with { Records = default };
+            if (read.LogStart >= 0)
+                answers[source.Broker] = read with { Records = default };
             if (verdict == TailVerdict.Lacking && await TryAllowGapsAsync(read.Records, source.Broker))
                 verdict = TailVerdict.Append;
             if (verdict == TailVerdict.Append && tail.TakesEpochs)
@@ -121,6 +122,9 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
             {
                 case TailVerdict.Append
                     when offeredBy != source.Broker && await IsOtherHistoryAsync(source, read.IsUncompared is true, cancellation):
+                    answers.Remove(source.Broker);
+                    tail.Close(source.Broker);
+                    break;
                 case TailVerdict.Nothing:
                     tail.Close(source.Broker);
                     break;
