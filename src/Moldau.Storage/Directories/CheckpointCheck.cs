@@ -50,12 +50,12 @@ internal static class CheckpointCheck
             offsets = recoveryPoints
                 .Where(each => !directory.Files.DirectoryExists(Path.Join(directory.Path, $"{each.Key}")))
                 .ToDictionary();
-            // They are ends, of which nothing is known to be committed.
-            all = [.. EntriesOf(offsets), .. offsets.Keys.Select(static each => new CheckpointEntry(each, 0))];
+            // A recovery point may be uncommitted, so a high watermark of 0 follows it.
+            all = [.. offsets.SelectMany(static each => (CheckpointEntry[])[new(each.Key, each.Value), new(each.Key, 0)])];
         }
 
         if (problem is not null)
-            Heal(directory, Name, problem, FromLogs, all);
+            Heal(directory, Name, problem, FromLogs, [.. all.Select(static each => KeyValuePair.Create(each.Partition, each.Offset))]);
         directory.Checkpointed[Name] = [.. offsets.Keys];
         return all;
     }
@@ -135,7 +135,7 @@ internal static class CheckpointCheck
                     OffsetCheckpointFile.LogStart,
                     problem ?? "the file is missing or empty",
                     "restored from the logs",
-                    EntriesOf(offsets = known)
+                    [.. offsets = known]
                 );
         }
 
@@ -162,11 +162,14 @@ internal static class CheckpointCheck
         return starts;
     }
 
-    private static void Heal(LogDirectory directory, string name, string problem, string remedy, IEnumerable<CheckpointEntry> entries) =>
+    private static void Heal(
+        LogDirectory directory,
+        string name,
+        string problem,
+        string remedy,
+        KeyValuePair<TopicPartition, long>[] offsets
+    ) =>
         FileHealing.Run(directory, Path.Join(directory.Path, name), problem, remedy, () =>
-            OffsetCheckpointFile.WriteWithTopics(directory.Files, directory.Path, name, [.. entries])
+            OffsetCheckpointFile.Write(directory.Files, directory.Path, name, offsets)
         );
-
-    private static IEnumerable<CheckpointEntry> EntriesOf(Dictionary<TopicPartition, long> offsets) =>
-        offsets.Select(static each => new CheckpointEntry(each.Key, each.Value));
 }
