@@ -20,7 +20,7 @@ internal static partial class BackupLogMessages
     [LoggerMessage(4702, LogLevel.Warning, "{What} failed: {Reason} ({Times} failures of the backup since the last message)")]
     public static partial void BackupFailed(this ILogger logger, string what, string reason, int times);
 
-    [LoggerMessage(4710, LogLevel.Warning, "The broker starts without checking that the backup is no newer than its directories: {Reason}")]
+    [LoggerMessage(4710, LogLevel.Warning, "The broker cannot fully check that the backup is no newer than its directories: {Reason}")]
     public static partial void BackupNotAsked(this ILogger logger, string reason);
 
     [LoggerMessage(4703, LogLevel.Warning, "The newest complete state in the backup is {Seconds} s old. Furthest behind is {Oldest}")]

@@ -103,7 +103,7 @@ public sealed class DamagedWitnessTests
             await incident.StartAsync(1);
 
             await incident.AssertGoesOnAndIsSavedAsync(30);
-            Assert.False(incident.HasLogged("starts without checking"));
+            Assert.False(incident.HasLogged("cannot fully check"));
             Assert.False(incident.HasLogged("has lost its last records"));
         });
 

@@ -67,7 +67,7 @@ public sealed class OtherHistoryRemedyTests
 
             await incident.StartAsync(1);
 
-            Assert.True(incident.HasLogged("starts without checking that the backup is no newer"));
+            Assert.True(incident.HasLogged("cannot fully check that the backup is no newer"));
             incident.Store.IsDown = false;
             await incident.AssertGoesOnAndIsSavedAsync(30);
         });
