@@ -145,7 +145,7 @@ internal sealed class BackupWitness(
             services.Logger.BackupNotAsked($"{Path.Join(directory, FileName)} is {problem}. Only log ends and producer ids are compared");
     }
 
-    // Returns whether there are any.
+    // Returns whether any log is shorter than the backup.
     private async Task<bool> MarkShortenedAsync(IEnumerable<PartitionLog> logs, BackupState state)
     {
         PartitionLog[] shortened = [.. logs.Where(log => IsShortened(log, state))];

@@ -53,7 +53,7 @@ internal sealed class FollowedPartition(HostedPartition partition, BrokerId lead
     /// <summary>Gets or sets whether the leader has yet to be asked whether its log is marked as uncompared, and where it starts.</summary>
     public bool MustAskLeader { get; set; }
 
-    /// <summary>Gets whether the log has nothing but a start, on which neither an election nor this leader counts.</summary>
+    /// <summary>Gets whether the log is empty with a start above 0, is in neither ISR nor ELR, and has yet to be accepted.</summary>
     public bool HasOnlyStart =>
         !IsAccepted
         && !partition.IsCandidate

@@ -37,7 +37,7 @@ internal sealed class HistoryComparison(
         ready.RemoveAll(static each => !each.Followed.IsCompared);
     }
 
-    // No log has these offsets, so no disk is read. The answer to the second question tells where the epoch ends.
+    // No log has these offsets, so no disk is read. Beyond the log end, the leader answers where the given epoch ends.
     private static ReplicaRange QuestionOf(FollowedPartition followed) =>
         followed.HasOnlyStart
             ? new(followed.Partition.Name, followed.Key.TopicId, long.MaxValue, Math.Max(0, followed.Partition.Log.StartEpoch), MaxBytes: 0)
@@ -70,7 +70,7 @@ internal sealed class HistoryComparison(
                 delay(followed, FetchOutcome.Failed, ErrorCode.None);
             else if (asked.From < 0 || !HasUnprovenStart(followed, answer))
                 await services.Logs.LeaderAnsweredAsync(followed, answer);
-            // The question stays open, because the fetch that is ready would tell the old end.
+            // After a restart the leader is asked again, which drops the prepared fetch with the old log end.
             else if (!await services.Logs.TryStartAtAsync(followed, (Offset)answer.LogStart))
                 delay(followed, FetchOutcome.Failed, ErrorCode.None);
         }

@@ -131,7 +131,7 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find, CutReco
             // The next leader is asked again.
         }
 
-        // Not after a failed allocation: this is then repeated, and must not drop records that were fetched meanwhile.
+        // Not in a finally: after a failed allocation this method runs again, and would drop what was fetched in between.
         followed.IsStartingFromTier = false;
         followed.RenewFlushRequest();
     }
