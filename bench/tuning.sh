@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures the settings of docs/operations/tuning.md: `moldau bench` with one setting changed at a time, on new nodes. Takes three minutes.
+# Measures the settings of docs/monitoring/tuning.md: `moldau bench` with one setting changed at a time, on new nodes. Takes three minutes.
 #
 #   bench/tuning.sh PROGRAM
 #

@@ -1,4 +1,4 @@
-# Three nodes with TLS, for Kubernetes 1.28 or later. docs/operations/containers.md tells how to create the image and the secret.
+# Three nodes with TLS, for Kubernetes 1.28 or later. docs/deploy/containers.md tells how to create the image and the secret.
 # Clients do not authenticate. For production, use the chart in deploy/helm/moldau.
 
 apiVersion: v1

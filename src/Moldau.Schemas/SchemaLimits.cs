@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Moldau.Schemas;
 
-/// <summary>Bounds what schemas and data of strangers can cost. docs/operations/schema-registry.md lists these limits for users.</summary>
+/// <summary>Bounds what schemas and data of strangers can cost. docs/integrations/schema-registry.md lists these limits for users.</summary>
 internal static class SchemaLimits
 {
     /// <summary>Nested objects and arrays in the text of a schema, or in JSON data. Jackson, which other registries use, has the same limit.</summary>

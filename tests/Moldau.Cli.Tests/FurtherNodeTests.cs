@@ -4,7 +4,7 @@ using Moldau.Processes;
 
 namespace Moldau.Cli.Tests;
 
-/// <summary>Adds a node to a secured cluster, as docs/operations/secure-cluster.md says.</summary>
+/// <summary>Adds a node to a secured cluster, as docs/security/secure-cluster.md says.</summary>
 public sealed class FurtherNodeTests : IDisposable
 {
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-further-").FullName;

@@ -82,7 +82,7 @@ public sealed partial class PackageTests : IDisposable
         await PackAsync(Package);
         string app = await BuildExampleAsync(
             Package,
-            "docs/clients/outbox.md",
+            "docs/dotnet/outbox.md",
             """
             <PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="10.0.13" />
             <PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.13" />

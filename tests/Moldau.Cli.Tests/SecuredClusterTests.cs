@@ -3,7 +3,7 @@ using Moldau.Processes;
 
 namespace Moldau.Cli.Tests;
 
-/// <summary>Follows docs/operations/secure-cluster.md with three nodes.</summary>
+/// <summary>Follows docs/security/secure-cluster.md with three nodes.</summary>
 public sealed class SecuredClusterTests : IDisposable
 {
     private const int Nodes = 3;
@@ -93,7 +93,7 @@ public sealed class SecuredClusterTests : IDisposable
             )!
         );
 
-    // As docs/operations/schema-registry.md says. The registry keeps its topic with the certificate of the node.
+    // As docs/integrations/schema-registry.md says. The registry keeps its topic with the certificate of the node.
     private async Task UseRegistryAsync(string url)
     {
         string schema = Path.Combine(folder, "order.avsc"),

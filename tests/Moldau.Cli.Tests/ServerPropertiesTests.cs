@@ -68,7 +68,7 @@ public sealed partial class ServerPropertiesTests(MoldauCli cli)
             .. Setting().Matches(await File.ReadAllTextAsync(Shipped, Cancellation)).Select(static match => match.Groups[1].Value),
         ];
         string page = await File.ReadAllTextAsync(
-            Path.Combine(RepositoryFolder.Root, "docs", "operations", "configuration.md"),
+            Path.Combine(RepositoryFolder.Root, "docs", "reference", "configuration.md"),
             Cancellation
         );
 

@@ -5,7 +5,7 @@ using Moldau.Processes;
 
 namespace Moldau.Client.Tests;
 
-/// <summary>Compares docs/clients/admin.md with the code, and with the methods of Java's Admin.</summary>
+/// <summary>Compares docs/dotnet/admin.md with the code, and with the methods of Java's Admin.</summary>
 public sealed partial class AdminTableTests
 {
     /// <summary>The methods of <c>org.apache.kafka.clients.admin.Admin</c> in Apache Kafka 4.4.</summary>
@@ -23,7 +23,7 @@ public sealed partial class AdminTableTests
         removeRaftVoter renewDelegationToken unregisterBroker unregisterController unregisterMetricFromSubscription updateFeatures
         """;
 
-    private static readonly string Page = File.ReadAllText(Path.Join(RepositoryFolder.Root, "docs", "clients", "admin.md"));
+    private static readonly string Page = File.ReadAllText(Path.Join(RepositoryFolder.Root, "docs", "dotnet", "admin.md"));
 
     [Fact]
     public void Every_method_of_Javas_Admin_has_a_row() =>

@@ -18,7 +18,7 @@ public sealed partial class AlertTests
         string[] explained =
         [
             .. Heading()
-                .Matches(Repository.Read("docs/operations/monitoring.md"))
+                .Matches(Repository.Read("docs/monitoring/README.md"))
                 .Select(static match => match.Groups[1].Value)
                 .Order(StringComparer.Ordinal),
         ];

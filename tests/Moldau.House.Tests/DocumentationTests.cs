@@ -40,7 +40,7 @@ public sealed partial class DocumentationTests
     [Fact]
     public void The_client_guide_starts_with_the_example_that_the_package_tests_run()
     {
-        Assert.Equal(FirstExample("src/Moldau.Client/README.md"), FirstExample("docs/clients/producer-consumer.md"));
+        Assert.Equal(FirstExample("src/Moldau.Client/README.md"), FirstExample("docs/dotnet/producer-consumer.md"));
 
         static string FirstExample(string page) => Repository.Read(page).Split("```csharp")[1].Split("```")[0];
     }
@@ -49,7 +49,7 @@ public sealed partial class DocumentationTests
     public void The_example_of_exactly_once_processing_is_the_one_that_the_tests_of_the_client_run() =>
         Assert.Contains(
             Repository.Read("tests/Moldau.Client.Tests/Transactions/CopyJob.cs").Trim(),
-            Repository.Read("docs/clients/transactions.md"),
+            Repository.Read("docs/dotnet/transactions.md"),
             StringComparison.Ordinal
         );
 
@@ -60,7 +60,7 @@ public sealed partial class DocumentationTests
                 .Read("tests/Moldau.Testing.Tests/Simulated/BillingTests.cs")
                 .Replace("[Collection(nameof(Simulations))]\n", "", StringComparison.Ordinal)
                 .Trim(),
-            Repository.Read("docs/testing.md"),
+            Repository.Read("docs/dotnet/testing.md"),
             StringComparison.Ordinal
         );
 
@@ -71,7 +71,7 @@ public sealed partial class DocumentationTests
     public void The_examples_of_stream_processing_are_ones_that_run(string page)
     {
         string tests = Unindented(Repository.Read("tests/Moldau.Streams.Tests/ManualTests.cs"));
-        string[] examples = Repository.Read($"docs/streams/{page}.md").Split("```csharp")[1..];
+        string[] examples = Repository.Read($"docs/dotnet/streams/{page}.md").Split("```csharp")[1..];
         Assert.NotEmpty(examples);
         Assert.All(examples, example => Assert.Contains(Unindented(example.Split("```")[0]), tests, StringComparison.Ordinal));
 

@@ -24,12 +24,15 @@ public sealed partial class NavigationTests
     public void Every_page_of_the_manual_is_in_the_table_of_contents()
     {
         string contents = Repository.Read("docs/toc.yml").ReplaceLineEndings("\n");
-        string[] pages = [.. MarkdownPages.All.Where(static page => ManualPage().IsMatch(page))];
+        string[] pages = [.. MarkdownPages.All.Where(static page => ManualPage().IsMatch(page) && !IsPointer(page))];
         Assert.NotEmpty(pages);
         Assert.All(pages, page =>
             Assert.True(contents.Contains($" href: {page["docs/".Length..]}\n", StringComparison.Ordinal), "docs/toc.yml lacks the page")
         );
     }
+
+    // Released messages, alerts and configuration files name these pages, so they stay and link to their successors.
+    private static bool IsPointer(string page) => Repository.Read(page).StartsWith("# Moved", StringComparison.Ordinal);
 
     private static bool Exists(string page, string file, string anchor)
     {

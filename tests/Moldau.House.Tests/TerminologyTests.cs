@@ -57,7 +57,7 @@ public sealed partial class TerminologyTests
             .. from page in MarkdownPages.All
             where page is not ("ARCHITECTURE.md" or "CONTRIBUTING.md")
             from Match match in UnnamedRelease().Matches(MarkdownPages.ReadProse(page))
-            select $"{page}: instead of \"{match.Value}\", name the release as docs/upgrading.md does",
+            select $"{page}: instead of \"{match.Value}\", name the release as docs/runbooks/upgrading.md does",
         ];
         Assert.True(found.Length == 0, string.Join(Environment.NewLine, found));
     }
@@ -83,22 +83,22 @@ public sealed partial class TerminologyTests
         );
 
     [Theory]
-    [InlineData("Authentication (SASL)", "docs/operations/logins.md")]
-    [InlineData("Authorization (ACLs)", "docs/operations/permissions.md")]
-    [InlineData("mTLS", "docs/operations/security.md")]
-    [InlineData("KRaft quorum", "docs/operations/clusters.md")]
-    [InlineData("decommission", "docs/operations/clusters.md")]
-    [InlineData("JBOD", "docs/operations/disks.md")]
-    [InlineData("consumer lag", "docs/operations/monitoring.md")]
-    [InlineData("committed offsets", "docs/command-line.md")]
-    [InlineData("tiered storage configs", "docs/operations/tiered-storage-settings.md")]
-    [InlineData("graceful shutdown", "docs/operations/containers.md")]
-    [InlineData("rolling back to Apache Kafka", "docs/operations/going-back.md")]
-    [InlineData("object storage", "docs/operations/object-stores.md")]
-    [InlineData("disaster recovery", "docs/operations/backups.md")]
-    [InlineData("table maintenance", "docs/operations/tables.md")]
-    [InlineData("upsert", "docs/tables.md")]
-    [InlineData("change data capture (CDC)", "docs/tables.md")]
+    [InlineData("Authentication (SASL)", "docs/security/authentication.md")]
+    [InlineData("Authorization (ACLs)", "docs/security/authorization.md")]
+    [InlineData("mTLS", "docs/security/tls.md")]
+    [InlineData("KRaft quorum", "docs/deploy/clusters.md")]
+    [InlineData("decommission", "docs/deploy/clusters.md")]
+    [InlineData("JBOD", "docs/reference/disks.md")]
+    [InlineData("consumer lag", "docs/monitoring/README.md")]
+    [InlineData("committed offsets", "docs/tasks/command-line.md")]
+    [InlineData("tiered storage configs", "docs/reference/tiered-storage-settings.md")]
+    [InlineData("graceful shutdown", "docs/deploy/containers.md")]
+    [InlineData("rolling back to Apache Kafka", "docs/runbooks/rolling-back.md")]
+    [InlineData("object storage", "docs/reference/object-stores.md")]
+    [InlineData("disaster recovery", "docs/runbooks/backups.md")]
+    [InlineData("table maintenance", "docs/reference/tables.md")]
+    [InlineData("upsert", "docs/integrations/tables.md")]
+    [InlineData("change data capture (CDC)", "docs/integrations/tables.md")]
     public void A_term_is_in_a_heading_of_its_page(string term, string page) =>
         Assert.Contains(MarkdownPages.Headings(page), heading => heading.Contains(term, StringComparison.OrdinalIgnoreCase));
 

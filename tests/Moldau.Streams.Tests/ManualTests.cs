@@ -4,7 +4,7 @@ using Moldau.Streams.Testing;
 
 namespace Moldau.Streams.Tests;
 
-/// <summary>Runs each example of docs/streams. A test of the house checks that the pages show this code.</summary>
+/// <summary>Runs each example of docs/dotnet/streams. A test of the house checks that the pages show this code.</summary>
 public sealed class ManualTests
 {
     private readonly TopologyBuilder app = new("shop", ShopJson.Serdes);

@@ -28,7 +28,7 @@ public sealed class ClusterPageTests
     [Fact]
     public void The_console_has_each_colour_that_the_configuration_accepts()
     {
-        string row = File.ReadLines(Path.Combine(RepositoryFolder.Root, "docs/operations/configuration.md"))
+        string row = File.ReadLines(Path.Combine(RepositoryFolder.Root, "docs/reference/configuration.md"))
             .Single(static line => line.StartsWith("| `moldau.console.color`", StringComparison.Ordinal));
         Assert.Contains($"[{string.Join(", ", ConsoleAssets.Colors)}]", row, StringComparison.Ordinal);
     }

@@ -1,4 +1,4 @@
-# docs/operations/kubernetes.md explains installing, upgrading, scaling and rotating the CA.
+# docs/deploy/kubernetes.md explains installing, upgrading, scaling and rotating the CA.
 
 image:
   # Required: no image is published. Push the one that this makes: dotnet publish src/Moldau -c Release -t:PublishContainer
@@ -153,7 +153,7 @@ restore:
   # More options of `moldau restore`, such as --at=2026-01-31T09:55Z. It always has --take-over.
   options: []
 
-# What a job passes to `moldau apply` after each installation and upgrade: docs/operations/resources.md
+# What a job passes to `moldau apply` after each installation and upgrade: docs/tasks/resources.md
 apply:
   # Topics, users, ACLs and so on.
   resources: {}

@@ -399,7 +399,7 @@ public static class EventCatalog
         "broker-fenced",
         SubjectTypes.Broker,
         "Broker {subject} was fenced: {reason}",
-        "The active controller has taken a broker for [failed](clusters.md#failover), and moved its leaderships. A broker that still runs returns with its next heartbeat."
+        "The active controller has taken a broker for [failed](../deploy/clusters.md#failover), and moved its leaderships. A broker that still runs returns with its next heartbeat."
     )
     {
         IsWarning = true,
@@ -411,7 +411,7 @@ public static class EventCatalog
         "broker-demoted",
         SubjectTypes.Broker,
         "Broker {subject} was demoted[ for log directory {directory}]: {reason} ({durationMs} ms; cluster median {peerMs} ms)",
-        "A broker or log directory has stayed [much slower than its peers](clusters.md#slow-brokers-and-disks). It loses its leaderships and leaves the ISRs."
+        "A broker or log directory has stayed [much slower than its peers](../deploy/clusters.md#slow-brokers-and-disks). It loses its leaderships and leaves the ISRs."
     )
     {
         IsWarning = true,
@@ -518,7 +518,7 @@ public static class EventCatalog
         "user-differs",
         SubjectTypes.Principal,
         "User {subject} {reason}: only the first start stores SCRAM users. If the variables are right, run '{remedy}'",
-        "At the start of a broker, a SCRAM user was not as [Bitnami's variables](kafka-images.md#variables) say."
+        "At the start of a broker, a SCRAM user was not as [Bitnami's variables](../deploy/kafka-images.md#variables) say."
     )
     {
         IsWarning = true,
@@ -530,7 +530,7 @@ public static class EventCatalog
         "backup-behind",
         SubjectTypes.Broker,
         "Broker {subject} finds the backup too old: {reason}",
-        "The newest complete state of the [backup](backups.md), or its newest consistent restore point, is older than `moldau.backup.age.ms`."
+        "The newest complete state of the [backup](../runbooks/backups.md), or its newest consistent restore point, is older than `moldau.backup.age.ms`."
     )
     {
         IsWarning = true,

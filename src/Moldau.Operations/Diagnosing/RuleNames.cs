@@ -1,6 +1,6 @@
 namespace Moldau.Operations.Diagnosing;
 
-/// <summary>The ids of the rules. Scripts depend on them: do not change them. docs/operations/doctor.md explains each.</summary>
+/// <summary>The ids of the rules. Scripts depend on them: do not change them. docs/monitoring/doctor.md explains each.</summary>
 internal static class RuleNames
 {
     public const string NotPermitted = "not-permitted";

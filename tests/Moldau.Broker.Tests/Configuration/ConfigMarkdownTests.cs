@@ -7,7 +7,7 @@ namespace Moldau.Broker.Tests.Configuration;
 /// <summary>Checks the documentation page of the configuration keys. With MOLDAU_WRITE_DOCS=1 the test updates the page.</summary>
 public sealed class ConfigMarkdownTests
 {
-    private const string Page = "docs/operations/configuration.md";
+    private const string Page = "docs/reference/configuration.md";
 
     [Fact]
     public void The_page_of_keys_is_up_to_date()

@@ -15,7 +15,7 @@ using Moldau.Tiering.Backups;
 
 namespace Moldau.Cli.Tests.Backups;
 
-/// <summary>Restores secured clusters with real processes, as docs/operations/backups.md says.</summary>
+/// <summary>Restores secured clusters with real processes, as docs/runbooks/backups.md says.</summary>
 [Trait("category", "long")]
 public sealed class SecuredRestoreTests : IAsyncDisposable
 {

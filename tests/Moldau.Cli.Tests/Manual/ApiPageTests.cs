@@ -10,7 +10,7 @@ namespace Moldau.Cli.Tests.Manual;
 /// <summary>Checks the table of APIs against what a node advertises. With MOLDAU_WRITE_DOCS=1 the test updates the table.</summary>
 public sealed class ApiPageTests(MoldauCli cli)
 {
-    private const string Page = "docs/apis.md";
+    private const string Page = "docs/reference/apis.md";
 
     /// <summary>The head of the table, with which the page ends. The text before it is not generated.</summary>
     private const string Head = "| key | API | broker | controller | purpose |\n|---:|---|---|---|---|\n";

@@ -2,7 +2,7 @@ using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Manual;
 
-/// <summary>Runs the commands of docs/concepts.md against three nodes, which are configured like those of <c>moldau dev</c>.</summary>
+/// <summary>Runs the commands of docs/concepts/README.md against three nodes, which are configured like those of <c>moldau dev</c>.</summary>
 public sealed class ConceptsTests(MoldauCli cli)
 {
     /// <summary>The words with which the page tells its reader to stop node 2.</summary>
@@ -13,7 +13,7 @@ public sealed class ConceptsTests(MoldauCli cli)
     [Fact]
     public async Task The_commands_of_the_page_print_what_it_shows()
     {
-        string[] parts = ManualPage.Read("docs/concepts.md").Split(StopOfNode);
+        string[] parts = ManualPage.Read("docs/concepts/README.md").Split(StopOfNode);
         Assert.Equal(2, parts.Length);
 
         IReadOnlyList<NodeSetup> setups = NodeSetup.OfCluster(cli.PathOf(MoldauCli.NewName("concepts")), 3);

@@ -9,7 +9,7 @@ public sealed class EventPageTests
 
     [Fact]
     public Task The_table_of_events_is_up_to_date() =>
-        GeneratedTable.CheckAsync("docs/operations/events.md", Head, string.Concat(EventCatalog.All.Select(RowOf)), typeof(EventPageTests));
+        GeneratedTable.CheckAsync("docs/reference/events.md", Head, string.Concat(EventCatalog.All.Select(RowOf)), typeof(EventPageTests));
 
     private static string RowOf(EventKind kind)
     {

@@ -7,10 +7,10 @@ using Moldau.Operations.Formats;
 
 namespace Moldau.Cli.Tests.Manual;
 
-/// <summary>Runs the commands of docs/operations/tuning.md for a moment. Their figures are not compared.</summary>
+/// <summary>Runs the commands of docs/monitoring/tuning.md for a moment. Their figures are not compared.</summary>
 public sealed partial class TuningTests(MoldauCli cli) : IClassFixture<MoldauCli>
 {
-    private static readonly string Page = ManualPage.Read("docs/operations/tuning.md");
+    private static readonly string Page = ManualPage.Read("docs/monitoring/tuning.md");
 
     [Fact]
     public Task The_commands_of_the_page_succeed() => ManualPage.RunExamplesAsync(cli, Page, cli.Bootstrap, "--seconds 0.1 --warm-up 0");

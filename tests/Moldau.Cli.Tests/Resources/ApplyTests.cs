@@ -9,7 +9,7 @@ namespace Moldau.Cli.Tests.Resources;
 public sealed class ApplyTests(MoldauCli cli)
 {
     private static string Example =>
-        File.ReadAllText(Path.Combine(RepositoryFolder.Root, "docs", "operations", "resources.md"))
+        File.ReadAllText(Path.Combine(RepositoryFolder.Root, "docs", "tasks", "resources.md"))
             .Split("```yaml\n")[1]
             .Split("```")[0]
             .Replace("replicas: 3", "replicas: 1", StringComparison.Ordinal);

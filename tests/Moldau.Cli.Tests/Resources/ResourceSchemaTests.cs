@@ -8,15 +8,15 @@ namespace Moldau.Cli.Tests.Resources;
 public sealed class ResourceSchemaTests
 {
     [Theory]
-    [InlineData("resources.md")]
-    [InlineData("mirroring.md")]
+    [InlineData("tasks/resources.md")]
+    [InlineData("deploy/mirroring.md")]
     public async Task The_example_of_the_manual_is_valid(string page) =>
         Assert.Empty(await ResourceSchema.ProblemsAsync(Assert.Single(ExamplesOf(page))));
 
     [Fact]
     public async Task The_example_for_the_Helm_chart_is_valid()
     {
-        YamlMappingNode values = Assert.Single(ExamplesOf("kubernetes.md"), static each => each.Children.ContainsKey("apply"));
+        YamlMappingNode values = Assert.Single(ExamplesOf("deploy/kubernetes.md"), static each => each.Children.ContainsKey("apply"));
         Assert.Empty(await ResourceSchema.ProblemsAsync(values["apply"]["resources"]));
     }
 
@@ -32,7 +32,7 @@ public sealed class ResourceSchemaTests
         Assert.Contains(problem, Assert.Single(await ResourceSchema.ProblemsAsync(YamlFile.Parse(file)[0])), StringComparison.Ordinal);
 
     private static IEnumerable<YamlMappingNode> ExamplesOf(string page) =>
-        File.ReadAllText(Path.Combine(RepositoryFolder.Root, "docs", "operations", page))
+        File.ReadAllText(Path.Combine(RepositoryFolder.Root, "docs", page))
             .Split("```yaml\n")
             .Skip(1)
             .SelectMany(static rest => YamlFile.Parse(rest.Split("```")[0]))

@@ -11,7 +11,7 @@ using Moldau.Registries;
 namespace Moldau.Cli.Tests.Securing;
 
 /// <summary>
-/// Follows docs/operations/secure-cluster.md with three processes that have every service. The administrator works on a copy of the
+/// Follows docs/security/secure-cluster.md with three processes that have every service. The administrator works on a copy of the
 /// directory, and copies its files to one node after the other, as to three machines.
 /// </summary>
 public sealed class CertificateRotationTests : IAsyncDisposable

@@ -13,7 +13,7 @@ using Moldau.Tables;
 
 namespace Moldau.Cli.Tests.Services;
 
-/// <summary>Follows docs/operations/secure-cluster.md with every service on, under a default quota that would stall each of them.</summary>
+/// <summary>Follows docs/security/secure-cluster.md with every service on, under a default quota that would stall each of them.</summary>
 public sealed class AddedNodeTests : IAsyncDisposable
 {
     private const int Added = 4;

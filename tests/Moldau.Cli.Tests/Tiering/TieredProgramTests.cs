@@ -7,7 +7,7 @@ using static Moldau.Cli.Fixtures.Diagnosing.Visit;
 
 namespace Moldau.Cli.Tests.Tiering;
 
-/// <summary>Runs the program with the commands of docs/operations/tiered-storage.md.</summary>
+/// <summary>Runs the program with the commands of docs/deploy/tiered-storage.md.</summary>
 [Trait("category", "full")]
 public sealed class TieredProgramTests : IDisposable
 {

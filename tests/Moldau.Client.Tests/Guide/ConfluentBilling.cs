@@ -4,7 +4,7 @@ using Moldau.Client.Tests.Serialization;
 
 namespace Moldau.Client.Tests.Guide;
 
-/// <summary>The program of docs/clients/from-confluent-kafka.md before the change. It is compiled, but not run.</summary>
+/// <summary>The program of docs/dotnet/from-confluent-kafka.md before the change. It is compiled, but not run.</summary>
 internal static class ConfluentBilling
 {
     public static async Task RunAsync(string servers, CancellationToken cancellation)

@@ -5,13 +5,13 @@ using Moldau.Testing;
 
 namespace Moldau.Client.Tests.Guide;
 
-/// <summary>Keeps the code in docs/clients/from-confluent-kafka.md the same as the code that is compiled and run here.</summary>
+/// <summary>Keeps the code in docs/dotnet/from-confluent-kafka.md the same as the code that is compiled and run here.</summary>
 public sealed class GuideTests
 {
     [Fact]
     public void The_programs_in_the_guide_are_those_that_are_compiled_here()
     {
-        string guide = File.ReadAllText(Path.Join(RepositoryFolder.Root, "docs", "clients", "from-confluent-kafka.md"));
+        string guide = File.ReadAllText(Path.Join(RepositoryFolder.Root, "docs", "dotnet", "from-confluent-kafka.md"));
         string[] programs = [.. guide.Split("```csharp\n").Skip(1).Select(static rest => rest.Split("```")[0])];
         Assert.Equal(2, programs.Length);
         foreach ((string program, string file) in programs.Zip(["ConfluentBilling.cs", "MoldauBilling.cs"]))

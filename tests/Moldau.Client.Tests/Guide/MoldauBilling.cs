@@ -5,7 +5,7 @@ using Moldau.Client.Tests.Serialization;
 
 namespace Moldau.Client.Tests.Guide;
 
-/// <summary>The program of docs/clients/from-confluent-kafka.md after the change.</summary>
+/// <summary>The program of docs/dotnet/from-confluent-kafka.md after the change.</summary>
 internal static class MoldauBilling
 {
     public static async Task RunAsync(string servers, CancellationToken cancellation)

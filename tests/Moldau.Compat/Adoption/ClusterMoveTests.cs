@@ -2,7 +2,7 @@ using Moldau.Processes;
 
 namespace Moldau.Compat.Adoption;
 
-/// <summary>The procedure of docs/operations/adopting-a-kafka-directory.md for clusters, with clients that notice what is lost.</summary>
+/// <summary>The procedure of docs/deploy/migrating.md for clusters, with clients that notice what is lost.</summary>
 [Trait("category", "long")]
 public sealed class ClusterMoveTests
 {

@@ -3,7 +3,7 @@ using Moldau.Processes;
 
 namespace Moldau.Compat.Adoption;
 
-/// <summary>A directory with the journal of a crash goes to Apache Kafka and back, as docs/operations/going-back.md says.</summary>
+/// <summary>A directory with the journal of a crash goes to Apache Kafka and back, as docs/runbooks/rolling-back.md says.</summary>
 [Trait("category", "long")]
 public sealed class CrashedJournalTests : IAsyncDisposable
 {

@@ -191,7 +191,7 @@ public sealed class BrowserTests
             },
             deadline.Token
         );
-        // The location is that of docs/operations/console-access.md.
+        // The location is that of docs/reference/console-access.md.
         await File.WriteAllTextAsync(
             folder.File("nginx.conf"),
             $$"""

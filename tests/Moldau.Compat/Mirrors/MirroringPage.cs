@@ -4,13 +4,13 @@ using Moldau.Processes;
 
 namespace Moldau.Compat.Mirrors;
 
-/// <summary>Runs the migration in docs/operations/mirroring.md as it is written, with the addresses and the folder of a test.</summary>
+/// <summary>Runs the migration in docs/deploy/mirroring.md as it is written, with the addresses and the folder of a test.</summary>
 /// <param name="peer">Has Kafka's tools.</param>
 /// <param name="folder">The working directory, whose folder <c>secrets</c> stands for that of the brokers.</param>
 /// <param name="source">The address of the source.</param>
 internal sealed partial class MirroringPage(KafkaPeer peer, string folder, string source)
 {
-    private readonly string[] steps = File.ReadAllText(Path.Combine(RepositoryFolder.Root, "docs", "operations", "mirroring.md"))
+    private readonly string[] steps = File.ReadAllText(Path.Combine(RepositoryFolder.Root, "docs", "deploy", "mirroring.md"))
         .Replace("old:9093", source, StringComparison.Ordinal)
         .Replace("/etc/moldau/", folder + "/", StringComparison.Ordinal)
         .Split("\n## ")

@@ -4,7 +4,7 @@ using Moldau.Processes;
 namespace Moldau.Compat.Security;
 
 /// <summary>
-/// Apache Kafka serves with the configuration that <c>moldau security init</c> creates, as docs/operations/secure-cluster.md says.
+/// Apache Kafka serves with the configuration that <c>moldau security init</c> creates, as docs/security/secure-cluster.md says.
 /// </summary>
 [Trait("category", "long")]
 public sealed class CreatedConfigurationTests

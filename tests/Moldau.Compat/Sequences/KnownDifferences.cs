@@ -4,7 +4,7 @@ using Moldau.Protocol;
 namespace Moldau.Compat.Sequences;
 
 /// <summary>
-/// Lists where Moldau's coordinators answer otherwise on purpose. The reasons are in docs/differences-from-kafka.md.
+/// Lists where Moldau's coordinators answer otherwise on purpose. The reasons are in docs/reference/differences-from-kafka.md.
 /// </summary>
 /// <param name="now">The request whose answers differ.</param>
 /// <param name="earlier">The requests of the sequence before it.</param>

@@ -276,7 +276,7 @@ public sealed class RestoreSafetyTests
             }
         );
 
-    /// <summary>The figures of docs/operations/backup-reference.md.</summary>
+    /// <summary>The figures of docs/reference/backups.md.</summary>
     [Fact]
     public void In_a_round_each_idle_broker_writes_once_lists_about_three_times_and_reads_the_rounds_of_the_others() =>
         Play(

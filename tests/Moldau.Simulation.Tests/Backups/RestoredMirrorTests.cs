@@ -8,7 +8,7 @@ using static Moldau.Simulation.Tests.Backups.BackupTests;
 
 namespace Moldau.Simulation.Tests.Backups;
 
-/// <summary>Runs step 5 of the restore in docs/operations/backups.md with a real mirror, and then writes and reads.</summary>
+/// <summary>Runs step 5 of the restore in docs/runbooks/backups.md with a real mirror, and then writes and reads.</summary>
 [Trait("category", "full")]
 public sealed class RestoredMirrorTests
 {

@@ -11,7 +11,7 @@ using static Moldau.Simulation.Tests.Recovery.Incident;
 
 namespace Moldau.Simulation.Tests.Recovery;
 
-/// <summary>Runs what docs/operations/disks.md and the doctor advise for the journal, transaction indexes and lost remote segments.</summary>
+/// <summary>Runs what docs/reference/disks.md and the doctor advise for the journal, transaction indexes and lost remote segments.</summary>
 [Trait("category", "full")]
 public sealed class DamagedFileRemedyTests
 {

@@ -9,7 +9,7 @@ using static Moldau.Simulation.Tests.Recovery.Incident;
 
 namespace Moldau.Simulation.Tests.Recovery;
 
-/// <summary>Runs what docs/operations/recovery.md, the log and the doctor advise for empty replicas and returning volumes.</summary>
+/// <summary>Runs what docs/reference/recovery.md, the log and the doctor advise for empty replicas and returning volumes.</summary>
 [Trait("category", "full")]
 public sealed class EmptyReplicaRemedyTests
 {

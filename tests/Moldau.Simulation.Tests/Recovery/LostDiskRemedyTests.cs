@@ -12,7 +12,7 @@ using static Moldau.Simulation.Tests.Recovery.Incident;
 
 namespace Moldau.Simulation.Tests.Recovery;
 
-/// <summary>Runs what docs/operations/recovery.md, the log and the doctor advise for lost nodes, disks and folders.</summary>
+/// <summary>Runs what docs/reference/recovery.md, the log and the doctor advise for lost nodes, disks and folders.</summary>
 [Trait("category", "full")]
 public sealed class LostDiskRemedyTests
 {

@@ -239,7 +239,7 @@ internal sealed partial class OperatedCluster
             await RepeatAsync(() => Client.Admin.Replicas.ElectLeadersAsync(ElectionType.Unclean, leaderless));
     }
 
-    /// <summary>Replaces a stopped node by an empty one, as docs/operations/recovery.md says for a lost node.</summary>
+    /// <summary>Replaces a stopped node by an empty one, as docs/reference/recovery.md says for a lost node.</summary>
     public async Task ReplaceAsync(int id)
     {
         Empty(id);

@@ -286,7 +286,7 @@ public sealed class VoterRemedyTests
             await cluster.FormatAsync(id);
     }
 
-    // "The KRaft quorum is lost" in docs/operations/recovery.md.
+    // "The KRaft quorum is lost" in docs/reference/recovery.md.
     private static async Task RecoverFromFirstAsync(OperatedCluster cluster)
     {
         const string Voters = "controller.quorum.voters";

@@ -14,7 +14,7 @@ internal sealed class SteadyClients : IAsyncDisposable
     /// <param name="cluster">The cluster.</param>
     /// <param name="topic">The topic.</param>
     /// <param name="scale">Has Apache Kafka's tools.</param>
-    /// <param name="isImpatient">Whether librdkafka and Java get the timeouts for frozen brokers from docs/operations/tuning.md.</param>
+    /// <param name="isImpatient">Whether librdkafka and Java get the timeouts for frozen brokers from docs/monitoring/tuning.md.</param>
     public SteadyClients(BrokerUnderTest cluster, TestTopic topic, CellScale scale, bool isImpatient)
     {
         this.topic = topic;

@@ -38,7 +38,7 @@ internal sealed class SteadyLoad : IAsyncDisposable
     /// <summary>Starts librdkafka.</summary>
     /// <param name="bootstrap">The brokers.</param>
     /// <param name="topic">The topic.</param>
-    /// <param name="isImpatient">Whether it gets the timeouts for frozen brokers from docs/operations/tuning.md.</param>
+    /// <param name="isImpatient">Whether it gets the timeouts for frozen brokers from docs/monitoring/tuning.md.</param>
     public static SteadyLoad OfLibrdkafka(string bootstrap, TestTopic topic, bool isImpatient)
     {
         _ = PackagedLibrdkafka.Version;

@@ -1,6 +1,6 @@
 {{- /* What values.schema.json cannot say, or not with a useful message. */ -}}
 {{- if not .Values.image.repository }}
-  {{- fail "image.repository is required: no image is published. Build and push one, as docs/operations/containers.md explains" }}
+  {{- fail "image.repository is required: no image is published. Build and push one, as docs/deploy/containers.md explains" }}
 {{- end }}
 {{- if eq (toString .Values.enabled) "false" }}
   {{- fail "enabled=false has an effect only as the condition of a dependency, in the Chart.yaml of a parent chart" }}
