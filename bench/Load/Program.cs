@@ -1,4 +1,5 @@
 using Moldau.Load;
+using Moldau.Load.Cloud;
 using Moldau.Load.Compare;
 using Moldau.Load.Compare.Runs;
 using Moldau.Load.Mirrors;
@@ -44,6 +45,8 @@ try
             return 0;
         case ["compare", .. var rest]:
             return await CompareBench.RunAsync(CompareOptions.Parse(rest));
+        case ["cloud" or "cloud-soak", .. var rest]:
+            return await CloudBench.RunAsync(CloudOptions.Parse(rest, isSoak: args[0] == "cloud-soak"));
         // A program that was published for this, with the moldau executable.
         case ["client", var program, var executable]:
             await ClientProgram.RunAsync(program, executable);
@@ -69,6 +72,7 @@ catch (Exception failure)
                 or InvalidOperationException
                 or DirectoryNotFoundException
                 or BusyMachineException
+                or OperationCanceledException
     )
 {
     Console.Error.WriteLine(failure.Message);

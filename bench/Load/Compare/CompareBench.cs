@@ -11,7 +11,7 @@ namespace Moldau.Load.Compare;
 internal static class CompareBench
 {
     // What Kafka's own scripts give the server's virtual machine beside its heap.
-    private const string KafkaOptions =
+    internal const string KafkaOptions =
         "-server -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent";
 
     /// <returns>The exit code: 1 when a run is void.</returns>

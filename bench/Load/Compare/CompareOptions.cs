@@ -144,7 +144,7 @@ internal sealed record CompareOptions
             _ => throw new LoadUsageException($"--driver is wire, stock or both, not \"{value}\""),
         };
 
-    private static double Number(string option, string value, double min, double max) =>
+    internal static double Number(string option, string value, double min, double max) =>
         double.TryParse(value, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double number)
         && number >= min
         && number <= max

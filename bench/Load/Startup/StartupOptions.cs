@@ -52,7 +52,9 @@ internal sealed record StartupOptions
                 --node --quick     as above; quick: 30 MB and 100 partitions, with the built executable
               batches DIR          batches, records and bytes of a partition's segments
 
-            """ + Compare.CompareOptions.Usage;
+            """
+        + Cloud.CloudOptions.Usage
+        + Compare.CompareOptions.Usage;
 
     /// <exception cref="LoadUsageException">An option is unknown, without value, or out of range.</exception>
     public static StartupOptions Parse(string[] args)

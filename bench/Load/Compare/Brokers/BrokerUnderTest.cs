@@ -170,9 +170,6 @@ internal sealed class BrokerUnderTest : IAsyncDisposable
     /// <summary>Lets a suspended node go on.</summary>
     public void ResumeNode(int id) => nodes[id - 1].Resume();
 
-    /// <summary>Delays the flushes of one node of a cluster that was started <see cref="Contender.WithSlowFlushes"/>.</summary>
-    public Task SlowDownFlushesAsync(int id) => SlowFlushProgram.SlowDownAsync(nodes[id - 1].Setup);
-
     /// <summary>Starts a node of a cluster that was killed.</summary>
     public void StartNode(int id) => nodes[id - 1].Start();
 

@@ -42,9 +42,6 @@ internal sealed class Contender
     public static Contender Kafka(KafkaPeer peer) =>
         new("kafka", peer, Nothing, new Dictionary<string, string> { ["log.flush.interval.messages"] = "1" });
 
-    /// <summary>Returns the same contender with nodes whose flushes can be delayed.</summary>
-    public Contender WithSlowFlushes() => new(Name, new SlowFlushProgram(Program), pageCache, synced) { IsOurs = IsOurs };
-
     public IReadOnlyDictionary<string, string> Settings(FlushTier tier) =>
         tier switch
         {

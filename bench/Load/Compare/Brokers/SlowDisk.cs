@@ -21,14 +21,10 @@ internal sealed class SlowDisk(bool isCapped = true) : IFileSystem
     private readonly ConcurrentDictionary<string, long> flushedLengths = new(StringComparer.Ordinal);
     private readonly Lock gate = new();
     private long nextBegin,
-        writes,
         flushes;
 
     /// <summary>Gets or sets whether flushes take any time.</summary>
     public bool IsSlow { get; set; }
-
-    /// <summary>Gets the number of operations while the disk was slow.</summary>
-    public long Writes => Interlocked.Read(ref writes);
 
     /// <summary>Gets the number of flushes of files and folders.</summary>
     public long Flushes => Interlocked.Read(ref flushes);
@@ -85,7 +81,6 @@ internal sealed class SlowDisk(bool isCapped = true) : IFileSystem
             {
                 begin = Math.Max(now, nextBegin);
                 nextBegin = begin + Spacing;
-                writes++;
             }
 
             Thread.Sleep((int)Math.Ceiling(Stopwatch.GetElapsedTime(now, begin + Latency).TotalMilliseconds));

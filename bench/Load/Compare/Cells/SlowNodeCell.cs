@@ -4,13 +4,12 @@ using Moldau.Load.Compare.Stock;
 
 namespace Moldau.Load.Compare.Cells;
 
-/// <summary>Makes the process or the disk of one of three nodes slow under a steady load, and measures the latency 20 s later.</summary>
-internal sealed class SlowNodeCell(bool isDisk, bool isController)
+/// <summary>Makes the process of one of three nodes slow under a steady load, and measures the latency 20 s later.</summary>
+internal sealed class SlowNodeCell(bool isController)
     : LifeCell(
-        $"failover-slow-{(isDisk ? "disk" : "process")}-{(isController ? "controller" : "broker")}",
+        $"failover-slow-process-{(isController ? "controller" : "broker")}",
         (isController ? "the active controller" : "another node than the active controller")
-            + (isDisk ? $" takes {SlowFlushProgram.FlushMs} ms for a flush" : " runs 100 of every 500 ms")
-            + $", 3 nodes, {Partitions} partitions, acks=all",
+            + $" runs 100 of every 500 ms, 3 nodes, {Partitions} partitions, acks=all",
         [
             new("p99 ms before, librdkafka"),
             new($"of {Seconds} s with a p99 above {SlowMs} ms, librdkafka"),
@@ -25,10 +24,7 @@ internal sealed class SlowNodeCell(bool isDisk, bool isController)
         SettlingSeconds = 20,
         SlowMs = 50;
 
-    public static IEnumerable<Cell> All =>
-        from disk in (bool[])[false, true]
-        from controller in (bool[])[false, true]
-        select new SlowNodeCell(disk, controller);
+    public static IEnumerable<Cell> All => [new SlowNodeCell(isController: false), new SlowNodeCell(isController: true)];
 
     public override bool IsDefault => false;
 
@@ -38,11 +34,7 @@ internal sealed class SlowNodeCell(bool isDisk, bool isController)
 
     public override async Task<double[]> MeasureAsync(Contender contender, CellScale scale)
     {
-        await using BrokerUnderTest cluster = await BrokerUnderTest.StartAsync(
-            isDisk ? contender.WithSlowFlushes() : contender,
-            Tier,
-            Nodes
-        );
+        await using BrokerUnderTest cluster = await BrokerUnderTest.StartAsync(contender, Tier, Nodes);
         TestTopic topic = await TestTopic.CreateAsync(cluster, Name, Partitions);
         await using var clients = new SteadyClients(cluster, topic, scale, isImpatient: false);
         await clients.WarmUpAsync(scale);
@@ -50,7 +42,7 @@ internal sealed class SlowNodeCell(bool isDisk, bool isController)
             victim = isController ? controller : 1 + (controller % Nodes);
 
         long began = Stopwatch.GetTimestamp();
-        await (isDisk ? DelayFlushesAsync(cluster, victim) : StutterAsync(cluster, victim, began));
+        await StutterAsync(cluster, victim, began);
         await clients.EndAsync(static () => Task.CompletedTask);
 
         return
@@ -62,12 +54,6 @@ internal sealed class SlowNodeCell(bool isDisk, bool isController)
 
         double P99(SteadyLoad load, int from, int to) =>
             load.Percentile(99, began + from * Stopwatch.Frequency, began + to * Stopwatch.Frequency).TotalMilliseconds;
-    }
-
-    private static async Task DelayFlushesAsync(BrokerUnderTest cluster, int victim)
-    {
-        await cluster.SlowDownFlushesAsync(victim);
-        await Task.Delay(TimeSpan.FromSeconds(Seconds));
     }
 
     private static async Task StutterAsync(BrokerUnderTest cluster, int victim, long began)

@@ -19,8 +19,6 @@ internal static class WidthCatalog
             new WideCell(6, isWide: false),
             new WideCell(500, isWide: true),
             new WideCell(5000, isWide: true),
-            new SlowDiskCell(500),
-            new SlowDiskCell(5000),
             new FirstRecordsCell(isCapped: false),
             new FirstRecordsCell(isCapped: true),
             .. AtFullSpeed("wide-full", 1),

@@ -1,0 +1,94 @@
+using Moldau.Load.Startup;
+
+namespace Moldau.Load.Cloud.Cells;
+
+/// <summary>The cells in the order in which they run. Neighbours with the same nodes and file system share a cluster.</summary>
+internal static class CloudCatalog
+{
+    public static IReadOnlyList<CloudCell> All { get; } =
+    [
+        new("single", "One record at a time", SteadyCells.SingleAsync) { Headlines = 1 },
+        new("paced_1", "2 MB/s to one partition", static cluster => SteadyCells.PacedAsync(cluster, "one", 2, 12)) { IsDefault = false },
+        new("paced_48", "5 MB/s to 48 partitions", static cluster => SteadyCells.PacedAsync(cluster, "many", 5, 12)) { IsDefault = false },
+        new("full_1", "Full speed to one partition", static cluster => SteadyCells.FullAsync(cluster, "one", "buffer.memory=1000000"))
+        {
+            IsDefault = false,
+        },
+        new("full_48", "Full speed to 48 partitions, default batches", static cluster =>
+            SteadyCells.FullAsync(cluster, "many", "buffer.memory=8000000")
+        )
+        {
+            Headlines = 2,
+        },
+        new("large_48", "Full speed to 48 partitions, batches of 256 KiB", static cluster =>
+            SteadyCells.FullAsync(cluster, "many", "batch.size=262144")
+        )
+        {
+            Headlines = 1,
+        },
+        new("far", "A consumer 30 ms away", SteadyCells.FarAsync) { Headlines = 1 },
+        new("stall", "One volume stops for 3 s", static cluster => FaultCells.StallAsync(cluster, isController: false)) { Headlines = 1 },
+        new("stall_controller", "The active controller's volume stops for 3 s", static cluster =>
+            FaultCells.StallAsync(cluster, isController: true)
+        )
+        {
+            Headlines = 1,
+        },
+        new("stall_all", "All volumes stop for 3 s", FaultCells.StallAllAsync) { IsDefault = false },
+        new("slow", "One volume takes 200 ms for an operation", static cluster => FaultCells.SlowAsync(cluster, isController: false))
+        {
+            IsDefault = false,
+        },
+        new("slow_controller", "The active controller's volume takes 200 ms for an operation", static cluster =>
+            FaultCells.SlowAsync(cluster, isController: true)
+        )
+        {
+            IsDefault = false,
+        },
+        Overload("ext4") with
+        {
+            Headlines = 1,
+        },
+        Overload("xfs"),
+        Steps("xfs"),
+        Steps("ext4"),
+        new("cold", "One broker, one record at a time", NeighbourCells.ColdAsync) { Nodes = 1, Headlines = 2 },
+        new("wide", "One broker, 30 MB/s to 2,000 partitions", SteadyCells.WideAsync) { Nodes = 1, Headlines = 2 },
+    ];
+
+    /// <summary>Gets the soak, which has a run of its own.</summary>
+    public static CloudCell Soak { get; } =
+        new("soak", "40 % of the bandwidth, with retention, compaction, a lagging consumer and a reassignment", static cluster =>
+            new SoakRun(cluster).MeasureAsync()
+        )
+        {
+            NeedsWarmup = false,
+        };
+
+    /// <summary>Returns the cells with some names. A name that no cell has stands for those that begin with it.</summary>
+    /// <exception cref="LoadUsageException">A name selects nothing.</exception>
+    public static IReadOnlyList<CloudCell> Chosen(IEnumerable<string> names) => [.. All.Intersect(names.SelectMany(Named))];
+
+    private static CloudCell[] Named(string name)
+    {
+        CloudCell[] alike = [.. All.Where(cell => cell.Name.StartsWith(name, StringComparison.OrdinalIgnoreCase))];
+        if (alike.Length == 0)
+            throw new LoadUsageException($"no cell \"{name}\"; there are {string.Join(", ", All.Select(static cell => cell.Name))}");
+        return Array.Find(alike, cell => cell.Name.Length == name.Length) is { } exact ? [exact] : alike;
+    }
+
+    private static CloudCell Overload(string fileSystem) =>
+        new($"overload_{fileSystem}", "`acks=1` at three times the bandwidth", FaultCells.OverloadAsync)
+        {
+            FileSystem = fileSystem,
+            NeedsWarmup = false,
+        };
+
+    private static CloudCell Steps(string fileSystem) =>
+        new($"steps_{fileSystem}", "One broker, sequential device writes before an acknowledgement", NeighbourCells.StepsAsync)
+        {
+            Nodes = 1,
+            FileSystem = fileSystem,
+            NeedsWarmup = false,
+        };
+}

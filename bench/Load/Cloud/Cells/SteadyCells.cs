@@ -1,0 +1,67 @@
+using Moldau.Load.Cloud.Rig;
+
+namespace Moldau.Load.Cloud.Cells;
+
+/// <summary>The cells with one client and no fault.</summary>
+internal static class SteadyCells
+{
+    // Two cores cannot fill three volumes in real time.
+    private const int FullSpeedSlowness = 5;
+
+    public static async Task<Reading[]> SingleAsync(CloudCluster cluster)
+    {
+        var sent = await cluster.ProduceAsync("one", cluster.Options.Seconds(4), "serial=1 linger.ms=0");
+        return [new("p50 ms", sent["p50"] / cluster.Slowness), new("p99 ms", sent["p99"] / cluster.Slowness)];
+    }
+
+    public static async Task<Reading[]> PacedAsync(CloudCluster cluster, string topic, double megabytesPerSecond, double seconds)
+    {
+        double slowness = cluster.Slowness,
+            rate = megabytesPerSecond * 1e6 / CloudCluster.RecordBytes / slowness;
+        VolumeCounts before = await cluster.DrainAsync();
+        var sent = await cluster.ProduceAsync(topic, cluster.Options.Seconds(seconds), $"rate={rate}");
+        return
+        [
+            new("p99 ms", sent["p99"] / slowness),
+            new("MB/s", sent["mb_s"] * slowness),
+            new("p50 ms", sent["p50"] / slowness),
+            .. Costs((await cluster.DrainAsync()).Since(before), sent["records"] * CloudCluster.RecordBytes),
+        ];
+    }
+
+    public static async Task<Reading[]> WideAsync(CloudCluster cluster)
+    {
+        await cluster.CreateAsync("wide", 2000);
+        // Long enough for the journal to turn, and for the kernel to write back Kafka's pages, which it does after 30 s.
+        return await PacedAsync(cluster, "wide", 30, 50);
+    }
+
+    public static async Task<Reading[]> FullAsync(CloudCluster cluster, string topic, string settings)
+    {
+        cluster.SlowDown(cluster.Options.Slowness ?? FullSpeedSlowness);
+        VolumeCounts before = await cluster.DrainAsync();
+        var sent = await cluster.ProduceAsync(topic, cluster.Options.Seconds(18), settings);
+        VolumeCounts work = (await cluster.DrainAsync()).Since(before);
+        // Without this bound, a short run of a broker that does not flush would measure memory.
+        double bytes = sent["records"] * CloudCluster.RecordBytes,
+            sustainable = bytes / 1e6 / cluster.Options.Volume.SecondsFor(work);
+        return [new("MB/s", Math.Min(sent["mb_s"] * cluster.Slowness, sustainable)), .. Costs(work, bytes)];
+    }
+
+    public static async Task<Reading[]> FarAsync(CloudCluster cluster)
+    {
+        const int RoundTripMs = 30,
+            FetchBytes = 1 << 20;
+        double seconds = cluster.Options.Seconds(5),
+            bytes = seconds * 1000 / RoundTripMs * FetchBytes;
+        cluster.SlowDown(1);
+        await cluster.CreateAsync("far", 1);
+        await cluster.ProduceAsync("far", Limits.StockRun.TotalSeconds, $"records={bytes / CloudCluster.RecordBytes} batch.size=262144");
+        cluster.SetRoundTrips(cluster.Options.RoundTripMs, RoundTripMs);
+        return [new("MB/s", (await cluster.RunAsync($"consume topic=far seconds={seconds}"))["mb_s"])];
+    }
+
+    /// <summary>Returns what the records have cost each volume.</summary>
+    public static Reading[] Costs(VolumeCounts work, double bytes) =>
+        [new("bytes written per byte", work.WrittenBytes / bytes), new("writes per MB", work.Writes / bytes * 1e6)];
+}
