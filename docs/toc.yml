@@ -137,6 +137,8 @@
     href: reference/configuration.md
   - name: Cluster-wide settings
     href: reference/cluster-wide-settings.md
+  - name: Kafka's commands
+    href: reference/kafka-commands.md
   - name: Built-in services
     href: reference/built-in-services.md
   - name: Events

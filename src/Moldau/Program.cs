@@ -1,5 +1,6 @@
 using System.Runtime.Versioning;
 using Moldau.Commands;
+using Moldau.KafkaTools;
 using Moldau.Protocol.Transport;
 using Moldau.Starting;
 
@@ -12,13 +13,15 @@ internal static class Program
         if (OperatingSystem.IsWindows())
             return RunOnWindowsAsync(args);
         InlineCompletions.Enable();
-        return MoldauCommands.RunAsync(args);
+        return RunAsync(args);
     }
+
+    private static Task<int> RunAsync(string[] args) => ToolCatalog.TryRun(ProgramName.Read(), args) ?? MoldauCommands.RunAsync(args);
 
     // Requests run on the thread pool here, which replaces threads that a disk has caught. The threads that wait for sockets are not replaced.
     [SupportedOSPlatform("windows")]
     private static Task<int> RunOnWindowsAsync(string[] args) =>
         args is ["start", ..] && WindowsService.TryRun(() => MoldauCommands.RunAsync(args)) is { } exitCode
             ? Task.FromResult(exitCode)
-            : MoldauCommands.RunAsync(args);
+            : RunAsync(args);
 }

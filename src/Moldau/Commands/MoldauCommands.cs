@@ -102,7 +102,8 @@ internal static class MoldauCommands
             "moldau start",
             "echo hello | moldau produce lines",
             "moldau consume lines --from beginning --exit-at-end",
-            "moldau topic create --help"
+            "moldau topic create --help",
+            "moldau kafka-topics --bootstrap-server localhost:9092 --list"
         );
     }
 

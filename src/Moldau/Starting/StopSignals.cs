@@ -35,6 +35,12 @@ internal sealed class StopSignals : IDisposable
     /// <summary>Gets a token that is cancelled by the first signal.</summary>
     public CancellationToken Token => source.Token;
 
+    /// <summary>Gets the exit code of a process that the first signal ends, or that of success if no signal has arrived.</summary>
+    public int ExitCodeSoFar =>
+        !First.IsCompleted ? ExitCode.Success
+        : First.Result == PosixSignal.SIGINT ? ExitCode.Interrupted
+        : ExitCode.Terminated;
+
     /// <summary>Requests a stop as a first SIGTERM does.</summary>
     public void Request()
     {

@@ -4,6 +4,7 @@ using System.CommandLine.Parsing;
 using System.Net;
 using System.Text.RegularExpressions;
 using Moldau.Commands;
+using Moldau.KafkaTools;
 
 namespace Moldau.Cli.Tests.Manual;
 
@@ -53,6 +54,8 @@ internal sealed partial record PrintedCommand(string[] Arguments, bool IsWhole)
     /// <summary>Returns why the program would exit with a usage error; null if it takes the command.</summary>
     public string? FindError()
     {
+        if (Arguments is [var name, ..] && ToolCatalog.Find(name) is { } create)
+            return Record.Exception(() => new ToolLine(create(), [.. Arguments.Skip(1).TakeWhile(static word => word != Blank)]))?.Message;
         ParseResult parsed = CommandTree.Root.Parse(Arguments);
         if ((UnknownOptions.Find(parsed) ?? parsed.UnmatchedTokens.FirstOrDefault(static word => word != Blank)) is { } unknown)
             return $"there is no command or option '{unknown}'";

@@ -1,0 +1,85 @@
+using Moldau.Broker.Configuration;
+using Moldau.Client;
+using Moldau.Hosting;
+using Moldau.Metadata.Configuration;
+using Moldau.Output;
+using Moldau.Security.Sasl.Jaas;
+
+namespace Moldau.KafkaTools;
+
+/// <summary>Reads the properties files and <c>key=value</c> options of the tools.</summary>
+internal static class ToolProperties
+{
+    /// <summary>Returns the properties of the file that one option names, overridden by the pairs of another option.</summary>
+    public static Dictionary<string, string> Read(ToolLine line, string fileOption, string? pairOption = null)
+    {
+        Dictionary<string, string> all = [];
+        try
+        {
+            foreach ((string key, string value) in line.Text(fileOption) is { } path ? PropertiesText.Parse(ReadText(path)) : [])
+                all[key] = value;
+        }
+        catch (FormatException e)
+        {
+            throw JavaException.IllegalArgument($"{line.Text(fileOption)}: {e.Message}");
+        }
+
+        foreach (string[] pair in (pairOption is null ? [] : line.All(pairOption)).Select(static each => each.Split('=', 2)))
+            all[pair[0]] = pair is [_, var value] ? value : "";
+        return all;
+    }
+
+    public static string ReadText(string path) =>
+        File.Exists(path)
+            ? PropertiesText.Decode(File.ReadAllBytes(path))
+            : throw new JavaException("java.nio.file.NoSuchFileException", path);
+
+    /// <summary>Removes a property, so that the unused ones remain, and returns its value.</summary>
+    public static string? Take(this Dictionary<string, string> properties, string key) =>
+        properties.Remove(key, out string? value) ? value : null;
+
+    public static bool? TakeFlag(this Dictionary<string, string> properties, string key) =>
+        properties.Take(key)?.Trim().Equals("true", StringComparison.OrdinalIgnoreCase);
+
+    public static void WarnOfUnused(IReadOnlyCollection<string> keys)
+    {
+        if (keys.Count > 0)
+            Terminal.Warning($"these properties have no effect: {string.Join(", ", keys)}");
+    }
+
+    /// <summary>Returns the properties for a client. Refuses those that name Java classes.</summary>
+    public static KafkaProperties ForClient(Dictionary<string, string> given)
+    {
+        if (
+            given.GetValueOrDefault("security.protocol", "").Contains("SASL", StringComparison.OrdinalIgnoreCase)
+            && !given.ContainsKey("sasl.jaas.config")
+            && ReadJaasFile() is { } entry
+        )
+            given["sasl.jaas.config"] = entry;
+        var properties = new KafkaProperties(given);
+        foreach (string key in properties.UnknownNames)
+        {
+            if (key.Split('.')[^1] is "class" or "classes" or "reporters" or "providers" && properties[key] is { } name)
+                throw JavaException.ClassNotFound(key, name);
+        }
+
+        WarnOfUnused(properties.UnknownNames);
+        return properties;
+    }
+
+    /// <summary>Returns the client's section of the JAAS file that <c>KAFKA_OPTS</c> names, if any.</summary>
+    private static string? ReadJaasFile()
+    {
+        List<string> warnings = [];
+        string text = JaasFile.Find(new HostConfigSources(), warnings) ?? "";
+        warnings.ForEach(Terminal.Warning);
+        try
+        {
+            return JaasText.ParseFile(text).GetValueOrDefault("KafkaClient") is [var entry, ..] ? JaasText.Write(entry) : null;
+        }
+        catch (FormatException e)
+        {
+            throw JavaException.IllegalArgument($"the JAAS file of KAFKA_OPTS: {e.Message}");
+        }
+    }
+}
