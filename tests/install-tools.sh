@@ -45,6 +45,7 @@ install_debian() {
   /usr/bin/python3 -I -c 'import kafka' >/dev/null 2>&1 || missing+=(python3-kafka)
   /usr/bin/python3 -I -c 'import confluent_kafka, requests, jsonschema' >/dev/null 2>&1 \
     || missing+=(python3-confluent-kafka python3-requests python3-jsonschema)
+  [ $long = 0 ] || for name in spin gcc libc6-dev; do dpkg -s $name >/dev/null 2>&1 || missing+=("$name"); done
   if [[ $long = 1 && $(uname -m) = x86_64 ]]; then
     for name in wine wine64 qemu-user libc6-arm64-cross libstdc++6-arm64-cross; do dpkg -s $name >/dev/null 2>&1 || missing+=("$name"); done
   fi
