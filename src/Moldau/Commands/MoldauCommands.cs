@@ -78,15 +78,17 @@ internal static class MoldauCommands
             return ReportUsage(parsed);
         try
         {
-            return await parsed.InvokeAsync(
-                new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }
-            );
+            return await InvokeAsync(parsed);
         }
         catch (Exception e) when (Failures.Explain(e) is not null)
         {
             return Failures.Report(e);
         }
     }
+
+    /// <summary>Runs a parsed command, and leaves its exceptions to the caller.</summary>
+    public static Task<int> InvokeAsync(ParseResult parsed) =>
+        parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
 
     /// <summary>
     /// Returns the command tree. If the first argument names a command, only that one is created, which shortens the start of a node.

@@ -110,7 +110,9 @@ internal sealed class ConsumerGroupsTool(ToolLine line, ToolCluster cluster)
         }
         catch (JavaException e)
         {
-            throw e.InFuture();
+            throw action == "list" && e.IsTimeout
+                ? JavaException.General("Failed to find brokers to send ListGroups", e.Text).InFuture().Unchecked()
+                : e.InFuture();
         }
 
         string[] groups = line.Has("all-groups")

@@ -19,10 +19,16 @@ internal sealed class JavaException(string className, string message, string? de
     /// <summary>Gets whether the command line, rather than the cluster, is the cause.</summary>
     public bool IsAboutArguments => className is IllegalArgumentClass or "java.lang.NumberFormatException";
 
+    public bool IsTimeout => className.EndsWith(".TimeoutException", StringComparison.Ordinal);
+
     public static JavaException IllegalArgument(string message) => new(IllegalArgumentClass, message);
 
     public static JavaException General(string message, string? detail = null) =>
         new("org.apache.kafka.common.KafkaException", message, detail);
+
+    public static JavaException InvalidSetting(string message) => new("org.apache.kafka.common.config.ConfigException", message);
+
+    public static JavaException NoSuchFile(string path) => new("java.nio.file.NoSuchFileException", path);
 
     public static JavaException ClassNotFound(string setting, string name) =>
         new(
@@ -32,7 +38,11 @@ internal sealed class JavaException(string className, string message, string? de
         );
 
     public static JavaException Of(ErrorCode code, string? message = null, string? detail = null) =>
-        new($"org.apache.kafka.common.errors.{ClassOf(code)}", message ?? MessageOf(code) ?? code.KafkaName(), detail);
+        new(
+            $"org.apache.kafka.common.{(code == ErrorCode.InvalidRecord ? "" : "errors.")}{ClassOf(code)}",
+            message ?? MessageOf(code) ?? code.KafkaName(),
+            detail
+        );
 
     public static void ThrowIfFailed(ErrorCode code, string? message = null)
     {
@@ -58,7 +68,7 @@ internal sealed class JavaException(string className, string message, string? de
         {
             JavaException java => java,
             KafkaException kafka => Of(kafka),
-            ConfigException or KafkaPropertyException => new("org.apache.kafka.common.config.ConfigException", failure.Message),
+            ConfigException or KafkaPropertyException => InvalidSetting(failure.Message),
             RegexParseException or RegexMatchTimeoutException => new("java.util.regex.PatternSyntaxException", failure.Message),
             DecoderFallbackException => new("java.nio.charset.MalformedInputException", failure.Message),
             _ => Failures.Explain(failure) is { } known ? General(known.Message) : null,

@@ -22,6 +22,8 @@ internal static class OffsetCsv
     /// <param name="onlyGroup">The group of lines that name none, or null if each line must name its group.</param>
     public static List<PlannedOffset> Read(string path, string? onlyGroup)
     {
+        if (!File.Exists(path))
+            throw new JavaException("java.io.IOException", $"Unable to read file {path}").Unchecked();
         List<PlannedOffset> plan = [];
         foreach ((int index, string text) in ToolProperties.ReadText(path).ReplaceLineEndings("\n").Split('\n').Index())
         {

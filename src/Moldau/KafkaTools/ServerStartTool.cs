@@ -19,7 +19,7 @@ internal static class ServerStartTool
         if (line.Words is not [var file])
             throw new ToolUsageException("Expected [-daemon] server.properties [--override KEY=VALUE]...");
         if (!File.Exists(file))
-            throw new JavaException("java.nio.file.NoSuchFileException", file);
+            throw JavaException.NoSuchFile(file);
         string[] start =
         [
             "start",
@@ -27,7 +27,9 @@ internal static class ServerStartTool
             file,
             .. line.All("override").SelectMany(static pair => (string[])["--set", pair.Contains('=') ? pair : $"{pair}="]),
         ];
-        int code = line.Has("daemon") ? await DetachAsync(start) : await MoldauCommands.RunAsync(start);
+        int code = line.Has("daemon")
+            ? await DetachAsync(start)
+            : await MoldauCommands.InvokeAsync(MoldauCommands.Create(start).Parse(start));
         return code is ExitCode.Success or ExitCode.Interrupted or ExitCode.Terminated ? code : ExitCode.Failure;
     }
 

@@ -68,7 +68,7 @@ internal static class StorageTool
     private static NodeOptions LoadNode(ToolLine line)
     {
         string file = line.Required("config");
-        return File.Exists(file) ? OfflineNode.Load(file) : throw new JavaException("java.nio.file.NoSuchFileException", file);
+        return File.Exists(file) ? OfflineNode.Load(file) : throw JavaException.NoSuchFile(file);
     }
 
     private static async Task FormatAsync(ToolLine line)

@@ -39,7 +39,7 @@ internal sealed class ToolCluster : IAsyncDisposable
         }
         catch (FormatException e)
         {
-            throw new JavaException("org.apache.kafka.common.config.ConfigException", e.Message);
+            throw JavaException.InvalidSetting(e.Message);
         }
     }
 

@@ -30,9 +30,7 @@ internal static class ToolProperties
     }
 
     public static string ReadText(string path) =>
-        File.Exists(path)
-            ? PropertiesText.Decode(File.ReadAllBytes(path))
-            : throw new JavaException("java.nio.file.NoSuchFileException", path);
+        File.Exists(path) ? PropertiesText.Decode(File.ReadAllBytes(path)) : throw JavaException.NoSuchFile(path);
 
     /// <summary>Removes a property, so that the unused ones remain, and returns its value.</summary>
     public static string? Take(this Dictionary<string, string> properties, string key) =>

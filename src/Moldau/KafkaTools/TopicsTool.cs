@@ -113,6 +113,12 @@ internal sealed class TopicsTool(ToolLine line, ToolCluster cluster)
         TopicCreation result = (await cluster.Admin.Topics.CreateAsync([topic]))[0];
         if (result.Error == ErrorCode.TopicAlreadyExists && line.Has("if-not-exists"))
             return;
+        // Kafka's tool parses the values itself, and so has another exception for them than the broker.
+        if (
+            result is { Error: ErrorCode.InvalidConfig, Message: { } reason }
+            && reason.StartsWith("Invalid value", StringComparison.Ordinal)
+        )
+            throw JavaException.InvalidSetting(reason);
         JavaException.ThrowIfFailed(result.Error, result.Message);
         Console.WriteLine($"Created topic {name}.");
     }
