@@ -104,7 +104,12 @@ internal sealed class GroupStart(Cluster cluster, ConsumerOptions options)
         {
             if (
                 each.Metadata?.StartsWith(Prefix, StringComparison.Ordinal) == true
-                && int.TryParse(each.Metadata.AsSpan(Prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int count)
+                && int.TryParse(
+                    each.Metadata.Split(' ')[0].AsSpan(Prefix.Length),
+                    NumberStyles.None,
+                    CultureInfo.InvariantCulture,
+                    out int count
+                )
             )
                 Note(each.Partition.Topic, count);
         }
