@@ -2,6 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
+using Moldau.Client.EntityFrameworkCore.Receiving;
 
 namespace Moldau.Client.EntityFrameworkCore;
 
@@ -9,6 +10,10 @@ namespace Moldau.Client.EntityFrameworkCore;
 internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
 {
     public string Name => contextType.Name;
+
+    public Type ContextType => contextType;
+
+    public static bool IsSqlServer(DbContext db) => db.Database.ProviderName == "Microsoft.EntityFrameworkCore.SqlServer";
 
     public static bool IsPostgres(DbContext db) => db.Database.ProviderName == "Npgsql.EntityFrameworkCore.PostgreSQL";
 
@@ -25,6 +30,16 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
     /// changes of a failed attempt or after a commit whose outcome is unknown. Callers retry with a new context.
     /// </summary>
     public static Task<T> OnceAsync<T>(DbContext db, Func<Task<T>> work) => new SingleAttempt(db).ExecuteAsync(work);
+
+    /// <summary>Runs work with the ambient state of another flow, from which the application may choose the database.</summary>
+    public static T InFlow<T>(ExecutionContext? flow, Func<T> work)
+    {
+        if (flow is null)
+            return work();
+        T result = default!;
+        ExecutionContext.Run(flow, _ => result = work(), null);
+        return result;
+    }
 
     public DbContext In(IServiceProvider scope) => (DbContext)scope.GetRequiredService(contextType);
 
@@ -50,9 +65,41 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
             );
     }
 
+    /// <summary>Returns why contexts cannot use the database at the same time; null if they can.</summary>
+    public string? FindConnectionProblem() =>
+        Run(db =>
+            db.Database.IsRelational()
+            && db.Database.GetDbConnection() is var connection
+            && (ConnectionStrings.IsPrivateMemory(connection) || Run(other => other.Database.GetDbConnection() == connection))
+        )
+            ? $"the database of {Name} has only one connection, as SQLite in memory has, but relay and inbox need transactions of their own. Pass a connection string with a temporary file, or \"Data Source=NAME;Mode=Memory;Cache=Shared\" while you keep one connection open"
+            : null;
+
+    /// <summary>Runs synchronous work in a new context.</summary>
+    public T Run<T>(Func<DbContext, T> work) => InScope(scope => work(In(scope)));
+
+    /// <summary>Returns whether a service is the context of its scope.</summary>
+    public bool IsAlias(Type service) => InScope(scope => ReferenceEquals(scope.GetService(service), In(scope)));
+
+    private T InScope<T>(Func<IServiceProvider, T> work)
+    {
+        AsyncServiceScope scope = scopes.CreateAsyncScope();
+        try
+        {
+            return work(scope.ServiceProvider);
+        }
+        finally
+        {
+            // Dispose would throw for a service that is only IAsyncDisposable.
+            _ = scope.DisposeAsync().AsTask();
+        }
+    }
+
     /// <summary>Runs work once, in a new context.</summary>
     public async Task<T> RunAsync<T>(Func<DbContext, Task<T>> work)
     {
+        // A handler may call the administration, whose contexts are not the handler's.
+        HandlerWatch.Current = null;
         await using AsyncServiceScope scope = scopes.CreateAsyncScope();
         DbContext db = In(scope.ServiceProvider);
         return await OnceAsync(db, () => work(db));
@@ -65,10 +112,9 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
         {
             if (await exists(db))
                 return false;
-            db.Add(row);
             try
             {
-                await db.SaveChangesAsync(cancellation);
+                await db.InsertAsync(row, cancellation);
                 return true;
             }
             catch (DbUpdateException)

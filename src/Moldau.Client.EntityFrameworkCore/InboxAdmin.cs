@@ -34,12 +34,18 @@ public class InboxAdmin
         int forgotten = await parts.Database.RunAsync(async db =>
         {
             await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync(cancellation);
-            await db.Set<KafkaInboxPartition>()
+            await db.Rows<KafkaInboxPartition>()
                 .Where(row => ids.Contains(row.Id))
                 .ExecuteUpdateAsync(static set => set.SetProperty(row => row.Committed, 0).SetProperty(row => row.Floor, 0), cancellation);
-            int rows = await db.Set<KafkaInboxRecord>().Where(row => ids.Contains(row.PartitionId)).ExecuteDeleteAsync(cancellation);
+            int rows = await db.Rows<KafkaInboxRecord>()
+                .Where(row => ids.Contains(row.PartitionId))
+                .OrderBy(static row => row.PartitionId)
+                .DeleteInStepsAsync(cancellation);
             if (!keepMessageIds)
-                rows += await db.Set<KafkaInboxMessage>().Where(row => row.Subscription == subscription).ExecuteDeleteAsync(cancellation);
+                rows += await db.Rows<KafkaInboxMessage>()
+                    .Where(row => row.Subscription == subscription)
+                    .OrderBy(static row => row.Id)
+                    .DeleteInStepsAsync(cancellation);
             await transaction.CommitAsync(cancellation);
             return rows;
         });

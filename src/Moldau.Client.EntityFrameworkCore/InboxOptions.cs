@@ -27,4 +27,10 @@ public sealed record InboxOptions
         get;
         init => field = Ranges.Within(value, TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1));
     } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// Gets whether the handler may change the database through other contexts than that of its scope, as for a log of its attempts. A
+    /// retry repeats such changes. Default false: the worker pauses and says why.
+    /// </summary>
+    public bool AllowsOtherContexts { get; init; }
 }

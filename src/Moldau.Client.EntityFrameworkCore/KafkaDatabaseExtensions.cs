@@ -1,11 +1,12 @@
-using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Moldau.Client.Admin;
 using Moldau.Client.EntityFrameworkCore;
+using Moldau.Client.EntityFrameworkCore.Adding;
 using Moldau.Client.EntityFrameworkCore.Receiving;
 using Moldau.Client.EntityFrameworkCore.Sending;
 using Moldau.Client.Hosting;
@@ -17,12 +18,10 @@ namespace Microsoft.Extensions.Hosting;
 /// <summary>Adds an outbox and inboxes to a client.</summary>
 public static class KafkaDatabaseExtensions
 {
-    /// <summary>The SQLSTATE of a write to a standby, as during a failover.</summary>
-    private const string ReadOnlyTransaction = "25006";
-
     /// <summary>
     /// Adds the outbox of a database: <see cref="Outbox{TContext}"/> as a scoped service, <see cref="OutboxAdmin{TContext}"/>, the relay,
-    /// and a health check. An application with one outbox can also ask for <see cref="Outbox"/> and <see cref="OutboxAdmin"/>.
+    /// and a health check. An application with one outbox can also ask for <see cref="Outbox"/>, <see cref="IOutbox"/> and
+    /// <see cref="OutboxAdmin"/>.
     /// </summary>
     /// <typeparam name="TContext">The context, whose model has <see cref="KafkaModelExtensions.AddOutboxTables"/>.</typeparam>
     /// <exception cref="InvalidOperationException">The context has an outbox already.</exception>
@@ -33,17 +32,24 @@ public static class KafkaDatabaseExtensions
         Type key = typeof(TContext);
         if (Has<Outbox<TContext>>(services))
             throw new InvalidOperationException($"{key.Name} has an outbox already: a database has one, for one client");
-        services.AddKeyedSingleton(key, (provider, _) => new OutboxParts(PartsOf(provider, kafka.Name, key), options ?? new()));
-        services.ConfigureDbContext<TContext>(
-            (provider, context) => context.AddInterceptors(new CommitInterceptor(Parts(provider))),
-            ServiceLifetime.Singleton
+        services.AddKeyedSingleton(key, (provider, _) =>
+            new OutboxParts(PartsOf(provider, kafka.Name, key), options ?? new()) { Root = provider }
         );
-        services.AddScoped(provider => new Outbox<TContext>((TContext)Parts(provider).Database.SharedIn(provider), Parts(provider)));
+        ContextEvents.Observe();
+        services.AddSingleton(new OutboxRegistration(key));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton(typeof(IDbContextOptionsConfiguration<>), typeof(OutboxConfiguration<>)));
+        services.AddScoped(provider => OutboxIn<TContext>(provider, Parts(provider)));
+        services.TryAddScoped<IOutbox<TContext>>(static provider => provider.GetRequiredService<Outbox<TContext>>());
+        services.TryAddScoped<IOutbox>(static provider => provider.GetRequiredService<Outbox>());
         AddAlias<Outbox, Outbox<TContext>>(services, ServiceLifetime.Scoped);
         services.AddSingleton(provider => new OutboxAdmin<TContext>(Parts(provider)));
         AddAlias<OutboxAdmin, OutboxAdmin<TContext>>(services, ServiceLifetime.Singleton);
         services.AddKeyedSingleton(key, (provider, _) => new OutboxMonitor(Parts(provider)));
-        services.AddSingleton<IHostedService>(provider => new OutboxService(Parts(provider), Monitor(provider)));
+        services.AddSingleton<IHostedService>(provider =>
+        {
+            WarnOfSecondContexts(services, Parts(provider));
+            return new OutboxService(Parts(provider), Monitor(provider));
+        });
         services.AddHealthChecks().Add(new HealthCheckRegistration($"{kafka.Name}-outbox-{key.Name}", Monitor, null, null));
         return kafka;
 
@@ -63,7 +69,7 @@ public static class KafkaDatabaseExtensions
         where TContext : DbContext =>
         worker
             .Guard((kafka, settings) => AddInbox<TContext>(kafka, settings, options))
-            .PauseOn<DbException>(static e => e.IsTransient || e.SqlState == ReadOnlyTransaction)
+            .PauseOn<SuspectedOutageException>()
             .Consumer(static consumer => consumer with { IsolationLevel = consumer.StatedIsolation ?? IsolationLevel.ReadCommitted });
 
     private static Func<IServiceProvider, IHandlerGuard> AddInbox<TContext>(
@@ -73,6 +79,7 @@ public static class KafkaDatabaseExtensions
     )
         where TContext : DbContext
     {
+        ContextEvents.Observe();
         object key = new();
         kafka.Services.AddKeyedSingleton(key, (provider, _) => new Inbox(Parts(provider), worker, options ?? new()));
         kafka.Services.AddSingleton<IHostedService>(provider => new InboxPruner(provider.GetRequiredKeyedService<Inbox>(key)));
@@ -85,6 +92,34 @@ public static class KafkaDatabaseExtensions
         return provider => provider.GetRequiredKeyedService<Inbox>(key);
 
         SharedParts Parts(IServiceProvider provider) => PartsOf(provider, kafka.Name, typeof(TContext));
+    }
+
+    private static Outbox<TContext> OutboxIn<TContext>(IServiceProvider scope, OutboxParts parts)
+        where TContext : DbContext
+    {
+        if (scope == parts.Root)
+            parts.WarnOnce(
+                "an Outbox was resolved outside a scope, as by a singleton or by an interceptor of a pool or factory. Its records go to a context that no scope saves. Call GetOutbox() of the context that you save"
+            );
+        return new Outbox<TContext>(() => parts.Database.SharedIn(scope), parts);
+    }
+
+    // Not refused, because a second context is correct for queries.
+    private static void WarnOfSecondContexts(IServiceCollection services, SharedParts parts)
+    {
+        Type context = parts.Database.ContextType;
+        // With AddDbContext<IShop, ShopDb>(), the context's own registration can be the one that forwards.
+        foreach (
+            Type service in services
+                .Where(each => !each.IsKeyedService && each.ImplementationType == context)
+                .Select(static each => each.ServiceType)
+        )
+        {
+            if (service != context && !parts.Database.IsAlias(service))
+                parts.WarnOnce(
+                    $"{service.Name} is a second {context.Name} in each scope, whose SaveChanges does not save the records of the injected Outbox. Register it with AddScoped<{service.Name}>(services => services.GetRequiredService<{context.Name}>())"
+                );
+        }
     }
 
     private static bool Has<T>(IServiceCollection services) => services.Any(static service => service.ServiceType == typeof(T));

@@ -1,5 +1,7 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 using Moldau.Client.EntityFrameworkCore;
+using Moldau.Client.EntityFrameworkCore.Adding;
 using Moldau.Client.EntityFrameworkCore.Tables;
 
 namespace Microsoft.EntityFrameworkCore;
@@ -59,8 +61,16 @@ public static class KafkaModelExtensions
     }
 
     /// <summary>Returns the outbox of a context that is not that of the scope, such as one from an <c>IDbContextFactory</c>.</summary>
-    /// <exception cref="InvalidOperationException">The context's options do not come from services with an outbox for its type.</exception>
+    /// <exception cref="InvalidOperationException">No outbox was added for the context's type and database.</exception>
     public static Outbox GetOutbox(this DbContext context) => Outbox.Of(context);
+
+    /// <summary>Lets the outbox take part in the saves and commits of a context whose options do not come from <c>AddDbContext</c>.</summary>
+    public static TBuilder UseOutbox<TBuilder>(this TBuilder options)
+        where TBuilder : DbContextOptionsBuilder
+    {
+        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(OutboxExtension.Instance);
+        return options;
+    }
 
     // Without a name: naming conventions leave explicit ones as they are.
     private static EntityTypeBuilder<T> Table<T>(ModelBuilder model, string? schema)

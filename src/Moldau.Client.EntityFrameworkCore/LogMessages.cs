@@ -28,15 +28,39 @@ internal static partial class LogMessages
     [LoggerMessage(
         505,
         LogLevel.Error,
-        "Outbox of {Context}: parked {Records} records for topic '{Topic}', the first with message id {MessageId}: {Error}. Their keys wait for OutboxAdmin.RetryAsync or DropAsync"
+        "Outbox of {Context}: parked {Records} records for topic '{Topic}', the first with message id {MessageId}: {Error}. Their keys wait for {Awaited}"
     )]
-    public static partial void RecordsParked(this ILogger logger, string context, int records, string topic, Guid messageId, string error);
+    public static partial void RecordsParked(
+        this ILogger logger,
+        string context,
+        int records,
+        string topic,
+        Guid messageId,
+        string error,
+        string awaited
+    );
 
     [LoggerMessage(506, LogLevel.Warning, "Outbox of {Context}: dropped the parked record with message id {MessageId}")]
     public static partial void RecordDropped(this ILogger logger, string context, Guid messageId);
 
     [LoggerMessage(507, LogLevel.Warning, "Outbox of {Context}: the lease was not released, so that the next relay waits for its end")]
     public static partial void ReleaseFailed(this ILogger logger, Exception failure, string context);
+
+    [LoggerMessage(508, LogLevel.Warning, "Outbox of {Context}: {Error}. Its records are parked until it has one")]
+    public static partial void PartitionOffline(this ILogger logger, string context, string error);
+
+    [LoggerMessage(509, LogLevel.Information, "Outbox of {Context}: {Records} parked records for topic '{Topic}' are tried again")]
+    public static partial void RecordsReleased(this ILogger logger, string context, int records, string topic);
+
+    [LoggerMessage(
+        510,
+        LogLevel.Error,
+        "Outbox of {Context}: {Records} records were added but never saved, and are not sent; the first has topic '{Topic}' and message id {MessageId}. Call SaveChanges after Add, on the context of the Outbox: a factory or AddScoped<IYours, YourContext>() creates a second one. To discard records on purpose, call ChangeTracker.Clear()"
+    )]
+    public static partial void RecordsUnsaved(this ILogger logger, string context, int records, string topic, Guid messageId);
+
+    [LoggerMessage(511, LogLevel.Warning, "Outbox or inbox of {Context}: {Problem}")]
+    public static partial void NotGuaranteed(this ILogger logger, string context, string problem);
 
     [LoggerMessage(520, LogLevel.Debug, "Inbox of group '{Group}': {Partition}, offset {Offset} was handled before")]
     public static partial void DuplicateSkipped(this ILogger logger, string group, TopicPartition partition, long offset);
@@ -53,4 +77,25 @@ internal static partial class LogMessages
 
     [LoggerMessage(523, LogLevel.Warning, "Inbox of group '{Group}': forgot {Rows} rows of topic '{Topic}' for a replay")]
     public static partial void ReplayAllowed(this ILogger logger, string group, string topic, int rows);
+
+    [LoggerMessage(
+        524,
+        LogLevel.Warning,
+        "Inbox of group '{Group}': the database lacks records of {Partition} that were handled, as after a restore or a failover. The worker reads again from offset {Offset}, and skips the records that the database has"
+    )]
+    public static partial void DatabaseWentBack(this ILogger logger, string group, TopicPartition partition, long offset);
+
+    [LoggerMessage(
+        525,
+        LogLevel.Error,
+        "Inbox of group '{Group}': the database needs {Partition} from offset {Offset}, but the log starts at {LogStart}. The changes of the records in between may be lost"
+    )]
+    public static partial void RecordsGone(this ILogger logger, string group, TopicPartition partition, long offset, long logStart);
+
+    [LoggerMessage(
+        526,
+        LogLevel.Warning,
+        "Inbox of group '{Group}': a checkpoint in the database has failed. Offsets are committed when it succeeds"
+    )]
+    public static partial void CheckpointFailed(this ILogger logger, Exception failure, string group);
 }

@@ -16,6 +16,8 @@ public sealed record OutboxStatus(long Backlog, TimeSpan BacklogAge, long Parked
 /// <summary>Inspects an outbox, and resolves its trouble. Works in any instance, and uses only the database. Thread-safe.</summary>
 public class OutboxAdmin
 {
+    private static readonly TimeSpan DrainCheckInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly OutboxParts parts;
 
     internal OutboxAdmin(OutboxParts parts) => this.parts = parts;
@@ -24,10 +26,10 @@ public class OutboxAdmin
     public Task<OutboxStatus> GetStatusAsync(CancellationToken cancellation = default) =>
         parts.Database.RunAsync(async db =>
         {
-            KafkaOutboxRelay? relay = await db.Set<KafkaOutboxRelay>().AsNoTracking().SingleOrDefaultAsync(cancellation);
+            KafkaOutboxRelay? relay = await db.Rows<KafkaOutboxRelay>().SingleOrDefaultAsync(cancellation);
             (long now, long last) = (parts.NowMs, Math.Max(1, relay?.Batch ?? 0));
             // Later batches may have been stamped by now. Without an upper bound, PostgreSQL scans a table that has no statistics yet.
-            var due = await db.Set<KafkaOutboxRecord>()
+            var due = await db.Rows<KafkaOutboxRecord>()
                 .Where(row => row.Batch == KafkaOutboxRecord.Waiting || (row.Batch >= last && row.Batch < long.MaxValue))
                 .Where(row => row.DueAtMs <= now)
                 .GroupBy(static row => 1)
@@ -49,10 +51,33 @@ public class OutboxAdmin
             return new OutboxStatus(due?.Count ?? 0, age, held?.Refused ?? 0, held?.Behind ?? 0, relay?.StopReason);
         });
 
+    /// <summary>Waits until Kafka has all records that are committed and due, as in a test or before a job exits.</summary>
+    /// <param name="timeout">The longest time to wait, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="TimeoutException">Records are left. The message says how many, and why they are parked or the relay has stopped.</exception>
+    public async Task WaitUntilDrainedAsync(TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        using var over = new CancellationTokenSource(timeout, parts.Time);
+        parts.Signal.Committed();
+        while (await parts.Database.RunAsync(db => HasUnsentAsync(db, cancellation)))
+        {
+            if (over.IsCancellationRequested)
+            {
+                OutboxStatus status = await GetStatusAsync(cancellation);
+                string? cause = status.StopReason ?? (await ListParkedAsync(1, cancellation) is [var first] ? first.Error : null);
+                throw new TimeoutException(
+                    $"the outbox of {parts.Database.Name} still has {status.Backlog} waiting and {status.Parked + status.HeldBack} parked records: {cause ?? "check that a relay runs, and its log"}"
+                );
+            }
+
+            await Task.Delay(DrainCheckInterval, parts.Time, cancellation);
+        }
+    }
+
     /// <summary>Returns the oldest records that were refused, with their <see cref="KafkaOutboxRecord.Error"/>.</summary>
     public async Task<IReadOnlyList<KafkaOutboxRecord>> ListParkedAsync(int limit = 100, CancellationToken cancellation = default) =>
         await parts.Database.RunAsync(db =>
-            ParkedIn(db).Where(static row => row.Error != null).InSendingOrder().Take(limit).AsNoTracking().ToListAsync(cancellation)
+            ParkedIn(db).Where(static row => row.Error != null).InSendingOrder().Take(limit).ToListAsync(cancellation)
         );
 
     /// <summary>Sends a parked record again, and after it those of its key.</summary>
@@ -78,13 +103,28 @@ public class OutboxAdmin
     public async Task<bool> ResumeAsync(CancellationToken cancellation = default) =>
         await ChangeAsync(
             db =>
-                db.Set<KafkaOutboxRelay>()
+                db.Rows<KafkaOutboxRelay>()
                     .Where(static relay => relay.StopReason != null)
                     .ExecuteUpdateAsync(static set => set.SetProperty(relay => relay.IsResumed, true), cancellation),
             cancellation
         ) > 0;
 
-    private static IQueryable<KafkaOutboxRecord> ParkedIn(DbContext db) => db.Set<KafkaOutboxRecord>().InBatch(KafkaOutboxRecord.Parked);
+    private static IQueryable<KafkaOutboxRecord> ParkedIn(DbContext db) => db.Rows<KafkaOutboxRecord>().InBatch(KafkaOutboxRecord.Parked);
+
+    // One statement for all states, because rows move between them.
+    private async Task<bool> HasUnsentAsync(DbContext db, CancellationToken cancellation)
+    {
+        long last = Math.Max(1, await db.Rows<KafkaOutboxRelay>().Select(static relay => relay.Batch).SingleOrDefaultAsync(cancellation));
+        long now = parts.NowMs;
+        return await db.Rows<KafkaOutboxRecord>()
+            .AnyAsync(
+                row =>
+                    row.Batch == KafkaOutboxRecord.Parked
+                    || (row.Batch == KafkaOutboxRecord.Waiting && row.DueAtMs <= now)
+                    || (row.Batch >= last && row.Batch < long.MaxValue),
+                cancellation
+            );
+    }
 
     private async Task<bool> ReleaseAsync(Guid messageId, bool drops, CancellationToken cancellation)
     {
@@ -111,7 +151,7 @@ public class OutboxAdmin
         int changed = await parts.Database.RunAsync(async db =>
         {
             await using IDbContextTransaction transaction = await parts.BeginAsync(db, cancellation);
-            await db.Set<KafkaOutboxRelay>()
+            await db.Rows<KafkaOutboxRelay>()
                 .ExecuteUpdateAsync(static set => set.SetProperty(relay => relay.Owner, Guid.Empty), cancellation);
             int rows = await change(db);
             if (rows > 0)

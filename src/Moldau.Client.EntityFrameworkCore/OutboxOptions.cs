@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Moldau.Client.EntityFrameworkCore;
 
 /// <summary>Represents the settings of an outbox and its relay.</summary>
@@ -25,8 +27,8 @@ public sealed record OutboxOptions
     public bool RunsRelay { get; init; } = true;
 
     /// <summary>
-    /// Gets how long the active relay may be without progress before another instance takes over. A batch is given up after three times
-    /// as long. Default 10 s.
+    /// Gets how long the active relay may be without progress before another instance takes over. While the brokers answer, a slow batch
+    /// keeps the lease for at least three times as long. Default 10 s.
     /// </summary>
     public TimeSpan LeaseTime
     {
@@ -57,4 +59,33 @@ public sealed record OutboxOptions
         get;
         init => field = Ranges.Within(value, TimeSpan.Zero, TimeSpan.MaxValue);
     } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Gets how often the relay looks for scheduled records, and for commits that it was not told of: those of other instances, unless
+    /// PostgreSQL notifies it. Default 1 s, or a quarter of <see cref="LeaseTime"/> if that is less.
+    /// </summary>
+    public TimeSpan PollInterval
+    {
+        get => field > TimeSpan.Zero ? field : TimeSpan.FromSeconds(Math.Min(1, LeaseTime.TotalSeconds / 4));
+        init => field = Ranges.Within(value, TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1));
+    }
+
+    internal ImmutableDictionary<Type, Func<Outbox, object, DateTimeOffset?, Guid>> Events { get; private init; } =
+        ImmutableDictionary<Type, Func<Outbox, object, DateTimeOffset?, Guid>>.Empty;
+
+    /// <summary>Returns these options with the topic and the key for a type of event, which <see cref="IOutbox.AddEvent"/> then accepts.</summary>
+    /// <example><code>new OutboxOptions().MapEvent("orders", (OrderPlaced placed) => placed.OrderId)</code></example>
+    /// <exception cref="ArgumentException">The type is abstract, or has a topic already.</exception>
+    public OutboxOptions MapEvent<TEvent, TKey>(string topic, Func<TEvent, TKey?> key)
+        where TEvent : notnull
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(topic);
+        ArgumentNullException.ThrowIfNull(key);
+        Type type = typeof(TEvent);
+        if (type.IsAbstract || Events.ContainsKey(type))
+            throw new ArgumentException(
+                $"{type.Name} {(type.IsAbstract ? "is abstract" : "has a topic already")}: map each concrete type of event once"
+            );
+        return this with { Events = Events.Add(type, (outbox, value, at) => outbox.Add(topic, key((TEvent)value), (TEvent)value, at)) };
+    }
 }

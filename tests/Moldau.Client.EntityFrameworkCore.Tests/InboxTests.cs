@@ -138,7 +138,9 @@ public sealed class InboxTests(Databases databases) : ShopTest(databases)
                 (await Kafka.Client.Admin.Groups.OffsetsAsync("billing", [new("orders", 0)], Cancellation)) is [{ Offset: 3 }]
             );
             await using TestApp old = await StartWorkerAsync(database, Pruning);
-            await TestApp.UntilAsync(async () => (await old.RowsAsync<KafkaInboxPartition>()).Exists(static row => row.Committed == 3));
+            await TestApp.UntilAsync(async () =>
+                (await old.RowsAsync<KafkaInboxPartition>()).Exists(static row => row is { Partition: 0, Committed: 3 })
+            );
         }
 
         onRecord = static _ => Task.CompletedTask;
@@ -215,7 +217,7 @@ public sealed class InboxTests(Databases databases) : ShopTest(databases)
 
         await using (TestApp reader = await StartAsync(backup, NoPruning))
         {
-            long recorded = Assert.Single(await reader.RowsAsync<KafkaInboxPartition>()).Committed;
+            long recorded = Assert.Single(await reader.RowsAsync<KafkaInboxPartition>(), static row => row.Partition == 0).Committed;
             await Kafka.Client.Admin.Groups.AlterOffsetsAsync("billing", [new CommittedOffset(new("orders", 0), recorded)], Cancellation);
         }
 

@@ -203,7 +203,7 @@ public sealed class RelayTests(Databases databases) : ShopTest(databases)
     }
 
     [Fact]
-    public async Task Records_for_a_missing_topic_or_partition_are_parked()
+    public async Task Records_for_a_missing_topic_or_partition_are_parked_until_it_exists()
     {
         await using TestApp app = await StartOutboxAsync(Engine.Sqlite);
         await app.SaveAsync(static outbox =>
@@ -217,9 +217,16 @@ public sealed class RelayTests(Databases databases) : ShopTest(databases)
         Assert.Equal(new OutboxStatus(0, TimeSpan.Zero, 2, 1, null), await app.UntilSentAsync());
         Assert.Equal(["a"], await ValuesAsync());
 
-        await Kafka.CreateTopicAsync("missing");
         Assert.Equal(3, await app.Admin.RetryAllAsync(Cancellation));
-        Assert.Equal(1, (await app.UntilSentAsync()).Parked);
+        await app.UntilStatusAsync(static status => status.Parked == 2);
+        TimeoutException left = await Assert.ThrowsAsync<TimeoutException>(() =>
+            app.Admin.WaitUntilDrainedAsync(TimeSpan.Zero, Cancellation)
+        );
+        Assert.Contains("topic 'missing'", left.Message);
+
+        await Kafka.CreateTopicAsync("missing");
+        await app.UntilStatusAsync(static status => status.Parked == 1);
+        await app.UntilSentAsync();
         Assert.Equal(["1", "2"], await ValuesAsync("missing"));
     }
 
@@ -235,6 +242,85 @@ public sealed class RelayTests(Databases databases) : ShopTest(databases)
         Assert.All(await app.Admin.ListParkedAsync(cancellation: Cancellation), static row =>
             Assert.Contains("TOPIC_AUTHORIZATION_FAILED", row.Error)
         );
+    }
+
+    [Fact, Trait("category", "long")]
+    public async Task Three_relays_send_although_each_answer_takes_longer_than_a_quarter_of_the_lease()
+    {
+        TestDatabase database = await Databases.NewAsync(Engine.Sqlite);
+        Kafka.DelayAnswers(TimeSpan.FromSeconds(1));
+        var options = new OutboxOptions { LeaseTime = TimeSpan.FromSeconds(4) };
+        await using TestApp first = await StartOutboxAsync(database, options),
+            second = await StartOutboxAsync(database, options),
+            third = await StartOutboxAsync(database, options);
+        await first.OrderAsync("a1", "a2");
+        await first.DrainAsync();
+        Kafka.DelayAnswers(TimeSpan.Zero);
+        Assert.Equal(["a1", "a2"], await ValuesAsync());
+    }
+
+    [Fact, Trait("category", "full")]
+    public async Task An_offline_partition_holds_back_only_its_records()
+    {
+        await using Testing.TestKafka cluster = await StartKafkaAsync(new() { Nodes = 3 });
+        await cluster.Client.Admin.Topics.CreateAsync(
+            [
+                new("stock")
+                {
+                    Assignment =
+                    [
+                        [1],
+                        [3],
+                    ],
+                },
+            ],
+            cancellation: Cancellation
+        );
+        await using TestApp app = await TestApp.StartAsync(
+            await Databases.NewAsync(Engine.Sqlite),
+            cluster.BootstrapServers,
+            static kafka => kafka.AddOutbox<ShopDb>(Quick)
+        );
+        string[] keys = [.. Enumerable.Range(0, 8).Select(static n => $"{n}")];
+        await AddAsync("before");
+        await app.DrainAsync();
+        int offline = (await cluster.ReadAllAsync("stock")).Count(static record => record.Partition.Partition == 1);
+        Assert.InRange(offline, 1, keys.Length - 1);
+
+        await cluster.StopNodeAsync(3);
+        await AddAsync("during");
+        await AddAsync("later");
+        await app.UntilStatusAsync(status => status.Backlog == 0 && status.Parked == offline && status.HeldBack == offline);
+        await cluster.StartNodeAsync(3);
+        await app.DrainAsync();
+        ILookup<string?, string> sent = (await cluster.ReadAllAsync("stock")).ToLookup(
+            static record => record.Key,
+            static record => record.Value!
+        );
+        Assert.All(keys, key => Assert.Equal(["before", "during", "later"], sent[key]));
+
+        Task AddAsync(string value) => app.SaveAsync(outbox => keys.Select(key => outbox.Add("stock", key, value)).ToArray());
+    }
+
+    [Fact]
+    public async Task Without_a_signal_the_relay_selects_only_at_its_polling_interval()
+    {
+        TestDatabase database = await Databases.NewAsync(Engine.Sqlite);
+        await using TestApp relay = await StartOutboxAsync(database, new OutboxOptions { PollInterval = TimeSpan.FromHours(1) });
+        await using TestApp writer = await StartOutboxAsync(database, Quick with { RunsRelay = false });
+        await relay.UntilLoggedAsync(Active);
+        await UntilTwoBatchesAsync();
+        await writer.OrderAsync("a");
+        await UntilTwoBatchesAsync();
+        Assert.Empty(await ValuesAsync());
+        await relay.DrainAsync();
+        Assert.Equal(["a"], await ValuesAsync());
+
+        Task UntilTwoBatchesAsync()
+        {
+            HashSet<long> seen = [];
+            return TestApp.UntilAsync(async () => seen.Add((await relay.RowsAsync<KafkaOutboxRelay>())[0].Batch) && seen.Count > 2);
+        }
     }
 
     // Of all applications in the process.

@@ -24,12 +24,30 @@ internal sealed class TestApp : IAsyncDisposable, ILoggerProvider, ILogger
     /// <summary>Gets the ids of the package's log messages.</summary>
     public ConcurrentQueue<int> Events { get; } = [];
 
-    public static async Task<TestApp> StartAsync(
+    /// <summary>Gets or sets an action that gets the id of each message, in the flow that logs it.</summary>
+    public Action<int>? Logged { get; set; }
+
+    public static Task<TestApp> StartAsync(
         TestDatabase database,
         string brokers,
         Action<KafkaBuilder> add,
         params IInterceptor[] interceptors
-    )
+    ) => StartAsync<ShopDb>(brokers, kafka =>
+        {
+            add(kafka);
+            if (database.Engine == Engine.Sqlite)
+                kafka.Services.AddDbContext<ShopDb>(db => db.UseSqlite(database.Connection).AddInterceptors(interceptors));
+            else
+                kafka.Services.AddPooledDbContextFactory<ShopDb>(db =>
+                    db.UseNpgsql(database.Connection, static npgsql => npgsql.EnableRetryOnFailure())
+                        .UseSnakeCaseNamingConvention()
+                        .AddInterceptors(interceptors)
+                );
+        });
+
+    /// <summary>Starts an application that registers its context itself.</summary>
+    public static async Task<TestApp> StartAsync<TContext>(string brokers, Action<KafkaBuilder> add)
+        where TContext : DbContext
     {
         var app = new TestApp();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
@@ -39,16 +57,9 @@ internal sealed class TestApp : IAsyncDisposable, ILoggerProvider, ILogger
         builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:kafka", brokers), new("Kafka:auto.commit.interval.ms", "100")]);
         builder.Logging.AddProvider(app).SetMinimumLevel(LogLevel.Debug).AddFilter("Microsoft", LogLevel.None);
         add(builder.AddKafka("kafka"));
-        if (database.Engine == Engine.Sqlite)
-            builder.Services.AddDbContext<ShopDb>(db => db.UseSqlite(database.Connection).AddInterceptors(interceptors));
-        else
-            builder.Services.AddPooledDbContextFactory<ShopDb>(db =>
-                db.UseNpgsql(database.Connection, static npgsql => npgsql.EnableRetryOnFailure())
-                    .UseSnakeCaseNamingConvention()
-                    .AddInterceptors(interceptors)
-            );
         app.host = builder.Build();
-        await app.InScopeAsync(static (db, _) => db.Database.EnsureCreatedAsync(Cancellation));
+        await using (AsyncServiceScope scope = app.Services.CreateAsyncScope())
+            await scope.ServiceProvider.GetRequiredService<TContext>().Database.EnsureCreatedAsync(Cancellation);
         await app.host.StartAsync(Cancellation);
         return app;
     }
@@ -97,6 +108,8 @@ internal sealed class TestApp : IAsyncDisposable, ILoggerProvider, ILogger
         return status;
     }
 
+    public Task DrainAsync() => Admin.WaitUntilDrainedAsync(TimeSpan.FromMinutes(2), Cancellation);
+
     public Task<OutboxStatus> UntilSentAsync() => UntilStatusAsync(static status => status is { Backlog: 0, StopReason: null });
 
     public async Task<HealthReportEntry> HealthAsync(string name = "kafka-outbox-ShopDb") =>
@@ -125,6 +138,7 @@ internal sealed class TestApp : IAsyncDisposable, ILoggerProvider, ILogger
     )
     {
         Events.Enqueue(eventId.Id);
+        Logged?.Invoke(eventId.Id);
         if (logLevel >= LogLevel.Warning && TestContext.Current.TestStatus == TestEngineStatus.Running)
             TestContext.Current.TestOutputHelper?.WriteLine($"{eventId.Id}: {formatter(state, exception)} {exception?.Message}");
     }

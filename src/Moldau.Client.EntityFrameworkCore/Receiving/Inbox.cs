@@ -31,6 +31,11 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
 
     public InboxOptions Options => options;
 
+    // Created by the constructor of the worker, before any handler runs.
+    public InboxOffsets Offsets => field ??= new InboxOffsets(this);
+
+    IOffsetGuard IHandlerGuard.Offsets => Offsets;
+
     public string Group { get; } =
         parts.Kafka.ConsumerOptionsOf(worker) is { IsolationLevel: IsolationLevel.ReadCommitted, GroupId: { } group }
             ? group
@@ -43,11 +48,7 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
     {
         try
         {
-            await TryAddAsync(
-                InboxPosition.SubscriptionOf(Group, retryTopic),
-                new(retryTopic, KafkaInboxPartition.WholeTopic),
-                cancellation
-            );
+            await TryAddAsync(InboxPosition.SubscriptionOf(Group, retryTopic), new(retryTopic, KafkaInboxPartition.None), cancellation);
         }
         catch (Exception e) when (!cancellation.IsCancellationRequested)
         {
@@ -68,7 +69,7 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
                 Partition = partition.Partition,
                 IsRetryTopic = !worker.Topics.Contains(partition.Topic),
             },
-            db => db.Set<KafkaInboxPartition>().AnyAsync(row => row.Id == id, cancellation),
+            db => db.Rows<KafkaInboxPartition>().AnyAsync(row => row.Id == id, cancellation),
             cancellation
         );
 
@@ -82,33 +83,80 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
         DbContext db = parts.Database.In(services);
         return Database.OnceAsync(db, async () =>
         {
-            List<Arrival> fresh = await FindNewAsync(db, [.. records.Select(Identify)], cancellation);
-            if (fresh.Count == 0)
-                return false;
-            try
-            {
-                await CommitAsync(
+            List<Arrival> fresh = await FindNewAsync(db, [.. records.Select(Identify)], hasFailed: false, cancellation);
+            if (fresh.Count > 0)
+                await HandleAsync(
                     db,
                     fresh,
                     () => handler(services, [.. fresh.Select(each => records[each.Index])], cancellation),
                     cancellation
                 );
-            }
-            catch (Exception) when (!cancellation.IsCancellationRequested)
-            {
-                // Another worker may have been first, or only the response to the commit was lost. Neither is a failure of the record.
-                db.ChangeTracker.Clear();
-                if ((await FindNewAsync(db, fresh, cancellation)).Count > 0)
-                    throw;
-            }
-
             return true;
         });
     }
 
-    private bool IsRetryTopic(string topic) => worker.RetryTopics.Any(stage => stage.Topic == topic);
+    public InboxException Outage(Exception cause) =>
+        new($"the database of the inbox of group '{Group}' fails: {(DatabaseErrors.In(cause) ?? cause).Message}", cause);
 
-    private InboxException Outage(Exception cause) => new($"the database of the inbox of group '{Group}' fails: {cause.Message}", cause);
+    private static void Note(IEnumerable<Arrival> handled)
+    {
+        foreach (var partition in handled.GroupBy(static each => each.History, static each => each.Own))
+            partition.Key?.Note([.. partition]);
+    }
+
+    // Also verifies the histories, so that no record overtakes earlier ones that the database has lost.
+    private static async Task<Dictionary<long, Marks>> MarksAsync(DbContext db, List<Arrival> arrivals, CancellationToken cancellation)
+    {
+        Dictionary<long, Marks> marks = [];
+        foreach (Arrival each in arrivals.DistinctBy(static each => each.Own.PartitionId))
+        {
+            if (each.History is not { } history)
+                continue;
+            if (await history.VerifyAsync(db, each.Own.PartitionId, cancellation) is { } found)
+                marks[each.Own.PartitionId] = found;
+            else
+                arrivals.ForEach(static foreign => foreign.History = null);
+        }
+
+        foreach (InboxPosition position in arrivals.SelectMany(static each => each.Positions))
+        {
+            if (!marks.ContainsKey(position.PartitionId))
+                marks[position.PartitionId] = await InboxQueries.MarksAsync(db, position.PartitionId, cancellation);
+        }
+
+        return marks;
+    }
+
+    private static void CheckHistories(List<Arrival> arrivals)
+    {
+        if (arrivals.Find(static each => each.History is { IsLost: true }) is { } lost)
+            throw new InboxException($"the database lacks earlier records of {lost.Record.Partition}, which are handled again first");
+        if (arrivals.Find(static each => each.History is { Remembered: > 10 * InboxOffsets.RecordsPerCheckpoint }) is { } ahead)
+            throw new InboxException($"the checkpoint of {ahead.Record.Partition} cannot be written: event 526 has the cause");
+    }
+
+    private async Task HandleAsync(DbContext db, List<Arrival> fresh, Func<Task> handle, CancellationToken cancellation)
+    {
+        var watch = new HandlerWatch(this, db);
+        try
+        {
+            await CommitAsync(db, fresh, watch, handle, cancellation);
+            Note(fresh);
+        }
+        catch (Exception e)
+        {
+            db.ChangeTracker.Clear();
+            if (cancellation.IsCancellationRequested)
+                throw;
+            // Another worker may have been first, or only the response to the commit was lost. Neither is a failure of the record.
+            if ((await FindNewAsync(db, fresh, hasFailed: true, cancellation)).Count == 0)
+                return;
+            await new DatabaseProbe(this).ThrowIfOutageAsync(e, watch, cancellation);
+            throw;
+        }
+    }
+
+    private bool IsRetryTopic(string topic) => worker.RetryTopics.Any(stage => stage.Topic == topic);
 
     // SQLite fails here if it is locked or read-only, and calls none of its errors transient.
     private async Task<IDbContextTransaction> BeginAsync(DbContext db, CancellationToken cancellation)
@@ -138,13 +186,20 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
                 ExpiresAtMs = parts.NowMs + (long)options.KeepMessageIdsFor.TotalMilliseconds,
             }
             : null;
-        return new Arrival(index, record, InboxPosition.Of(Group, record), OriginOf(record), message);
+        return new Arrival(index, record, InboxPosition.Of(Group, record), OriginOf(record), message, Offsets.HistoryOf(record.Partition));
     }
 
-    private async Task CommitAsync(DbContext db, List<Arrival> arrivals, Func<Task> handle, CancellationToken cancellation)
+    private async Task CommitAsync(
+        DbContext db,
+        List<Arrival> arrivals,
+        HandlerWatch watch,
+        Func<Task> handle,
+        CancellationToken cancellation
+    )
     {
         await using IDbContextTransaction transaction = await BeginAsync(db, cancellation);
-        await handle();
+        HandlerWatch.Current = watch;
+        await watch.RunAsync(handle);
         // The record is not handled again, so that what the handler has enqueued in a producer must be in the log by now.
         await (EnqueuedRecords.Current?.DeliveredAsync(cancellation) ?? Task.CompletedTask);
         // A handler may return early when it is cancelled.
@@ -167,28 +222,32 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
         db.Database.AutoSavepointsEnabled = false;
         await db.SaveChangesAsync(cancellation);
         // After the insert: it can have succeeded because the row was pruned, but then the floor was raised before.
-        Dictionary<long, Marks> marks = [];
-        foreach (long id in arrivals.SelectMany(static each => each.Positions).Select(static position => position.PartitionId).Distinct())
-            marks[id] = await InboxQueries.MarksAsync(db, id, cancellation);
+        Dictionary<long, Marks> marks = await MarksAsync(db, arrivals, cancellation);
+        CheckHistories(arrivals);
         if (arrivals.Exists(each => IsPruned(each, marks)))
             throw new InboxException($"another worker of group '{Group}' has handled the records meanwhile");
         await transaction.CommitAsync(CancellationToken.None);
     }
 
     // Returns the records that are neither in the tables nor earlier in the list.
-    private async Task<List<Arrival>> FindNewAsync(DbContext db, List<Arrival> arrivals, CancellationToken cancellation)
+    private async Task<List<Arrival>> FindNewAsync(DbContext db, List<Arrival> arrivals, bool hasFailed, CancellationToken cancellation)
     {
         HashSet<InboxPosition> positions = [];
         HashSet<Guid> messages;
         Dictionary<long, Marks> marks = [];
         try
         {
+            foreach (Arrival each in arrivals.Where(static each => each.History is { Reached: < 0 }))
+                await each.History!.LoadAsync(each.Own.Offset, cancellation);
             foreach (
                 var partition in arrivals
                     .SelectMany(static each => each.Positions)
                     .GroupBy(static each => each.PartitionId, static each => each.Offset)
             )
                 marks[partition.Key] = await InboxQueries.FindAsync(db, partition.Key, [.. partition], positions, cancellation);
+            // A handler may have failed for lack of earlier records, and a duplicate joins the history.
+            if (hasFailed || positions.Count > 0)
+                await MarksAsync(db, arrivals, cancellation);
             messages = await InboxQueries.FindAsync(db, [.. arrivals.Select(static each => each.Message?.Id).OfType<Guid>()], cancellation);
         }
         catch (Exception e) when (!cancellation.IsCancellationRequested)
@@ -196,6 +255,18 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
             throw Outage(e);
         }
 
+        CheckHistories(arrivals);
+        Note(arrivals.Where(each => positions.Contains(each.Own)));
+        return WithoutDuplicates(arrivals, positions, messages, marks);
+    }
+
+    private List<Arrival> WithoutDuplicates(
+        List<Arrival> arrivals,
+        HashSet<InboxPosition> positions,
+        HashSet<Guid> messages,
+        Dictionary<long, Marks> marks
+    )
+    {
         List<Arrival> fresh = [];
         foreach (Arrival each in arrivals)
         {
@@ -222,8 +293,18 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
         return arrival.Origin is { } origin && origin.Offset < marks[origin.PartitionId].Floor;
     }
 
-    private sealed record Arrival(int Index, ConsumedRecord Record, InboxPosition Own, InboxPosition? Origin, KafkaInboxMessage? Message)
+    private sealed record Arrival(
+        int Index,
+        ConsumedRecord Record,
+        InboxPosition Own,
+        InboxPosition? Origin,
+        KafkaInboxMessage? Message,
+        PartitionHistory? History
+    )
     {
+        /// <summary>Gets or sets the history; null if the partition is not assigned, or the record goes to another database.</summary>
+        public PartitionHistory? History { get; set; } = History;
+
         public InboxPosition[] Positions => Origin is { } origin ? [Own, origin] : [Own];
     }
 }

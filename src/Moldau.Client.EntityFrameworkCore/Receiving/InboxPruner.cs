@@ -15,8 +15,6 @@ namespace Moldau.Client.EntityFrameworkCore.Receiving;
 /// </summary>
 internal sealed class InboxPruner(Inbox inbox) : BackgroundService, IHostedLifecycleService
 {
-    private const int PrunedRows = 10_000;
-
     private static readonly TimeSpan TurnTime = TimeSpan.FromMinutes(5);
 
     /// <summary>Most of what the default shutdown timeout of 30 s leaves after a worker has drained for 20 s.</summary>
@@ -27,8 +25,12 @@ internal sealed class InboxPruner(Inbox inbox) : BackgroundService, IHostedLifec
     private readonly LogThrottle log = new(inbox.Parts.Time);
 
     /// <exception cref="InvalidOperationException">The model lacks the tables, or the context is not scoped.</exception>
-    public Task StartingAsync(CancellationToken cancellationToken) =>
-        parts.Database.CheckAsync<KafkaInboxRecord>(nameof(KafkaModelExtensions.AddInboxTables), mayBeTransient: false);
+    public async Task StartingAsync(CancellationToken cancellationToken)
+    {
+        await parts.Database.CheckAsync<KafkaInboxRecord>(nameof(KafkaModelExtensions.AddInboxTables), mayBeTransient: false);
+        if (parts.Database.FindConnectionProblem() is { } problem)
+            throw new InvalidOperationException(problem);
+    }
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -62,37 +64,55 @@ internal sealed class InboxPruner(Inbox inbox) : BackgroundService, IHostedLifec
     {
         List<(long Id, TopicPartition Name)> partitions = await ListPartitionsAsync(db, cancellation);
         // All offsets first, then the retry topics and their ends: a record that moves on meanwhile is found in one of them.
-        Dictionary<TopicPartition, long> committed = [];
-        foreach (
-            CommittedOffset offset in await parts.Client.Admin.Groups.OffsetsAsync(
-                group,
-                [.. partitions.Select(static each => each.Name)],
-                cancellation
-            )
-        )
+        IReadOnlyList<CommittedOffset> offsets = await parts.Client.Admin.Groups.OffsetsAsync(
+            group,
+            [.. partitions.Select(static each => each.Name)],
+            cancellation
+        );
+        // A failover ends the connection, and with it a turn that has read the former database.
+        await db.Database.OpenConnectionAsync(cancellation);
+        Dictionary<long, long> checkpoints = await Checkpoint.ReadAllAsync(db, group, cancellation);
+        Dictionary<TopicPartition, CommittedOffset> committed = [];
+        foreach (CommittedOffset offset in offsets)
         {
             offset.ThrowIfFailed();
-            committed[offset.Partition] = offset.Offset;
+            // An offset that is ahead of the database says nothing about it.
+            if (
+                Checkpoint.OriginOf(offset) is null
+                || checkpoints.GetValueOrDefault(new Checkpoint(group, offset.Partition).Id) >= offset.Offset
+            )
+                committed[offset.Partition] = offset;
         }
 
+        Dictionary<long, long> retried = await FindRetriedAsync(db, committed, cancellation);
+        foreach ((long id, TopicPartition name) in partitions.Where(each => committed.ContainsKey(each.Name)))
+            await PruneAsync(db, id, committed[name], retried.GetValueOrDefault(id, long.MaxValue), cancellation);
+        long now = parts.NowMs;
+        await db.Rows<KafkaInboxMessage>()
+            .Where(row => row.ExpiresAtMs < now)
+            .OrderBy(static row => row.ExpiresAtMs)
+            .DeleteInStepsAsync(cancellation);
+        return true;
+    }
+
+    // Returns for each partition id the first offset whose copy waits in a retry topic.
+    private async Task<Dictionary<long, long>> FindRetriedAsync(
+        DbContext db,
+        Dictionary<TopicPartition, CommittedOffset> committed,
+        CancellationToken cancellation
+    )
+    {
         Dictionary<long, long> retried = [];
         foreach ((_, TopicPartition name) in await ListPartitionsAsync(db, cancellation))
         {
             if (inbox.Worker.Topics.Contains(name.Topic))
                 continue;
             LogRange waiting = await LogRange.OfAsync(parts.Client, name, cancellation);
-            waiting = waiting with { Start = Math.Max(waiting.Start, committed.GetValueOrDefault(waiting.Partition)) };
+            waiting = waiting with { Start = Math.Max(waiting.Start, committed.GetValueOrDefault(name)?.Offset ?? 0) };
             await waiting.ReadAsync(parts.Client, IsolationLevel.ReadUncommitted, NoteRetry, cancellation);
         }
 
-        foreach ((long id, TopicPartition name) in partitions)
-            await PruneAsync(db, id, committed.GetValueOrDefault(name), retried.GetValueOrDefault(id, long.MaxValue), cancellation);
-        long now = parts.NowMs;
-        IQueryable<KafkaInboxMessage> expired = db.Set<KafkaInboxMessage>()
-            .Where(row => row.ExpiresAtMs < now)
-            .OrderBy(static row => row.ExpiresAtMs);
-        while (await expired.Take(PrunedRows).ExecuteDeleteAsync(cancellation) == PrunedRows) { }
-        return true;
+        return retried;
 
         void NoteRetry(ConsumedRecord copy)
         {
@@ -103,15 +123,20 @@ internal sealed class InboxPruner(Inbox inbox) : BackgroundService, IHostedLifec
 
     private static TopicPartition NameOf(KafkaInboxPartition partition) => new(partition.Topic, partition.Partition);
 
-    private static async Task PruneAsync(DbContext db, long id, long groupOffset, long firstRetried, CancellationToken cancellation)
+    private async Task PruneAsync(DbContext db, long id, CommittedOffset offset, long firstRetried, CancellationToken cancellation)
     {
-        IQueryable<KafkaInboxRecord> rows = db.Set<KafkaInboxRecord>().Where(row => row.PartitionId == id);
+        IQueryable<KafkaInboxRecord> rows = db.Rows<KafkaInboxRecord>().Where(row => row.PartitionId == id);
         // Only as far as the table shows: offsets are committed by the name of a topic, and may be those of its predecessor.
-        if (await rows.Where(row => row.Offset < groupOffset).MaxAsync(static row => (long?)row.Offset, cancellation) is not { } last)
+        if (await rows.Where(row => row.Offset < offset.Offset).MaxAsync(static row => (long?)row.Offset, cancellation) is not { } last)
             return;
         (long committed, long floor) = (last + 1, Math.Min(last + 1, firstRetried));
-        await db.Set<KafkaInboxPartition>()
-            .Where(row => row.Id == id && (row.Committed < committed || row.Floor < floor))
+        IQueryable<KafkaInboxPartition> marks = db.Rows<KafkaInboxPartition>().Where(row => row.Id == id);
+        // Each statement has its condition, because a pooler can hide a failover.
+        IQueryable<KafkaInboxPartition> evidence = Checkpoint.OriginOf(offset) is null
+            ? marks
+            : new Checkpoint(group, offset.Partition).AtLeast(db, offset.Offset);
+        await marks
+            .Where(row => (row.Committed < committed || row.Floor < floor) && evidence.Any())
             .ExecuteUpdateAsync(
                 set =>
                     set.SetProperty(row => row.Committed, row => row.Committed < committed ? committed : row.Committed)
@@ -120,16 +145,16 @@ internal sealed class InboxPruner(Inbox inbox) : BackgroundService, IHostedLifec
             );
         while (await rows.MinAsync(static row => (long?)row.Offset, cancellation) is { } first && first < floor)
         {
-            long end = Math.Min(floor, first + PrunedRows);
-            await rows.Where(row => row.Offset < end).ExecuteDeleteAsync(cancellation);
+            long end = Math.Min(floor, first + TableAccess.RowsPerStatement);
+            if (await rows.Where(row => row.Offset < end && marks.Any(mark => mark.Floor >= end)).ExecuteDeleteAsync(cancellation) == 0)
+                return;
         }
     }
 
     // Includes the retry topics that the group has ever had, because their records can still be handled.
     private async Task<List<(long Id, TopicPartition Name)>> ListPartitionsAsync(DbContext db, CancellationToken cancellation)
     {
-        Dictionary<long, KafkaInboxPartition> known = await db.Set<KafkaInboxPartition>()
-            .AsNoTracking()
+        Dictionary<long, KafkaInboxPartition> known = await db.Rows<KafkaInboxPartition>()
             .Where(row => row.Group == group)
             .ToDictionaryAsync(static row => row.Id, cancellation);
         string[] topics =

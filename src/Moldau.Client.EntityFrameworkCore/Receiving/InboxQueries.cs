@@ -15,12 +15,17 @@ internal sealed class InboxQueries
 
     private readonly Func<DbContext, long, CancellationToken, Task<Marks>> marksOf = EF.CompileAsyncQuery(
         (DbContext db, long id, CancellationToken _) =>
-            db.Set<KafkaInboxPartition>().Where(row => row.Id == id).Select(row => new Marks(row.Committed, row.Floor)).SingleOrDefault()
+            db.Set<KafkaInboxPartition>()
+                .IgnoreQueryFilters()
+                .Where(row => row.Id == id)
+                .Select(row => new Marks(row.Committed, row.Floor))
+                .SingleOrDefault()
     );
 
     private readonly Func<DbContext, long, List<long>, IAsyncEnumerable<RecordOrMarks>> recordsAndMarksOf = EF.CompileAsyncQuery(
         (DbContext db, long id, List<long> offsets) =>
             db.Set<KafkaInboxRecord>()
+                .IgnoreQueryFilters()
                 .Where(row => row.PartitionId == id && offsets.Contains(row.Offset))
                 .Select(row => new
                 {
@@ -30,6 +35,7 @@ internal sealed class InboxQueries
                 })
                 .Concat(
                     db.Set<KafkaInboxPartition>()
+                        .IgnoreQueryFilters()
                         .Where(row => row.Id == id)
                         .Select(row => new
                         {
@@ -69,7 +75,11 @@ internal sealed class InboxQueries
     public static async Task<HashSet<Guid>> FindAsync(DbContext db, Guid[] ids, CancellationToken cancellation) =>
         ids.Length == 0
             ? []
-            : await db.Set<KafkaInboxMessage>().Select(static row => row.Id).Where(id => ids.Contains(id)).ToHashSetAsync(cancellation);
+            : await db.Set<KafkaInboxMessage>()
+                .IgnoreQueryFilters()
+                .Select(static row => row.Id)
+                .Where(id => ids.Contains(id))
+                .ToHashSetAsync(cancellation);
 
     private static InboxQueries Of(DbContext db) => Compiled.GetOrCreateValue(db.Model);
 

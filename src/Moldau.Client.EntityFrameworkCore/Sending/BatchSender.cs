@@ -17,11 +17,12 @@ internal sealed class BatchSender(OutboxParts parts, ProgressTopic progressTopic
             Acks = Acks.All,
             Idempotence = true,
             // The next session aborts what this one leaves open.
-            CloseTimeout = parts.PollInterval,
+            CloseTimeout = TimeSpan.FromSeconds(1),
         }
     );
 
     private readonly HashSet<(string Topic, int? Partition)> awaited = [];
+    private volatile List<Outgoing> sending = [];
 
     /// <summary>Excludes all earlier relays with this id, and ends their open transaction.</summary>
     public async Task FenceAsync(CancellationToken cancellation) =>
@@ -31,6 +32,7 @@ internal sealed class BatchSender(OutboxParts parts, ProgressTopic progressTopic
     /// <returns>The errors of refused rows by their ids; none if the batch is committed.</returns>
     public async Task<Dictionary<long, string>> SendAsync(List<KafkaOutboxRecord> rows, Progress progress, CancellationToken cancellation)
     {
+        sending = [];
         Dictionary<long, string> refused = [];
         await Task.WhenAll(rows.GroupBy(static row => (row.Topic, row.Partition)).Select(RefuseIfMissingAsync));
         List<Outgoing> records = new(rows.Count);
@@ -46,8 +48,10 @@ internal sealed class BatchSender(OutboxParts parts, ProgressTopic progressTopic
             }
         }
 
+        await RefuseOfflineAsync(records, refused, cancellation);
         if (refused.Count > 0)
             return refused;
+        sending = records;
         List<Delivery> deliveries = new(rows.Count);
         return await TryTransactionAsync(records, deliveries, progress, cancellation) is { } refusal
             ? await FindRefusedAsync(records, deliveries, refusal, cancellation)
@@ -65,12 +69,50 @@ internal sealed class BatchSender(OutboxParts parts, ProgressTopic progressTopic
         }
     }
 
+    /// <summary>Gives up a batch of which a partition has gone offline meanwhile, so that the next session parks its rows. Thread-safe.</summary>
+    public void ThrowIfOffline()
+    {
+        if (sending.Select(each => KnownOffline(each.Record)).FirstOrDefault(static error => error is not null) is { } offline)
+            throw new KafkaException(ErrorCode.LeaderNotAvailable, offline);
+    }
+
     public ValueTask DisposeAsync() => producer.DisposeAsync();
 
     private static bool RefusesTopic(ErrorCode code) => code is ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidTopicException;
 
     private static bool Refuses(ErrorCode code) =>
         RefusesTopic(code) || OutcomeRules.RefusesRecords(code) || code is ErrorCode.InvalidTimestamp or ErrorCode.PolicyViolation;
+
+    // Before the transaction, which cannot end while one of its partitions is offline. The client's metadata may be stale.
+    private async Task RefuseOfflineAsync(List<Outgoing> records, Dictionary<long, string> refused, CancellationToken cancellation)
+    {
+        foreach (var suspects in records.Where(each => KnownOffline(each.Record) is not null).GroupBy(static each => each.Record.Topic))
+        {
+            TopicMetadata topic = (await parts.Client.Admin.Topics.DescribeAsync([suspects.Key], cancellation))[0];
+            foreach (Outgoing each in suspects)
+            {
+                if (FindOffline(topic, each.Record) is { } error)
+                    refused[each.Id] = error;
+            }
+        }
+    }
+
+    private string? KnownOffline(ProducerRecord record) => FindOffline(parts.Client.Snapshot.Topic(record.Topic), record);
+
+    private string? FindOffline(TopicMetadata? topic, ProducerRecord record)
+    {
+        if (topic is null || topic.Partitions.All(static each => each.LeaderId >= 0))
+            return null;
+        // For a record without a key, the producer chooses a partition that has a leader.
+        int number = record.Partition
+            ?? parts.Kafka.ProducerOptions.Partitioner?.Choose(topic, record)
+            ?? (
+                record.Key.HasValue
+                    ? Murmur2.Partition(record.Key.Span, topic.Partitions.Count)
+                    : topic.Partitions.MaxBy(static each => each.LeaderId)!.Number
+            );
+        return topic.Partition(number) is { LeaderId: < 0 } ? Obstacles.Offline(topic.Name, number) : null;
+    }
 
     // The producer would wait a minute for a missing topic, and all other keys with it.
     private async Task<string?> FindAbsenceAsync(string topic, int? partition, CancellationToken cancellation)
@@ -95,7 +137,7 @@ internal sealed class BatchSender(OutboxParts parts, ProgressTopic progressTopic
         if (found.Error == ErrorCode.UnknownTopicOrPartition || RefusesTopic(found.Error))
             return KafkaException.Of(found.Error, $"topic '{topic}'", ApiKey.Metadata).Message;
         found.ThrowIfFailed();
-        return partition >= found.Partitions.Count ? $"topic '{topic}' has no partition {partition}" : null;
+        return partition >= found.Partitions.Count ? Obstacles.MissingPartition(topic, partition) : null;
     }
 
     // Without a progress, the transaction only tries the records, and is aborted. Returns the refusal that has aborted it, if any.

@@ -1,7 +1,7 @@
 using System.Data.Common;
-using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.EntityFrameworkCore;
+using Moldau.Client.EntityFrameworkCore.Adding;
 
 namespace Moldau.Client.EntityFrameworkCore.Sending;
 
@@ -17,17 +17,12 @@ internal sealed class CommitSignal(SharedParts parts)
     private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(5);
 
-    private readonly ConditionalWeakTable<DbContext, object?> expected = [];
     private readonly Channel<bool> toRelay = Channel.CreateBounded<bool>(1);
     private readonly Channel<bool> toOthers = Channel.CreateBounded<bool>(1);
+    private bool hasCommit;
 
     /// <summary>Gets or sets whether the active relay is in this process.</summary>
     public bool IsRelayHere { get; set; }
-
-    /// <summary>Notes that the next commit of a context has records.</summary>
-    public void Expect(DbContext db) => expected.TryAdd(db, null);
-
-    public bool TakeExpected(DbContext db) => expected.Remove(db);
 
     /// <summary>Arranges the signal for a transaction of ADO.NET, which has no event for its commit.</summary>
     public async Task ExpectAsync(DbContext db, DbTransaction transaction, CancellationToken cancellation)
@@ -45,16 +40,17 @@ internal sealed class CommitSignal(SharedParts parts)
 
     public void Committed()
     {
-        toRelay.Writer.TryWrite(true);
+        WakeRelay();
         if (!IsRelayHere)
             toOthers.Writer.TryWrite(true);
     }
 
-    /// <summary>Waits for a commit since the last call, at most for a time.</summary>
-    public async Task WaitAsync(TimeSpan time, CancellationToken cancellation)
+    /// <summary>Waits for a commit since the last call, at most for a time, and returns whether there was one.</summary>
+    public async Task<bool> WaitAsync(TimeSpan time, CancellationToken cancellation)
     {
         await using ITimer timer = parts.Time.CreateTimer(_ => toRelay.Writer.TryWrite(true), null, time, Timeout.InfiniteTimeSpan);
         await toRelay.Reader.ReadAsync(cancellation);
+        return Interlocked.Exchange(ref hasCommit, false);
     }
 
     /// <summary>
@@ -93,12 +89,18 @@ internal sealed class CommitSignal(SharedParts parts)
                 // Repeated after a silence, which finds a connection that has vanished.
                 if (!isNotified)
                     await db.Database.ExecuteSqlRawAsync(Listen, cancellation);
-                toRelay.Writer.TryWrite(true);
+                WakeRelay();
                 works();
             }
 
             return true;
         });
+
+    private void WakeRelay()
+    {
+        Volatile.Write(ref hasCommit, true);
+        toRelay.Writer.TryWrite(true);
+    }
 
     // A transaction has no connection once it has ended.
     private async Task WatchAsync(DbTransaction transaction)

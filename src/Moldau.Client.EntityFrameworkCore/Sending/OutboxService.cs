@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Hosting;
+using Moldau.Client.EntityFrameworkCore.Adding;
 using Moldau.Client.EntityFrameworkCore.Tables;
 using Moldau.Client.Waiting;
 
@@ -9,7 +10,8 @@ namespace Moldau.Client.EntityFrameworkCore.Sending;
 /// <summary>Runs the loops of an outbox in an instance. A failure stops neither them nor the host: it is reported, and they try again.</summary>
 internal sealed class OutboxService(OutboxParts parts, OutboxMonitor monitor) : BackgroundService
 {
-    private const int PrunedRows = 10_000;
+    /// <summary>A step deletes these rows and the rest of their last batch.</summary>
+    private const int PrunedRows = TableAccess.RowsPerStatement / 2;
 
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestBackoff = TimeSpan.FromSeconds(5);
@@ -17,12 +19,28 @@ internal sealed class OutboxService(OutboxParts parts, OutboxMonitor monitor) : 
     private readonly RelayLease lease = new(parts);
     private bool isPostgres;
 
-    /// <exception cref="InvalidOperationException">The model lacks the tables, or the context is a singleton.</exception>
+    /// <exception cref="InvalidOperationException">The model lacks the tables, or the relay cannot have a context and a connection of its own.</exception>
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         await parts.Database.CheckAsync<KafkaOutboxRecord>(nameof(KafkaModelExtensions.AddOutboxTables), mayBeTransient: true);
-        isPostgres = await parts.Database.RunAsync(static db => Task.FromResult(Database.IsPostgres(db)));
-        await base.StartAsync(cancellationToken);
+        string? problem = parts.Database.FindConnectionProblem();
+        if (problem is not null && parts.Options.RunsRelay)
+            throw new InvalidOperationException($"{problem}. A test that only adds records can set OutboxOptions.RunsRelay to false");
+        isPostgres = parts.Database.Run(db =>
+        {
+            parts.Served.Start(db);
+            parts.CheckOptions(db);
+            return Database.IsPostgres(db);
+        });
+        OutboxLookup.Add(parts);
+        if (problem is null)
+            await base.StartAsync(cancellationToken);
+    }
+
+    public override void Dispose()
+    {
+        OutboxLookup.Remove(parts);
+        base.Dispose();
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -35,7 +53,7 @@ internal sealed class OutboxService(OutboxParts parts, OutboxMonitor monitor) : 
             loops.Add(RepeatAsync("notifying the relay", TimeSpan.Zero, _ => parts.Signal.NotifyAsync(stoppingToken), stoppingToken));
         if (parts.Options.RunsRelay)
         {
-            loops.Add(RepeatAsync("the relay", parts.PollInterval, recovered => RelayAsync(recovered, stoppingToken), stoppingToken));
+            loops.Add(RepeatAsync("the relay", parts.StandbyInterval, recovered => RelayAsync(recovered, stoppingToken), stoppingToken));
             loops.Add(RepeatAsync("pruning", slowly, _ => IfActive(PruneAsync), stoppingToken));
             if (isPostgres)
                 loops.Add(
@@ -49,6 +67,13 @@ internal sealed class OutboxService(OutboxParts parts, OutboxMonitor monitor) : 
         }
 
         await Task.WhenAll(loops);
+        await ReleaseAsync();
+
+        Task IfActive(Func<CancellationToken, Task> work) => parts.Signal.IsRelayHere ? work(stoppingToken) : Task.CompletedTask;
+    }
+
+    private async Task ReleaseAsync()
+    {
         try
         {
             using var over = new CancellationTokenSource(LongestBackoff, parts.Time);
@@ -58,8 +83,6 @@ internal sealed class OutboxService(OutboxParts parts, OutboxMonitor monitor) : 
         {
             parts.Logger.ReleaseFailed(e, parts.Database.Name);
         }
-
-        Task IfActive(Func<CancellationToken, Task> work) => parts.Signal.IsRelayHere ? work(stoppingToken) : Task.CompletedTask;
     }
 
     // A turn that lasts reports its successes with the action that it gets.
@@ -119,6 +142,12 @@ internal sealed class OutboxService(OutboxParts parts, OutboxMonitor monitor) : 
             {
                 parts.Logger.LeaseLost(parts.Database.Name);
             }
+            catch (Exception) when (lease.IsProlonged)
+            {
+                // The renewals have led to nothing, and must not keep out an instance that can reach all brokers.
+                await ReleaseAsync();
+                throw;
+            }
         }
     }
 
@@ -126,7 +155,7 @@ internal sealed class OutboxService(OutboxParts parts, OutboxMonitor monitor) : 
     {
         try
         {
-            await new RelaySession(parts, lease, stopping).RunAsync(recovered);
+            await new RelaySession(parts, lease, new LeaseKeeper(parts, lease, stopping), stopping).RunAsync(recovered);
         }
         catch (RelayStoppedException e)
         {
@@ -144,11 +173,11 @@ internal sealed class OutboxService(OutboxParts parts, OutboxMonitor monitor) : 
     private Task PruneAsync(CancellationToken stopping) =>
         parts.Database.RunAsync(async db =>
         {
-            long last = await db.Set<KafkaOutboxRelay>().Select(static relay => relay.Batch).SingleAsync(stopping);
+            long last = await db.Rows<KafkaOutboxRelay>().Select(static relay => relay.Batch).SingleAsync(stopping);
             long end = Math.Min(last - 1, parts.NowMs - (long)parts.Options.KeepSentFor.TotalMilliseconds);
             for (long after = 0, upTo = 0; after < end; after = upTo)
             {
-                IQueryable<KafkaOutboxRecord> old = db.Set<KafkaOutboxRecord>().Where(row => row.Batch > after && row.Batch <= end);
+                IQueryable<KafkaOutboxRecord> old = db.Rows<KafkaOutboxRecord>().Where(row => row.Batch > after && row.Batch <= end);
                 upTo = await old.OrderBy(static row => row.Batch)
                     .Skip(PrunedRows)
                     .Select(static row => (long?)row.Batch)

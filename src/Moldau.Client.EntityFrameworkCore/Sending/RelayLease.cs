@@ -6,29 +6,39 @@ using Moldau.Client.EntityFrameworkCore.Tables;
 namespace Moldau.Client.EntityFrameworkCore.Sending;
 
 /// <summary>
-/// Represents this instance's claim to the relay's row. Each batch renews the lease by changing the token, and the other instances measure
-/// on their own clocks for how long it has not changed. Used by one loop.
+/// Represents this instance's claim to the relay's row. Each batch renews the lease by changing the token, and a slow step by changing the
+/// owner. The other instances measure on their own clocks for how long neither has changed. Used by one loop.
 /// </summary>
 internal sealed class RelayLease(OutboxParts parts)
 {
-    private readonly Guid instance = Guid.CreateVersion7();
+    private Guid instance = Guid.CreateVersion7();
+
+    // The owner of the last renewal, whose response may have been lost.
+    private Guid proposed = Guid.CreateVersion7();
+    private Guid? renewedAtToken;
     private long unchangedSince;
 
     /// <summary>Gets the row as this instance has last read or written it.</summary>
     public KafkaOutboxRelay Row { get; private set; } = new();
 
+    /// <summary>Gets whether the lease was renewed since the last batch was formed.</summary>
+    public bool IsProlonged => renewedAtToken == Row.Token;
+
     /// <summary>Takes the lease if it is free, has expired, or is this instance's own.</summary>
     public async Task<bool> TryTakeAsync(CancellationToken cancellation)
     {
-        KafkaOutboxRelay? row = await parts.Database.RunAsync(db =>
-            db.Set<KafkaOutboxRelay>().AsNoTracking().SingleOrDefaultAsync(cancellation)
-        );
+        KafkaOutboxRelay? row = await parts.Database.RunAsync(db => db.Rows<KafkaOutboxRelay>().SingleOrDefaultAsync(cancellation));
         if (row is null)
             return await TryCreateAsync(cancellation);
         if ((row.Owner, row.Token) != (Row.Owner, Row.Token))
             unchangedSince = parts.Time.GetTimestamp();
         Row = row;
-        if (row.Owner != Guid.Empty && row.Owner != instance && parts.Time.GetElapsedTime(unchangedSince) < parts.Options.LeaseTime)
+        if (
+            row.Owner != Guid.Empty
+            && row.Owner != instance
+            && row.Owner != proposed
+            && parts.Time.GetElapsedTime(unchangedSince) < parts.Options.LeaseTime
+        )
             return false;
         if (!await parts.Database.RunAsync(db => TryUpdateAsync(db, set => set.SetProperty(relay => relay.Owner, instance), cancellation)))
             return false;
@@ -50,17 +60,26 @@ internal sealed class RelayLease(OutboxParts parts)
                 throw new LeaseLostException();
             if (changeOutbox is null)
                 return 0;
-            int rows = await changeOutbox(db.Set<KafkaOutboxRecord>());
+            int rows = await changeOutbox(db.Rows<KafkaOutboxRecord>());
             await transaction!.CommitAsync(cancellation);
             return rows;
         });
 
+    /// <exception cref="LeaseLostException">The lease has ended.</exception>
+    public async Task RenewAsync(CancellationToken cancellation)
+    {
+        Guid next = proposed = Guid.CreateVersion7();
+        await WriteAsync(set => set.SetProperty(relay => relay.Owner, next), null, cancellation);
+        (instance, Row.Owner, renewedAtToken) = (next, next, Row.Token);
+    }
+
     public async Task ReleaseAsync(CancellationToken cancellation)
     {
+        renewedAtToken = null;
         if (Row.Owner == instance)
             await parts.Database.RunAsync(db =>
-                db.Set<KafkaOutboxRelay>()
-                    .Where(relay => relay.Owner == instance)
+                db.Rows<KafkaOutboxRelay>()
+                    .Where(relay => relay.Owner == instance || relay.Owner == proposed)
                     .ExecuteUpdateAsync(static set => set.SetProperty(relay => relay.Owner, Guid.Empty), cancellation)
             );
     }
@@ -72,7 +91,7 @@ internal sealed class RelayLease(OutboxParts parts)
     )
     {
         (Guid owner, Guid token) = (Row.Owner, Row.Token);
-        return await db.Set<KafkaOutboxRelay>()
+        return await db.Rows<KafkaOutboxRelay>()
                 .Where(relay => relay.Owner == owner && relay.Token == token)
                 .ExecuteUpdateAsync(change, cancellation) > 0;
     }
@@ -81,7 +100,7 @@ internal sealed class RelayLease(OutboxParts parts)
     {
         // A backup with records from before the first start of a relay must get the same identity again, or its restore would go unnoticed.
         Guid id = await parts.Database.RunAsync(db =>
-            db.Set<KafkaOutboxRecord>()
+            db.Rows<KafkaOutboxRecord>()
                 .OrderBy(static row => row.Id)
                 .Select(static row => (Guid?)row.MessageId)
                 .FirstOrDefaultAsync(cancellation)
@@ -94,7 +113,7 @@ internal sealed class RelayLease(OutboxParts parts)
             RelayId = parts.Options.RelayId ?? generated,
             Owner = instance,
         };
-        if (!await parts.Database.TryInsertAsync(row, db => db.Set<KafkaOutboxRelay>().AnyAsync(cancellation), cancellation))
+        if (!await parts.Database.TryInsertAsync(row, db => db.Rows<KafkaOutboxRelay>().AnyAsync(cancellation), cancellation))
             return false;
         Row = row;
         return true;

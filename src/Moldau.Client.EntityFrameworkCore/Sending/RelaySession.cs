@@ -8,7 +8,7 @@ namespace Moldau.Client.EntityFrameworkCore.Sending;
 /// Sends the outbox from the taking of the lease until the first failure. It stamps rows with a batch number, and commits them together with
 /// the <see cref="Progress"/> in one Kafka transaction. Nothing is repeated here: the next session finds out what has happened (ADR 0045).
 /// </summary>
-internal sealed class RelaySession(OutboxParts parts, RelayLease lease, CancellationToken cancellation)
+internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKeeper keeper, CancellationToken cancellation)
 {
     /// <summary>
     /// The rows of one selection. Each begins at the start of the index, to find late commits, and there passes the dead entries of all rows
@@ -16,17 +16,22 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, Cancella
     /// </summary>
     private const int SelectionRows = 100_000;
 
-    private const int BatchRows = 2_000;
+    private const int BatchRows = TableAccess.RowsPerStatement;
     private const int BatchBytes = 2 * 1024 * 1024;
 
+    /// <summary>How long after its last records an idle relay confirms them, which takes them out of the backlog.</summary>
+    private static readonly TimeSpan ConfirmAfter = TimeSpan.FromMilliseconds(250);
+
     private readonly KafkaOutboxRelay relay = lease.Row;
-    private HashSet<long> parkedKeys = [];
+    private readonly ParkedKeys parked = new(parts, lease, keeper, cancellation);
+    private long selectedAt;
 
     /// <param name="sent">Called after each batch.</param>
     /// <exception cref="RelayStoppedException">Database and cluster do not match.</exception>
     /// <exception cref="LeaseLostException">The lease has ended.</exception>
     public async Task RunAsync(Action sent)
     {
+        await CheckSnapshotsAsync();
         string relayId = parts.Options.RelayId ?? relay.RelayId;
         // Until its first batch a relay has no history that another id would leave behind.
         if (relayId != relay.RelayId && !relay.IsResumed && relay.Token != Guid.Empty)
@@ -36,12 +41,7 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, Cancella
         relay.RelayId = relayId;
         var topic = new ProgressTopic(parts.Client, relayId);
         await using var sender = new BatchSender(parts, topic);
-        Progress committed = await parts.WithinAsync(
-            3 * parts.Options.LeaseTime,
-            "the start of the relay in Kafka",
-            FenceAsync,
-            cancellation
-        );
+        Progress committed = await keeper.RunAsync("the start of the relay in Kafka", FenceAsync);
         await ContinueFromAsync(committed);
         parts.Signal.IsRelayHere = true;
         parts.Logger.RelayActive(parts.Database.Name, relayId);
@@ -59,8 +59,19 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, Cancella
         }
     }
 
-    private static IQueryable<KafkaOutboxRecord> WithIds(IQueryable<KafkaOutboxRecord> rows, List<long> ids) =>
-        rows.Where(row => EF.Parameter(ids).Contains(row.Id));
+    // With locks instead of row versions, a selection waits for each open transaction, and can pass a row but return a later one of its key.
+    private async Task CheckSnapshotsAsync()
+    {
+        const string Query = "SELECT is_read_committed_snapshot_on AS [Value] FROM sys.databases WHERE name = DB_NAME()";
+        if (
+            await parts.Database.RunAsync(async db =>
+                Database.IsSqlServer(db) && !await db.Database.SqlQueryRaw<bool>(Query).SingleAsync(cancellation)
+            )
+        )
+            throw new RelayStoppedException(
+                "it needs row versioning to keep the order of records. Run ALTER DATABASE CURRENT SET READ_COMMITTED_SNAPSHOT ON, and it continues by itself"
+            );
+    }
 
     private Progress Check(Progress progress) =>
         !relay.IsResumed && progress.MismatchWith(relay) is { } reason ? throw new RelayStoppedException(reason) : progress;
@@ -84,14 +95,7 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, Cancella
         (relay.Batch, relay.Token) = (batch, token);
         if (relay.IsResumed)
             parts.Logger.RelayResumed(parts.Database.Name, requeued);
-        parkedKeys = await parts.Database.RunAsync(db =>
-            db.Set<KafkaOutboxRecord>()
-                .InBatch(KafkaOutboxRecord.Parked)
-                .Where(static row => row.KeyHash != null)
-                .Select(static row => row.KeyHash!.Value)
-                .Distinct()
-                .ToHashSetAsync(cancellation)
-        );
+        await parked.LoadAsync();
     }
 
     // An empty batch confirms the one before it, and renews the lease. It also moves the cluster on, so that a copy of the database is behind
@@ -110,15 +114,30 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, Cancella
                 sent();
             } while (next < selection.Count);
 
-            long sentAt = parts.Time.GetTimestamp();
-            TimeSpan idleTime = selection.Count > 0 ? parts.PollInterval / 2 : parts.Options.LeaseTime / 4;
-            do
-            {
-                if (selection.Count < SelectionRows)
-                    await parts.Signal.WaitAsync(parts.PollInterval, cancellation);
-                selection = await SelectAsync();
-            } while (selection.Count == 0 && parts.Time.GetElapsedTime(sentAt) < idleTime);
+            if (selection.Count == SelectionRows)
+                parts.Signal.Committed();
+            await parked.ReleaseAsync();
+            selection = await WaitForRowsAsync(selection.Count > 0 ? ConfirmAfter : parts.Options.LeaseTime / 4);
         }
+    }
+
+    // Selects after each commit and at each poll. Returns no rows when the time is over.
+    private async Task<List<Candidate>> WaitForRowsAsync(TimeSpan time)
+    {
+        long began = parts.Time.GetTimestamp();
+        for (TimeSpan left = time; left > TimeSpan.Zero; left = time - parts.Time.GetElapsedTime(began))
+        {
+            var wait = TimeSpan.FromMilliseconds(Math.Ceiling(Math.Clamp(UntilPoll().TotalMilliseconds, 0, left.TotalMilliseconds)));
+            if (!await parts.Signal.WaitAsync(wait, cancellation) && UntilPoll() > TimeSpan.Zero)
+                continue;
+            selectedAt = parts.Time.GetTimestamp();
+            if (await SelectAsync() is { Count: > 0 } selection)
+                return selection;
+        }
+
+        return [];
+
+        TimeSpan UntilPoll() => parts.Options.PollInterval - parts.Time.GetElapsedTime(selectedAt);
     }
 
     // One statement is one snapshot: with a row, it has the earlier ones of its transaction, and those of all transactions before it.
@@ -126,7 +145,7 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, Cancella
     {
         long now = parts.NowMs;
         return parts.Database.RunAsync(db =>
-            db.Set<KafkaOutboxRecord>()
+            db.Rows<KafkaOutboxRecord>()
                 .InBatch(KafkaOutboxRecord.Waiting)
                 .Where(row => row.DueAtMs <= now)
                 .InSendingOrder()
@@ -142,7 +161,7 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, Cancella
         (List<long> sending, List<long> held) = ([], []);
         int next = first;
         for (long bytes = 0; next < selection.Count && next - first < BatchRows && bytes < BatchBytes; bytes += selection[next++].Bytes)
-            (selection[next].KeyHash is { } key && parkedKeys.Contains(key) ? held : sending).Add(selection[next].Id);
+            (parked.Contains(selection[next].KeyHash) ? held : sending).Add(selection[next].Id);
         // The number is also the time, by which sent rows are pruned, and which tells an operator how far a restore went back.
         (long batch, Guid token, Guid previous) = (Math.Max(relay.Batch + 1, parts.NowMs), Guid.CreateVersion7(), relay.Token);
         await lease.WriteAsync(
@@ -152,7 +171,9 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, Cancella
                     .SetProperty(row => row.PreviousToken, previous),
             next == first
                 ? null
-                : async rows => await MoveAsync(rows, sending, batch) + await MoveAsync(rows, held, KafkaOutboxRecord.Parked),
+                : async rows =>
+                    await rows.MoveAsync(sending, batch, null, cancellation)
+                    + await rows.MoveAsync(held, KafkaOutboxRecord.Parked, null, cancellation),
             cancellation
         );
         (relay.Batch, relay.Token, relay.PreviousToken) = (batch, token, previous);
@@ -164,51 +185,19 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, Cancella
         while (true)
         {
             List<KafkaOutboxRecord> rows = await parts.Database.RunAsync(db =>
-                db.Set<KafkaOutboxRecord>().InBatch(relay.Batch).InSendingOrder().AsNoTracking().ToListAsync(cancellation)
+                db.Rows<KafkaOutboxRecord>().InBatch(relay.Batch).InSendingOrder().ToListAsync(cancellation)
             );
-            Dictionary<long, string> refused = await parts.WithinAsync(
-                3 * parts.Options.LeaseTime,
+            Dictionary<long, string> refused = await keeper.RunAsync(
                 "the sending of a batch to Kafka",
                 token => sender.SendAsync(rows, Progress.Of(relay), token),
-                cancellation
+                sender.ThrowIfOffline
             );
             if (refused.Count == 0)
                 return;
-            await ParkAsync(rows, refused);
+            await parked.ParkAsync(rows, refused);
+            await lease.RenewAsync(cancellation);
         }
     }
-
-    // Takes refused rows out of the batch, which is known to be aborted, and with them the later rows of their keys.
-    private async Task ParkAsync(List<KafkaOutboxRecord> batch, Dictionary<long, string> refused)
-    {
-        HashSet<long> keys = [];
-        List<long> held = [];
-        foreach (KafkaOutboxRecord row in batch)
-        {
-            if (row.KeyHash is { } key && (refused.ContainsKey(row.Id) ? !keys.Add(key) : keys.Contains(key)))
-                held.Add(row.Id);
-            else if (refused.TryGetValue(row.Id, out string? error))
-                row.Error = error[..Math.Min(error.Length, KafkaModelExtensions.ErrorLength)];
-        }
-
-        var parked = batch.Where(static row => row.Error is not null).ToLookup(static row => (row.Topic, Error: row.Error!));
-        await lease.WriteAsync(
-            static set => set.SetProperty(row => row.Owner, row => row.Owner),
-            async rows =>
-            {
-                foreach (var alike in parked)
-                    await MoveAsync(rows, [.. alike.Select(static row => row.Id)], KafkaOutboxRecord.Parked, alike.Key.Error);
-                return await MoveAsync(rows, held, KafkaOutboxRecord.Parked);
-            },
-            cancellation
-        );
-        parkedKeys.UnionWith(keys);
-        foreach (var alike in parked)
-            parts.Logger.RecordsParked(parts.Database.Name, alike.Count(), alike.Key.Topic, alike.First().MessageId, alike.Key.Error);
-    }
-
-    private async Task<int> MoveAsync(IQueryable<KafkaOutboxRecord> rows, List<long> ids, long batch, string? error = null) =>
-        ids.Count == 0 ? 0 : await WithIds(rows, ids).MoveAsync(batch, error, cancellation);
 
     private readonly record struct Candidate(long Id, long? KeyHash, int Bytes);
 }

@@ -14,8 +14,22 @@ internal static class RowQueries
         rows.OrderBy(static row => row.DueAtMs).ThenBy(static row => row.Id);
 
     public static Task<int> RequeueAsync(this IQueryable<KafkaOutboxRecord> rows, CancellationToken cancellation) =>
-        rows.MoveAsync(KafkaOutboxRecord.Waiting, null, cancellation);
+        rows.OrderBy(static row => row.Batch)
+            .ThenBy(static row => row.DueAtMs)
+            .InStepsAsync(step => step.MoveAsync(KafkaOutboxRecord.Waiting, null, cancellation));
 
-    public static Task<int> MoveAsync(this IQueryable<KafkaOutboxRecord> rows, long batch, string? error, CancellationToken cancellation) =>
-        rows.ExecuteUpdateAsync(set => set.SetProperty(row => row.Batch, batch).SetProperty(row => row.Error, error), cancellation);
+    public static async Task<int> MoveAsync(
+        this IQueryable<KafkaOutboxRecord> rows,
+        List<long> ids,
+        long batch,
+        string? error,
+        CancellationToken cancellation
+    ) => ids.Count == 0 ? 0 : await rows.Where(row => EF.Parameter(ids).Contains(row.Id)).MoveAsync(batch, error, cancellation);
+
+    private static Task<int> MoveAsync(
+        this IQueryable<KafkaOutboxRecord> rows,
+        long batch,
+        string? error,
+        CancellationToken cancellation
+    ) => rows.ExecuteUpdateAsync(set => set.SetProperty(row => row.Batch, batch).SetProperty(row => row.Error, error), cancellation);
 }

@@ -23,6 +23,7 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
     private readonly FailedRecords failed;
     private readonly DamagedRecords damaged;
     private readonly KafkaClient client;
+    private readonly IOffsetGuard? guard;
     private readonly RetryOwnership retries;
     private readonly CancellationTokenSource closing = new();
 
@@ -40,6 +41,7 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
     {
         (this.settings, this.dispatcher, this.logger) = (settings, dispatcher, logger);
         (client, time) = (source.Client, source.Client.Scheduler.Time);
+        guard = settings.Guard?.Offsets;
         source.WarnOfOverruled(settings, options);
         commitInterval = options.AutoCommitInterval;
         string[] retryTopics = [.. settings.RetryTopics.Select(static stage => stage.Topic)];
@@ -90,11 +92,14 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
         {
             consumer.Seek(partition, offset);
             consumer.Resume(partition);
+            guard?.Rewound(partition);
         }
 
-        if (time.GetElapsedTime(committedAt) >= commitInterval)
+        if (time.GetElapsedTime(committedAt) >= commitInterval || guard is { IsDue: true })
         {
             await CommitAsync(hurry);
+            if (guard is not null)
+                await guard.RewindLostAsync(dispatcher.Repeat, hurry);
             committedAt = time.GetTimestamp();
         }
 
@@ -164,6 +169,8 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
         List<CommittedOffset> offsets = dispatcher.Offsets.Uncommitted(null, partition =>
             assigned.Contains(partition) ? consumer.Position(partition) : null
         );
+        if (guard is not null)
+            offsets = await guard.MarkAsync(offsets, hurry);
         if (offsets.Count == 0)
             return;
         try

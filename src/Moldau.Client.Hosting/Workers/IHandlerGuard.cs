@@ -6,6 +6,9 @@ namespace Moldau.Client.Hosting.Workers;
 /// <summary>Decides which records reach a handler, as an inbox does. It runs inside all middleware, in the handler's scope. Thread-safe.</summary>
 internal interface IHandlerGuard
 {
+    /// <summary>Gets the guard of the offsets that the worker commits.</summary>
+    IOffsetGuard Offsets { get; }
+
     /// <summary>Calls the handler with some of the records, or not at all. All of them are done unless it throws.</summary>
     Task CallAsync<TKey, TValue>(
         RecordCall<TKey, TValue> handler,

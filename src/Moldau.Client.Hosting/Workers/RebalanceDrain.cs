@@ -32,6 +32,7 @@ internal sealed class RebalanceDrain(
     public ValueTask AssignedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
     {
         dispatcher.Assign(partitions);
+        settings.Guard?.Offsets.Assigned(partitions, dispatcher.Offsets.FirstOpen);
         return ValueTask.CompletedTask;
     }
 
@@ -49,6 +50,12 @@ internal sealed class RebalanceDrain(
         if (current?.Partitions != partitions)
             await EndAsync(removed, cancellation);
         List<CommittedOffset> offsets = dispatcher.Offsets.Uncommitted(removed, consumer.Position);
+        if (settings.Guard?.Offsets is { } guard)
+        {
+            offsets = await guard.MarkAsync(offsets, cancellation);
+            guard.Removed(partitions);
+        }
+
         logger.PartitionsRevoked(settings.Group, string.Join(", ", partitions), string.Join(", ", offsets.Select(Name)));
         if (offsets.Count == 0)
             return;
@@ -69,6 +76,7 @@ internal sealed class RebalanceDrain(
         IReadOnlyList<WorkPartition<ConsumedRecord>> removed = dispatcher.Close(partitions, removes: true);
         dispatcher.Cancel(removed);
         await EndAsync(removed, cancellation);
+        settings.Guard?.Offsets.Removed(partitions);
     }
 
     private static string Name(CommittedOffset offset) => $"{offset.Partition}: {offset.Offset}";

@@ -173,6 +173,20 @@ internal sealed class WorkDispatcher
         wakePoll();
     }
 
+    /// <summary>Does what <see cref="Rewind"/> does, but also repeats the records from an offset on that were done.</summary>
+    public void Repeat(TopicPartition name, long offset)
+    {
+        WorkPartition<ConsumedRecord>? partition;
+        lock (gate)
+        {
+            if (!queue.TryGet(name, out partition))
+                return;
+            partition.RepeatFrom = offset;
+        }
+
+        Rewind(partition);
+    }
+
     /// <summary>Returns the partitions of <see cref="Rewind"/> whose handlers have ended, with the offsets to which the caller seeks.</summary>
     public List<(TopicPartition Partition, long Offset)> TakeRewound()
     {
@@ -182,7 +196,7 @@ internal sealed class WorkDispatcher
             foreach (WorkPartition<ConsumedRecord> partition in queue.Partitions)
             {
                 if (partition is { IsRewinding: true, Running: 0 })
-                    rewound.Add((partition.Name, partition.LowestOpenOffset));
+                    rewound.Add((partition.Name, partition.RewindOffset));
             }
 
             foreach ((TopicPartition name, _) in rewound)

@@ -26,10 +26,13 @@ internal sealed class WorkPartition<T>(TopicPartition name)
     /// <summary>Gets the first record that is not done; null if all are done.</summary>
     public WorkItem<T>? First => open.TryPeek(out WorkItem<T>? first) ? first : null;
 
-    /// <summary>Gets the lowest offset of these records. After a truncation of the log it is not that of the first one.</summary>
-    public long LowestOpenOffset => open.Min(static item => item.Offset);
+    /// <summary>Gets or sets the offset from which records are read again although they were done.</summary>
+    public long RepeatFrom { get; set; } = long.MaxValue;
 
-    /// <summary>Gets the size of these records.</summary>
+    /// <summary>Gets where a rewind continues. After a truncation of the log, the first open record does not have the lowest offset.</summary>
+    public long RewindOffset => open.Select(static item => item.Offset).Append(RepeatFrom).Min();
+
+    /// <summary>Gets the size of the open records.</summary>
     public long OpenBytes { get; private set; }
 
     /// <summary>Gets how many records are in work.</summary>

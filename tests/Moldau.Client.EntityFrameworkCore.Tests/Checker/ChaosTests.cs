@@ -52,7 +52,7 @@ public sealed partial class ChaosTests : IAsyncDisposable
         Assert.True(credits > 0);
         Assert.All(banks, static bank => Assert.False(bank.HasExited));
         // No fault may be taken for a restore, or for a record that is refused.
-        Assert.DoesNotContain(counts.Keys, static key => key is "log 503" or "log 505");
+        Assert.DoesNotContain(counts.Keys, static key => key is "log 503" or "log 505" or "log 511");
 
         async Task RepeatAsync(Func<Task> fault, int pauseSecondsMax)
         {

@@ -33,7 +33,7 @@ internal sealed partial class BugPlanter(PlantedBug bug) : DbCommandInterceptor
             PlantedBug.RelayPollsAfterLastId when sql.Contains("LIMIT", StringComparison.Ordinal) => SendingOrder()
                 .Replace(sql, $"""AND k."Id" > (SELECT coalesce(max("Id"), 0) FROM {Outbox} WHERE "Batch" > 0) $0"""),
             // A session begins by reading the parked keys.
-            PlantedBug.RelayResendsAfterFailure when sql.StartsWith("SELECT DISTINCT", StringComparison.Ordinal) =>
+            PlantedBug.RelayResendsAfterFailure when sql.StartsWith("SELECT DISTINCT k.\"KeyHash\"", StringComparison.Ordinal) =>
                 $"""{sql}; UPDATE {Outbox} SET "Batch" = 0 WHERE "Batch" IN (SELECT DISTINCT "Batch" FROM {Outbox} ORDER BY 1 DESC LIMIT 3)""",
             PlantedBug.RelayIgnoresOrder => SendingOrder().Replace(sql, "$0 DESC"),
             PlantedBug.InboxForgetsRecords when sql.Contains("INSERT INTO \"KafkaInboxRecord\"", StringComparison.Ordinal) => ForgetAll(

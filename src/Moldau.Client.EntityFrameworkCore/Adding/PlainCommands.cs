@@ -5,7 +5,7 @@ using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Storage;
 using Moldau.Client.EntityFrameworkCore.Tables;
 
-namespace Moldau.Client.EntityFrameworkCore.Sending;
+namespace Moldau.Client.EntityFrameworkCore.Adding;
 
 /// <summary>Changes the outbox in a transaction that no context knows. The context supplies only the names and types of its model.</summary>
 internal sealed class PlainCommands(DbContext db, DbTransaction transaction)
@@ -20,6 +20,19 @@ internal sealed class PlainCommands(DbContext db, DbTransaction transaction)
         DbCommand command = (transaction.Connection ?? throw new InvalidOperationException("the transaction has ended")).CreateCommand();
         command.Transaction = transaction;
         return command;
+    }
+
+    /// <summary>Returns the id and the last batch of the relay in the database of an open connection; null if none has ever run.</summary>
+    public static (string Id, long Batch)? ReadRelay(DbContext db, DbConnection connection, DbTransaction? transaction)
+    {
+        IEntityType relay = Database.TableOf<KafkaOutboxRelay>(db, nameof(KafkaModelExtensions.AddOutboxTables));
+        ISqlGenerationHelper sql = db.GetService<ISqlGenerationHelper>();
+        using DbCommand command = connection.CreateCommand();
+        command.Transaction = transaction;
+        command.CommandText =
+            $"SELECT {Column(sql, relay, nameof(KafkaOutboxRelay.RelayId))}, {Column(sql, relay, nameof(KafkaOutboxRelay.Batch))} FROM {sql.DelimitIdentifier(relay.GetTableName()!, relay.GetSchema())}";
+        using DbDataReader row = command.ExecuteReader();
+        return row.Read() ? (row.GetString(0), row.GetInt64(1)) : null;
     }
 
     public async Task InsertAsync(KafkaOutboxRecord row, CancellationToken cancellation)
@@ -47,7 +60,9 @@ internal sealed class PlainCommands(DbContext db, DbTransaction transaction)
         return await command.ExecuteNonQueryAsync(cancellation) > 0;
     }
 
-    private string Column(string property) =>
+    private string Column(string property) => Column(sql, entity, property);
+
+    private static string Column(ISqlGenerationHelper sql, IEntityType entity, string property) =>
         sql.DelimitIdentifier(entity.GetProperty(property).GetTableColumnMappings().First().Column.Name);
 
     private string Parameter(DbCommand command, string property, object? value)
