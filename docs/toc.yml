@@ -145,6 +145,8 @@
     href: reference/events.md
   - name: Client metrics
     href: reference/client-metrics.md
+  - name: Outbox and inbox
+    href: reference/outbox.md
   - name: Memory
     href: reference/memory.md
   - name: Disks and JBOD

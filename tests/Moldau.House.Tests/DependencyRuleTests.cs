@@ -43,6 +43,7 @@ public sealed class DependencyRuleTests
         ["Moldau.Client"] = ["Moldau.Protocol", "Moldau.Runtime", "Moldau.Security"],
         ["Moldau.Client.Hosting"] = ["Moldau.Client"],
         ["Moldau.Client.EntityFrameworkCore"] = ["Moldau.Client.Hosting"],
+        ["Moldau.Client.EntityFrameworkCore.AspNetCore"] = ["Moldau.Client.EntityFrameworkCore"],
         ["Moldau.Client.Schemas"] = ["Moldau.Client", "Moldau.Schemas"],
         ["Moldau.Client.ApacheAvro"] = ["Moldau.Client.Schemas"],
         ["Moldau.Client.CloudEvents"] = ["Moldau.Client"],
@@ -186,10 +187,7 @@ public sealed class DependencyRuleTests
             .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*.csproj", SearchOption.AllDirectories))
             .Select(path => Path.GetRelativePath(Repository.Root, path).Replace('\\', '/'))
             // Benchmarks with peers, whose packages only they restore.
-            .Where(path =>
-                !solution.Contains(path)
-                && path is not ("bench/Streams/Streamiz/StreamizQueries.csproj" or "bench/Outbox/OutboxBench.csproj")
-            )
+            .Where(path => !solution.Contains(path) && path is not "bench/Streams/Streamiz/StreamizQueries.csproj")
             .ToArray();
         Assert.Empty(missing);
     }
