@@ -44,30 +44,58 @@ public sealed class Databases : IAsyncDisposable
         );
     }
 
-    /// <summary>Returns a backup of a database. One of PostgreSQL must not be in use.</summary>
+    /// <summary>Returns a backup of a database. PostgreSQL ends its connections for that.</summary>
     internal async Task<TestDatabase> CopyAsync(TestDatabase original)
     {
         TestDatabase copy = await NewAsync(original.Engine);
-        if (original.Engine == Engine.Sqlite)
+        await RestoreAsync(original, copy);
+        return copy;
+    }
+
+    /// <summary>Replaces a database under its running application, as a failover to a replica does.</summary>
+    internal async Task RestoreAsync(TestDatabase backup, TestDatabase database)
+    {
+        if (backup.Engine == Engine.Sqlite)
         {
-            await using SqliteConnection from = new(original.Connection),
-                to = new(copy.Connection);
+            await using SqliteConnection from = new(backup.Connection),
+                to = new(database.Connection);
             await from.OpenAsync();
             from.BackupDatabase(to);
-            return copy;
+            return;
         }
 
-        string source = new NpgsqlConnectionStringBuilder(original.Connection).Database!;
+        string? source = new NpgsqlConnectionStringBuilder(backup.Connection).Database,
+            target = new NpgsqlConnectionStringBuilder(database.Connection).Database;
+        string[] steps =
+        [
+            $"UPDATE pg_database SET datallowconn = false WHERE datname IN ('{source}', '{target}')",
+            $"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{source}'",
+            $"DROP DATABASE IF EXISTS {target} WITH (FORCE)",
+            $"CREATE DATABASE {target} TEMPLATE {source}",
+            $"ALTER DATABASE {source} ALLOW_CONNECTIONS true",
+        ];
+        await TestApp.UntilAsync(async () =>
+        {
+            try
+            {
+                foreach (string step in steps)
+                    await ExecuteAsync(step);
+                return true;
+            }
+            catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.ObjectInUse)
+            {
+                // A connection was just being opened.
+                return false;
+            }
+        });
+    }
+
+    internal Task DropAsync(TestDatabase database) =>
+        ExecuteAsync($"DROP DATABASE {new NpgsqlConnectionStringBuilder(database.Connection).Database} WITH (FORCE)");
+
+    private async Task ExecuteAsync(string sql)
+    {
         await using var server = new NpgsqlConnection((await postgres.Value).ConnectionTo("postgres"));
-        await Dapper.SqlMapper.ExecuteAsync(
-            server,
-            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = @source",
-            new { source }
-        );
-        await Dapper.SqlMapper.ExecuteAsync(
-            server,
-            $"CREATE DATABASE {new NpgsqlConnectionStringBuilder(copy.Connection).Database} TEMPLATE {source}"
-        );
-        return copy;
+        await Dapper.SqlMapper.ExecuteAsync(server, sql);
     }
 }

@@ -4,6 +4,9 @@ using Xunit.MicrosoftTestingPlatform;
 
 [assembly: AssemblyFixture(typeof(Databases))]
 
+if (args.Contains(WebTests.Argument))
+    return await WebTests.RunApplicationAsync(args);
+
 // The tests, or an instance of the checker's bank, which ends with the test that has started it.
 if (args is not ["bank", var database, var brokers])
     return await TestPlatformTestFramework.RunAsync(args, SelfRegisteredExtensions.AddSelfRegisteredExtensions);

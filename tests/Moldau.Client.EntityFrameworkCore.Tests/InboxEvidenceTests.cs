@@ -1,0 +1,218 @@
+using Dapper;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Moldau.Client.Consuming;
+using Moldau.Client.EntityFrameworkCore.Tables;
+using Moldau.Client.Hosting;
+using Npgsql;
+
+namespace Moldau.Client.EntityFrameworkCore.Tests;
+
+/// <summary>An inbox whose database goes back in time or fails, and handlers that work around its transaction.</summary>
+public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases)
+{
+    private const int Paused = 310,
+        WentBack = 524;
+
+    private Func<IServiceProvider, string, Task> handle = static (services, value) =>
+        NoteAsync(services.GetRequiredService<ShopDb>(), value);
+
+    [Theory, InlineData("stopped"), InlineData("idle"), InlineData("busy")]
+    public async Task A_database_that_goes_back_gets_the_missing_records_in_order(string worker)
+    {
+        TestDatabase database = await Databases.NewAsync(Engine.Postgres),
+            backup;
+        await using (TestApp first = await StartAsync(database))
+        {
+            await HandleAsync(first, 0, 5);
+            backup = await Databases.CopyAsync(database);
+            await HandleAsync(first, 5, 10);
+        }
+
+        if (worker == "stopped")
+            await Databases.RestoreAsync(backup, database);
+        // A busy worker meets the loss with its next record, long before its next commit.
+        await using TestApp app = await StartAsync(database, options =>
+            worker == "busy" ? options with { AutoCommitInterval = TimeSpan.FromMinutes(2) } : options
+        );
+        if (worker != "stopped")
+        {
+            await HandleAsync(app, 10, 12);
+            await Databases.RestoreAsync(backup, database);
+        }
+
+        if (worker != "busy")
+            await app.UntilLoggedAsync(WentBack);
+        await HandleAsync(app, worker == "stopped" ? 10 : 12, 15);
+        Assert.Equal(Enumerable.Range(0, 15).Select(static n => $"{n}"), await app.NotesAsync());
+        Assert.Empty(await ValuesAsync("failed"));
+    }
+
+    [Fact]
+    public async Task A_group_that_began_at_the_end_keeps_its_start_also_for_an_empty_database()
+    {
+        await Kafka.ProduceAsync("orders", "k", "before the group");
+        foreach (bool isFirst in (bool[])[true, false])
+        {
+            await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Sqlite), static options =>
+                options with
+                {
+                    OffsetReset = OffsetReset.Latest,
+                }
+            );
+            await Kafka.WaitUntilIdleAsync("billing");
+            await HandleAsync(app, isFirst ? 0 : 2, 2);
+            Assert.Equal(["0", "1"], await app.NotesAsync());
+        }
+
+        Assert.Equal(
+            "moldau.partitions=1 moldau.inbox=3,1",
+            (await Kafka.Client.Admin.Groups.OffsetsAsync("billing", [new("orders", 0)], Cancellation))[0].Metadata
+        );
+    }
+
+    [Theory, InlineData("unsaved"), InlineData("saved"), InlineData("deleted")]
+    public async Task Changes_in_a_second_context_pause_the_worker_before_they_are_made(string how)
+    {
+        handle = async (services, value) =>
+        {
+            DbContext second = services.GetRequiredService<DbContext>();
+            await (how == "deleted" ? second.Set<Note>().ExecuteDeleteAsync(Cancellation) : NoteAsync(second, value));
+            if (how == "saved")
+                await second.SaveChangesAsync(Cancellation);
+        };
+        await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Sqlite));
+        await Kafka.ProduceAsync("orders", "k", "0");
+        await app.UntilLoggedAsync(Paused);
+        Assert.Contains("second context", (await app.HealthAsync("kafka")).Description);
+        Assert.Empty(await app.RowsAsync<KafkaInboxRecord>());
+
+        handle = static async (services, _) =>
+            await NoteAsync(
+                services.GetRequiredService<ShopDb>(),
+                $"{await services.GetRequiredService<DbContext>().Set<Note>().CountAsync(Cancellation)} before"
+            );
+        await Kafka.WaitUntilIdleAsync("billing");
+        Assert.Equal(["0 before"], await app.NotesAsync());
+    }
+
+    [Fact]
+    public async Task A_record_whose_query_always_times_out_fails_alone()
+    {
+        handle = static (services, value) =>
+        {
+            ShopDb db = services.GetRequiredService<ShopDb>();
+            if (value != "slow")
+                return NoteAsync(db, value);
+            db.Database.SetCommandTimeout(1);
+            return db.Database.ExecuteSqlRawAsync("SELECT pg_sleep(600)", Cancellation);
+        };
+        await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Postgres));
+        await Kafka.ProduceAsync("orders", "other", "slow");
+        Assert.Equal("slow", (await Kafka.NextAsync("failed")).Value);
+        await HandleAsync(app, 0, 2);
+    }
+
+    [Theory]
+    [InlineData("REVOKE INSERT ON notes FROM PUBLIC", "GRANT INSERT ON notes TO PUBLIC")]
+    [InlineData("REVOKE INSERT ON messaging.kafka_inbox_record FROM PUBLIC", "GRANT INSERT ON messaging.kafka_inbox_record TO PUBLIC")]
+    [InlineData("BEGIN; LOCK TABLE notes IN SHARE MODE", "ROLLBACK")]
+    public async Task A_missing_grant_or_a_locked_table_makes_no_dead_letters(string fault, string remedy)
+    {
+        TestDatabase database = await Databases.NewAsync(Engine.Postgres);
+        await (await TestApp.StartAsync(database, Kafka.BootstrapServers, static _ => { })).DisposeAsync();
+        await using var owner = new NpgsqlConnection(database.Connection);
+        await owner.OpenAsync(Cancellation);
+        await owner.ExecuteAsync(
+            $"CREATE USER {owner.Database}; GRANT USAGE ON SCHEMA messaging TO PUBLIC; GRANT ALL ON ALL TABLES IN SCHEMA public, messaging TO PUBLIC"
+        );
+        await owner.ExecuteAsync(fault);
+        await using TestApp app = await StartAsync(
+            database with
+            {
+                Connection = $"{database.Connection};Username={owner.Database};Options=-c lock_timeout=200",
+            }
+        );
+        await SurviveAsync(app, () => owner.ExecuteAsync(remedy));
+    }
+
+    [Fact]
+    public async Task A_full_SQLite_makes_no_dead_letters()
+    {
+        string limit = "PRAGMA max_page_count = 1";
+        handle = async (services, value) =>
+        {
+            ShopDb db = services.GetRequiredService<ShopDb>();
+            await db.Database.ExecuteSqlRawAsync(limit, Cancellation);
+            await NoteAsync(db, value.PadRight(20_000));
+        };
+        await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Sqlite));
+        await SurviveAsync(app, () => Task.FromResult(limit = "PRAGMA max_page_count = 1000"));
+    }
+
+    [Fact]
+    public async Task The_database_of_a_tenant_is_reported_and_not_taken_for_a_restore()
+    {
+        TestDatabase home = await Databases.NewAsync(Engine.Sqlite),
+            tenant = await Databases.NewAsync(Engine.Sqlite);
+        await using TestApp reader = await TestApp.StartAsync(tenant, Kafka.BootstrapServers, static _ => { });
+        var current = new AsyncLocal<string>();
+        await using TestApp app = await TestApp.StartAsync<ShopDb>(Kafka.BootstrapServers, kafka => kafka
+                .AddWorker<string, string, Handler>("orders", "billing", worker => worker
+                        .WithInbox<ShopDb>()
+                        .Use(
+                            async (_, next) =>
+                            {
+                                current.Value = tenant.Connection;
+                                await next();
+                            }
+                        ))
+                .Services.AddSingleton(this)
+                .AddDbContext<ShopDb>(db => db.UseSqlite(current.Value ?? home.Connection)));
+        await HandleAsync(reader, 0, 3);
+        await Kafka.WaitUntilIdleAsync("billing");
+        Assert.Equal([511], app.Events.Where(static id => id is 511 or WentBack));
+    }
+
+    private static Task NoteAsync(DbContext db, string value) => db.AddRangeAsync(new Note { Text = value });
+
+    private async Task SurviveAsync(TestApp app, Func<Task> remedy)
+    {
+        Task handling = HandleAsync(app, 0, 10);
+        await app.UntilLoggedAsync(Paused);
+        await remedy();
+        await handling;
+        Assert.Empty(await ValuesAsync("failed"));
+    }
+
+    private async Task HandleAsync(TestApp app, int first, int end)
+    {
+        for (int n = first; n < end; n++)
+            await Kafka.ProduceAsync("orders", "k", $"{n}");
+        await TestApp.UntilAsync(async () => (await app.NotesAsync()).Length >= end);
+    }
+
+    private async Task<TestApp> StartAsync(TestDatabase database, Func<ConsumerOptions, ConsumerOptions>? consumer = null)
+    {
+        await Kafka.Client.Admin.Topics.CreateAsync([new("failed", 1)], cancellation: Cancellation);
+        return await TestApp.StartAsync(database, Kafka.BootstrapServers, kafka =>
+            kafka
+                .AddWorker<string, string, Handler>("orders", "billing", worker =>
+                    worker
+                        .Retry(0, TimeSpan.Zero)
+                        .DeadLetters("failed")
+                        .Consumer(consumer ?? (static options => options))
+                        .WithInbox<ShopDb>(new InboxOptions { PruneInterval = TimeSpan.FromMilliseconds(500) })
+                )
+                .Services.AddSingleton(this)
+                .AddScoped<DbContext, ShopDb>()
+        );
+    }
+
+    private sealed class Handler(IServiceProvider services, InboxEvidenceTests test) : IRecordHandler<string, string>
+    {
+        public Task HandleAsync(ConsumedRecord<string, string> record, CancellationToken cancellation) =>
+            test.handle(services, record.Value);
+    }
+}
