@@ -3,11 +3,12 @@ using Moldau.Processes;
 using OutboxBench;
 
 // bench/README.md describes the parts. Each argument is a part with its size, such as drain=5000000.
-string[] parts = args.Length > 0 ? args : ["throughput=10000", "latency=4000", "drain=5000000"];
+string[] parts = args.Length > 0 ? args : ["throughput=10000", "latency=4000", "wolverine-latency=4000", "drain=5000000"];
 await using PostgresServer postgres = await PostgresServer.StartedAsync(
     "shared_buffers = 512MB",
     "max_wal_size = 8GB",
-    "max_connections = 200"
+    // Each of six trials can leave a full pool behind.
+    "max_connections = 700"
 );
 await using var broker = new TemporaryNode();
 await broker.LaunchAsync(new Dictionary<string, string>(), NodeProgram.FromEnvironment());
@@ -20,8 +21,9 @@ foreach (string[] part in parts.Select(static part => part.Split('=')))
         {
             "throughput" => trials.ThroughputAsync(size),
             "latency" => trials.LatencyAsync(size),
+            "wolverine-latency" => trials.WolverineLatencyAsync(size),
             "drain" => trials.DrainAsync(size),
-            _ => throw new ArgumentException($"unknown part '{part[0]}': throughput, latency or drain"),
+            _ => throw new ArgumentException($"unknown part '{part[0]}': throughput, latency, wolverine-latency or drain"),
         }
     );
 }

@@ -24,7 +24,7 @@ internal sealed class Trials(PostgresServer postgres, string brokers) : IAsyncDi
     {
         (string, Func<Place, Task<Shop>>)[] engines =
         [
-            ("Wolverine", WolverineShop.StartAsync),
+            ("Wolverine", static place => WolverineShop.StartAsync(place, listens: true)),
             ("Moldau", MoldauShop.StartWithWorkerAsync),
             ("Moldau, batch handler", MoldauShop.StartWithBatchWorkerAsync),
         ];
@@ -58,11 +58,25 @@ internal sealed class Trials(PostgresServer postgres, string brokers) : IAsyncDi
     public async Task LatencyAsync(int orders)
     {
         Place place = await CreateAsync();
-        int scheduled = 250 * orders,
-            warmUp = orders / 2;
+        int scheduled = 250 * orders;
         await LoadAsync(place, scheduled, DateTimeOffset.UtcNow.AddDays(3).ToUnixTimeMilliseconds());
         await using Shop relay = await MoldauShop.StartAsync(place);
         await using Shop writer = await MoldauShop.StartAsync(place, options: new OutboxOptions { RunsRelay = false });
+        await LatencyAsync($"Moldau with {scheduled} scheduled rows", place, writer, orders);
+    }
+
+    /// <summary>Measures the same for Wolverine, which sends from the writer's memory and without a Kafka transaction.</summary>
+    public async Task WolverineLatencyAsync(int orders)
+    {
+        Place place = await CreateAsync();
+        await using Shop writer = await WolverineShop.StartAsync(place, listens: false);
+        await LatencyAsync("Wolverine", place, writer, orders);
+    }
+
+    private async Task LatencyAsync(string name, Place place, Shop writer, int orders)
+    {
+        int warmUp = 2 * orders;
+        using var profile = new LatencyProfile();
         long[] committed = new long[warmUp + orders],
             received = new long[warmUp + orders];
         Task reading = ReadAsync(place, committed.Length, record =>
@@ -76,12 +90,11 @@ internal sealed class Trials(PostgresServer postgres, string brokers) : IAsyncDi
         }
 
         await Task.WhenAll([reading, .. writes]);
-        double[] ms =
-        [
-            .. committed.Zip(received, static (from, to) => Stopwatch.GetElapsedTime(from, to).TotalMilliseconds).Skip(warmUp).Order(),
-        ];
+        double[] all = [.. committed.Zip(received, static (from, to) => Stopwatch.GetElapsedTime(from, to).TotalMilliseconds)];
+        profile.Print(all.Chunk(PerSecond));
+        double[] ms = [.. all.Skip(warmUp).Order()];
         Console.WriteLine(
-            $"latency at {PerSecond}/s with {scheduled} scheduled rows: p50 {ms[orders / 2]:0.0} ms, p99 {ms[orders * 99 / 100]:0.0} ms, max {ms[^1]:0.0} ms"
+            $"latency at {PerSecond}/s, {name}: p50 {ms[orders / 2]:0.0} ms, p99 {ms[orders * 99 / 100]:0.0} ms, max {ms[^1]:0.0} ms"
         );
 
         async Task WriteAsync(int number)

@@ -11,7 +11,7 @@ namespace OutboxBench;
 
 internal static class WolverineShop
 {
-    public static async Task<Shop> StartAsync(Place place)
+    public static async Task<Shop> StartAsync(Place place, bool listens)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddConsole().SetMinimumLevel(LogLevel.Warning);
@@ -25,7 +25,8 @@ internal static class WolverineShop
             options.Policies.DisableConventionalLocalRouting();
             options.UseKafka(place.Brokers);
             options.PublishMessage<Order>().ToKafkaTopic(place.Name).UseDurableOutbox();
-            options.ListenToKafkaTopic(place.Name).BeginAtEarliest().UseDurableInbox().MaximumParallelMessages(Place.Parallel);
+            if (listens)
+                options.ListenToKafkaTopic(place.Name).BeginAtEarliest().UseDurableInbox().MaximumParallelMessages(Place.Parallel);
         });
         IHost host = builder.Build();
         await host.StartAsync();
