@@ -73,6 +73,8 @@
     href: deploy/kubernetes.md
   - name: Clusters and the KRaft quorum
     href: deploy/clusters.md
+  - name: Sizing
+    href: deploy/sizing.md
   - name: Dedicated controllers
     href: deploy/separate-controllers.md
   - name: Listeners

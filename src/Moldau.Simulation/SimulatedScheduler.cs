@@ -49,18 +49,27 @@ public sealed class SimulatedScheduler : IScheduler
         SimulatedWorld world = process.World;
         (TimeSpan before, TimeSpan after) = world.Weather.Blocking();
         bool isDelayed = process.Host.SlowDirectory is not { } slow || device.EndsWith(slow, StringComparison.Ordinal);
+        Exception? failure = null;
         world.After(before + (isDelayed ? process.Host.DiskDelay : TimeSpan.Zero), process, () =>
         {
-            Exception? failure = Try(work);
-            world.After(after, process, () =>
+            if (process.Host.Disk.Volume is { } volume)
             {
-                if (failure is null)
-                    done.SetResult();
-                else
-                    done.SetException(failure);
-            });
+                volume.Run(process, () => failure = Try(work), () => world.After(after, process, Complete));
+                return;
+            }
+
+            failure = Try(work);
+            world.After(after, process, Complete);
         });
         return done.Task;
+
+        void Complete()
+        {
+            if (failure is null)
+                done.SetResult();
+            else
+                done.SetException(failure);
+        }
     }
 
     /// <inheritdoc/>

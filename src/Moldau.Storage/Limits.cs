@@ -6,7 +6,7 @@ internal static class Limits
     /// <summary>Idle log files that stay open per node, unless its host knows the limit of descriptors: a quarter of 4096.</summary>
     public const int CachedFilesMax = 1024;
 
-    /// <summary>Logs of one directory that are flushed concurrently. This fills a device queue; more would only add threads.</summary>
+    /// <summary>Logs of one directory that are flushed concurrently on a local disk. More would only add threads.</summary>
     public const int ConcurrentFlushes = 8;
 
     /// <summary>
@@ -23,8 +23,11 @@ internal static class Limits
     /// </summary>
     public const int EarlyFlushLogsMax = 4096;
 
-    /// <summary>Bytes of a log that one round copies to the journal. More are flushed in place, which then costs less than the copy.</summary>
-    public const int JournalEntryBytesMax = 128 * 1024;
+    /// <summary>Logs of one directory that are flushed concurrently on a network volume: all threads that a device can have.</summary>
+    public const int ConcurrentFlushesMax = 64;
+
+    /// <summary>The bytes of a large flush after which it reports progress: a tenth of a second at 5 MB/s.</summary>
+    public const int ProgressBytes = 512 * 1024;
 
     /// <summary>The size from which a frame of the journal takes no more entries.</summary>
     public const int JournalFrameBytes = 4 * 1024 * 1024;
@@ -35,11 +38,17 @@ internal static class Limits
     /// <summary>The share of a volume that its journal takes at most: a 32nd.</summary>
     public const int JournalShare = 32;
 
-    /// <summary>The time for which the journal is used after the flushes of two logs have met.</summary>
-    public const int JournalSharedMs = 1000;
+    /// <summary>The logs in a journal file from which <c>moldau.journal.interval.ms</c> applies.</summary>
+    public const int JournalIntervalLogs = 32;
 
-    /// <summary>The time between two turns of a journal that has records of a deleted log. Two turns erase them.</summary>
-    public const int JournalErasureMs = 30_000;
+    /// <summary>The size below which only age or a checkpoint ends the turn of a journal file.</summary>
+    public const int JournalTurnBytesMin = 16 * 1024 * 1024;
+
+    /// <summary>The longest turn of a journal file. Linux writes pages that have been dirty for 30 s all at once.</summary>
+    public const int JournalTurnMsMax = 20_000;
+
+    /// <summary>The interval at which the age of that turn is checked.</summary>
+    public const int JournalTurnCheckMs = 5_000;
 
     /// <summary>
     /// Logs of one directory that are opened concurrently. Opening reads the page cache and computes checksums, so more than the number of
@@ -106,9 +115,6 @@ internal static class Limits
 
     /// <summary>The bytes that the scrubber counts for opening a file, so that its rate also limits the operations on small files.</summary>
     public const int ScrubFileBytes = 32 * 1024;
-
-    /// <summary>The maximum bytes that the scrubber reads per step: some ten milliseconds on a blocking thread.</summary>
-    public const int ScrubStepBytesMax = 16 * 1024 * 1024;
 
     /// <summary>The time after the start of a node at which a directory that was never scrubbed gets its first pass.</summary>
     public const long FirstScrubMs = 600_000;

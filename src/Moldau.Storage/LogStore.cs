@@ -41,7 +41,7 @@ public sealed class LogStore
         Scheduler.Watch(new GuardedStore(this));
         Logger = logger;
         Handles = new FileHandleCache(Files, options.CachedFilesMax) { ChecksClosedFiles = options.FlushPolicy == FlushPolicy.Fsync };
-        Handles.RunRead = (path, read) => DirectoryOf(path)?.RunColdRead(read);
+        Handles.RunRead = (path, read) => DirectoryOf(path)?.Io.ReadAsync(read);
         Handles.ReadFailed = ReadFailed;
         retrying.ReclaimDescriptors = Handles.CloseIdle;
         retrying.ReclaimSpace = ReclaimSpace;

@@ -30,14 +30,11 @@ public sealed record LogStoreOptions
     /// <summary>Gets <c>moldau.durability</c>.</summary>
     public FlushPolicy FlushPolicy { get; init; } = FlushPolicy.Fsync;
 
-    /// <summary>Gets <c>moldau.journal.bytes</c>: the size of the journal of each directory; 0 flushes every log in place.</summary>
-    public long JournalBytes { get; init; } = 128 * 1024 * 1024;
+    /// <summary>Gets <c>moldau.journal.bytes</c>: the largest journal of each directory; 0 flushes every log in place.</summary>
+    public long JournalBytes { get; init; } = 512 * 1024 * 1024;
 
-    /// <summary>Gets <c>moldau.journal.interval.ms</c>: the time between rounds of the journal while many logs are written.</summary>
-    public int JournalIntervalMs { get; init; } = 2;
-
-    /// <summary>Gets whether the journal is also used while only one log is flushed at a time, as in tests without threads.</summary>
-    internal bool JournalsLoneLogs { get; init; }
+    /// <summary>Gets <c>moldau.journal.interval.ms</c>: the time between rounds of a journal with many logs; null to follow the volume.</summary>
+    public int? JournalIntervalMs { get; init; }
 
     /// <summary>
     /// Gets <c>num.recovery.threads.per.data.dir</c>: the logs of one directory that are opened or closed concurrently; null for as many as

@@ -37,6 +37,16 @@ public sealed class PartitionLog
     /// <summary>Gets whether the first append is still to come, and blocks for <see cref="PrepareFirstAppend"/>.</summary>
     public bool IsFirstAppendSlow => FirstAppend.IsSlow(log);
 
+    /// <summary>Gets whether the next append may wait for the disk, and must therefore not run on a socket thread.</summary>
+    public bool IsAppendSlow => IsFirstAppendSlow || log.Directory.Io.DelaysAppends;
+
+    /// <summary>Gets or sets whether the appended records are committed without this replica, so that their flushes are background work.</summary>
+    public bool IsCatchingUp
+    {
+        get => Volatile.Read(ref field) && IsFollower;
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Gets the directory of the log.</summary>
     public LogDirectory Directory => log.Directory;
 

@@ -10,15 +10,17 @@ internal sealed class SimulatedStore
 {
     private readonly SimulatedProcess process;
 
-    private SimulatedStore(SimulatedProcess process, LogStore logs)
+    private SimulatedStore(SimulatedProcess process, LogStore logs, WorldWeather weather)
     {
         this.process = process;
-        Logs = logs;
+        (Logs, Weather) = (logs, weather);
     }
 
     public LogStore Logs { get; }
 
     public Moldau.Storage.Files.IFileSystem Files => process.Files;
+
+    public WorldWeather Weather { get; }
 
     public SimulatedDisk Disk => process.Host.Disk;
 
@@ -43,7 +45,7 @@ internal sealed class SimulatedStore
                 var options = new LogStoreOptions { Directories = ["/data"], FlushPolicy = policy };
                 options = with?.Invoke(options) ?? options;
                 LogStore logs = await LogStore.OpenAsync(options, process.Files, process.Scheduler, NullLogger.Instance);
-                await scenario(new SimulatedStore(process, logs));
+                await scenario(new SimulatedStore(process, logs, world.Weather));
                 await logs.CloseAsync(clean: true);
             },
             limit

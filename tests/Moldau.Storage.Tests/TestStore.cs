@@ -93,9 +93,7 @@ internal sealed class TestStore : IAsyncDisposable, ILogListener
             ConfigOf = configOf,
             ProducerExpirationMs = producerExpirationMs,
             WaitsForMetadata = waitsForMetadata,
-            // Without threads, the flushes of two logs never meet.
             JournalBytes = journalBytes,
-            JournalsLoneLogs = true,
         };
         LogStore logs = await LogStore.OpenAsync(options, files, new InlineScheduler(time, seed), NullLogger.Instance);
         return new TestStore(logs, time, listener);

@@ -2,30 +2,18 @@ using Moldau.Broker.Scheduling;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
+using Moldau.Storage.Scheduling;
 
 namespace Moldau.Broker.Partitions;
-
-/// <summary>Specifies why the appends of a request leave its socket thread.</summary>
-internal enum AppendDelay
-{
-    /// <summary>They do not.</summary>
-    None,
-
-    /// <summary>Too many bytes have to be decompressed or compressed.</summary>
-    Compression,
-
-    /// <summary>Recent writes have waited for the disk (<see cref="WritePressure"/>).</summary>
-    Pressure,
-
-    /// <summary>They are the first ones of their logs (<see cref="IPartition.IsAppendSlow"/>).</summary>
-    FirstOfLog,
-}
 
 /// <summary>Represents the append of a batch that has left its socket thread.</summary>
 internal interface IDelayedAppend
 {
     /// <summary>Gets the partition; null if this node does not have it.</summary>
     IPartition? Partition { get; }
+
+    /// <summary>Gets the size of the batch.</summary>
+    int Bytes { get; }
 
     /// <summary>Gets the size of the batch if it is compressed, and otherwise 0.</summary>
     int CompressedBytes { get; }
@@ -44,50 +32,54 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
     // Few records compress better. A batch that does is decompressed again, with more memory.
     private const int ExpectedRatio = 8;
 
-    private readonly WritePressure pressure = new(scheduler.Time);
     private readonly DirectoryThreads threads = new(scheduler);
 
-    /// <summary>Returns why a whole request cannot be appended on its socket thread.</summary>
-    public AppendDelay DelayOf(ProduceRequest request, bool byId) =>
-        IsSlowToValidate(request, byId) ? AppendDelay.Compression
-        : pressure.IsHigh ? AppendDelay.Pressure
-        : AppendDelay.None;
-
-    /// <summary>Records how long the appends of a request took on its socket thread.</summary>
-    public void AppendedInline(TimeSpan duration) => pressure.Record(duration);
-
-    /// <summary>Runs appends on blocking threads, one at a time, with one change of threads for each disk.</summary>
-    /// <param name="delay">Why they are delayed.</param>
+    /// <summary>Runs appends on blocking threads, one at a time, with one change of threads for each disk, when its backlog has room.</summary>
     /// <param name="appends">The appends.</param>
     /// <param name="append">Runs an append.</param>
     /// <param name="refuse">Refuses a batch that is too large for the memory of the node when it is decompressed.</param>
-    public async Task RunDelayedAsync<T>(AppendDelay delay, List<T> appends, Action<T> append, Action<T> refuse)
+    public async Task RunDelayedAsync<T>(List<T> appends, Action<T> append, Action<T> refuse)
         where T : IDelayedAppend
     {
-        if (delay == AppendDelay.FirstOfLog && appends.Count > 1)
+        if (appends.Count > 1)
             await FirstAppends.PrepareAsync(
                 scheduler,
                 appends.Select(static each => each.Partition).OfType<HostedPartition>().Select(static each => each.Log)
             );
         foreach (IGrouping<object?, T> disk in appends.GroupBy(static each => each.Partition?.Disk))
         {
-            var left = new Queue<T>(disk);
-            while (left.Count > 0)
+            AppendBacklog? backlog = disk.First().Partition?.Backlog;
+            long bytes = disk.Sum(static each => (long)each.Bytes);
+            await (backlog?.ReserveAsync(bytes) ?? Task.CompletedTask);
+            try
             {
-                try
-                {
-                    await RunSomeAsync(delay, left, append);
-                }
-                catch (DecompressionLimitException)
-                {
-                    refuse(left.Dequeue());
-                }
+                await RunAllAsync(new Queue<T>(disk), append, refuse);
+            }
+            finally
+            {
+                backlog?.Return(bytes);
+            }
+        }
+    }
+
+    private async Task RunAllAsync<T>(Queue<T> left, Action<T> append, Action<T> refuse)
+        where T : IDelayedAppend
+    {
+        while (left.Count > 0)
+        {
+            try
+            {
+                await RunSomeAsync(left, append);
+            }
+            catch (DecompressionLimitException)
+            {
+                refuse(left.Dequeue());
             }
         }
     }
 
     // A batch that has needed more memory than expected is the last one, so that other requests get their turn at that memory.
-    private Task RunSomeAsync<T>(AppendDelay delay, Queue<T> left, Action<T> append)
+    private Task RunSomeAsync<T>(Queue<T> left, Action<T> append)
         where T : IDelayedAppend
     {
         int attempts = 0;
@@ -101,19 +93,14 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
             running => WaitUnlessHangingAsync(running, partition)
         );
 
-        // Only the append itself is measured: if the time in the queue or for decompression counted, busy threads would look like a slow
-        // disk, and appends would never return to the network threads.
         void AppendSome()
         {
-            long start = scheduler.Time.GetTimestamp();
             attempts++;
             do
             {
                 append(left.Peek());
                 left.Dequeue();
             } while (left.Count > 0 && attempts == 1);
-            if (delay == AppendDelay.Pressure)
-                pressure.Record(scheduler.Time.GetElapsedTime(start));
         }
     }
 
@@ -123,9 +110,11 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
         while (!partition.IsHanging && !await running.EndsWithinAsync(TimeSpan.FromSeconds(1), scheduler)) { }
     }
 
-    // Compressed batches are decompressed for validation, and others are compressed if the topic has a codec of its own. If they are large,
-    // that takes too long for a network thread.
-    private bool IsSlowToValidate(ProduceRequest request, bool byId)
+    /// <summary>
+    /// Returns whether a request has too many bytes for a socket thread to decompress for validation, or to compress with the codec of
+    /// their topic.
+    /// </summary>
+    public bool IsSlowToValidate(ProduceRequest request, bool byId)
     {
         long all = 0,
             slow = 0;

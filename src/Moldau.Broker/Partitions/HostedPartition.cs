@@ -10,6 +10,7 @@ using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Epochs;
+using Moldau.Storage.Scheduling;
 
 namespace Moldau.Broker.Partitions;
 
@@ -104,7 +105,9 @@ internal sealed class HostedPartition : IPartition
 
     public bool IsHanging => Log.Directory.IsHanging;
 
-    public bool IsAppendSlow => Log.IsFirstAppendSlow;
+    public bool IsAppendSlow => Log.IsAppendSlow;
+
+    public AppendBacklog Backlog => Log.Directory.Io.Backlog;
 
     public object Disk => Log.Directory;
 
@@ -382,7 +385,7 @@ internal sealed class HostedPartition : IPartition
 
     public IReadOnlyList<ProducerInfo> ActiveProducers() => Log.ActiveProducers();
 
-    public ValueTask<PartitionRead> ReadAsync(in ReadRange range, DirectoryThreads threads) => LocalReads.ReadAsync(Log, range, threads);
+    public ValueTask<PartitionRead> ReadAsync(in ReadRange range) => LocalReads.ReadAsync(Log, range);
 
     public PartitionRead ReadBlocking(in ReadRange range) => LocalReads.ReadBlocking(Log, range);
 

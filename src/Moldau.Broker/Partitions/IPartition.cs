@@ -6,6 +6,7 @@ using Moldau.Protocol.Transport;
 using Moldau.Replication;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
+using Moldau.Storage.Scheduling;
 
 namespace Moldau.Broker.Partitions;
 
@@ -66,8 +67,11 @@ internal interface IPartition
     /// <summary>Returns POLICY_VIOLATION if a mirror writes the partition, and INVALID_RECORD if only the registry may.</summary>
     ErrorCode CheckProducer(string? transactionalId, ReadOnlySpan<byte> batch);
 
-    /// <summary>Gets whether the next append waits for the disk, as the first one to a log does.</summary>
+    /// <summary>Gets whether the next append may wait for the disk: it is the first one to the log, or the disk is behind.</summary>
     bool IsAppendSlow { get; }
+
+    /// <summary>Gets the appends to the disk that are not durable yet, in which the slow appends of producers wait for room.</summary>
+    AppendBacklog Backlog { get; }
 
     /// <summary>
     /// Appends a batch as the leader, on the caller's thread (see <see cref="AppendThreads"/>). Returns NOT_LEADER_OR_FOLLOWER if this node
@@ -105,7 +109,7 @@ internal interface IPartition
     /// Reads batches that are on this node. Errors: OFFSET_MOVED_TO_TIERED_STORAGE (<see cref="ReadTierAsync"/> has them),
     /// OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR, CORRUPT_MESSAGE, NOT_LEADER_OR_FOLLOWER.
     /// </summary>
-    ValueTask<PartitionRead> ReadAsync(in ReadRange range, DirectoryThreads threads);
+    ValueTask<PartitionRead> ReadAsync(in ReadRange range);
 
     /// <summary>
     /// Reads batches that only the tier has, which may take as long as the store does (see <see cref="TierRead"/>). Errors:

@@ -1,4 +1,3 @@
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Storage;
 using Moldau.Storage.Indexes;
@@ -9,8 +8,8 @@ namespace Moldau.Broker.Partitions;
 internal static class LocalReads
 {
     /// <inheritdoc cref="IPartition.ReadAsync"/>
-    public static ValueTask<PartitionRead> ReadAsync(PartitionLog log, in ReadRange range, DirectoryThreads threads) =>
-        TryRead(log, range, mayBlock: false, out PartitionRead read) ? new(read) : new(ReadFromDiskAsync(log, range, threads));
+    public static ValueTask<PartitionRead> ReadAsync(PartitionLog log, in ReadRange range) =>
+        TryRead(log, range, mayBlock: false, out PartitionRead read) ? new(read) : new(ReadFromDiskAsync(log, range));
 
     /// <inheritdoc cref="IPartition.ReadBlocking"/>
     public static PartitionRead ReadBlocking(PartitionLog log, in ReadRange range)
@@ -19,10 +18,10 @@ internal static class LocalReads
         return read;
     }
 
-    private static async Task<PartitionRead> ReadFromDiskAsync(PartitionLog log, ReadRange range, DirectoryThreads threads)
+    private static async Task<PartitionRead> ReadFromDiskAsync(PartitionLog log, ReadRange range)
     {
         PartitionRead read = default;
-        await threads.RunAsync(log.Directory.Path, () => read = ReadBlocking(log, range));
+        await log.Directory.Io.ReadAsync(() => read = ReadBlocking(log, range));
         return read;
     }
 

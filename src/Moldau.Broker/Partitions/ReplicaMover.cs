@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
+using Moldau.Storage.Scheduling;
 
 namespace Moldau.Broker.Partitions;
 
@@ -109,13 +110,19 @@ internal sealed class ReplicaMover(
 
             if (move.IsHeld && move.IsAnnounced)
                 await accepted.WaitAsync(MoveRetry);
-            int copied = await scheduler.ComputeOn(move.Target.Path, () => move.Step((int)Math.Min(MoveStepBytes, Rate)));
+            int copied = await StepAsync(move);
             stopped.ThrowIfCancellationRequested();
             // If nothing was copied although the move is not complete, retention or the cleaner has removed the files that were being read.
             if (copied == 0 && !move.IsWaiting && move.Outcome == MoveOutcome.Copied)
                 await scheduler.Delay(MoveRetry, stopped);
             await ThrottleAsync(move, copied, stopped);
         }
+    }
+
+    private Task<int> StepAsync(LogMove move)
+    {
+        int share = Math.Min(move.Log.Directory.Io.ShareOf(IoClass.Reassignment).Bytes, move.Target.Io.ShareOf(IoClass.Reassignment).Bytes);
+        return scheduler.ComputeOn(move.Target.Path, () => move.Step((int)Math.Min(Math.Min(MoveStepBytes, share), Rate)));
     }
 
     // Waits in short steps, because the throttle may be raised and the move may be cancelled: with a low throttle, the copy of one batch

@@ -14,7 +14,7 @@ internal readonly record struct NextFetch(FollowedPartition Followed, FollowerPo
 internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThrottle throttle, Func<long> nowMs)
 {
     /// <summary>
-    /// Bytes that a fetcher receives ahead of their flushes (docs/adr/0013). One response may exceed the limit. They are in the page cache,
+    /// Most bytes that a fetcher gets ahead of their flushes (docs/adr/0013). One response may exceed the limit. They are in the page cache,
     /// and after a power cut the follower fetches them again.
     /// </summary>
     private const long ReplicaBytesAheadMax = 64 * 1024 * 1024;
@@ -91,7 +91,7 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
                 bool isAhead = followed.IsUnflushed && !EndFailedWait(followed);
                 if (isAhead)
                     bytesAhead += followed.BytesAhead;
-                if (isAhead && (followed.LeaderHighWatermark < 0 || aheadBefore >= ReplicaBytesAheadMax))
+                if (isAhead && (followed.LeaderHighWatermark < 0 || aheadBefore >= BytesAheadMax(followed)))
                     continue;
                 long readyAt = followed.RetryAtMs;
                 // A replica that is in sync is never delayed, so that it stays in the ISR.
@@ -166,6 +166,8 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
                 followed.RetryAtMs = Math.Max(followed.RetryAtMs, retryAtMs);
         }
     }
+
+    private static long BytesAheadMax(FollowedPartition followed) => Math.Min(ReplicaBytesAheadMax, followed.Partition.Backlog.BytesMax);
 
     // Checked for the very offset that is sent, since another fetcher may have appended until now if the number of fetchers was changed.
     private bool MayTell(FollowedPartition followed, in FollowerPosition position)

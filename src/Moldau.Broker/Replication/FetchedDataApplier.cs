@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Partitions;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
@@ -45,8 +44,6 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
     // leader for those of its own epoch. A leader and a controller that were cut off look the same, but not for as long as these retries
     // take.
     private const int ErrorsOfOutdatedLeader = 20;
-
-    private readonly WritePressure pressure = new(scheduler.Time);
 
     /// <summary>Appends the records of a response, or truncates the log if it differs from the leader's.</summary>
     public async ValueTask<FetchOutcome> ApplyAsync(FollowedPartition followed, FetchResponse.PartitionData data)
@@ -225,10 +222,13 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
             error = await RestartAsync(followed, start);
         if (error == ErrorCode.None && !records.IsEmpty)
         {
-            if (pressure.IsHigh || partition.Log.IsFirstAppendSlow)
-                await scheduler.RunBlockingOn(partition.Log.Directory.Path, () => error = Append(followed, records));
+            partition.Log.IsCatchingUp = IsFarBehind(partition, data);
+            if (partition.Log.IsAppendSlow)
+                await scheduler.RunBlockingOn(partition.Log.Directory.Path, () =>
+                    error = partition.AppendAsFollower(records, followed.Epoch)
+                );
             else
-                error = Append(followed, records);
+                error = partition.AppendAsFollower(records, followed.Epoch);
         }
 
         // A full volume does not take the records, but gets space if the leader has deleted others.
@@ -290,12 +290,13 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         });
     }
 
-    private ErrorCode Append(FollowedPartition followed, ReadOnlyMemory<byte> records)
+    // Returns whether the log will still end below the high watermark after a response. No acknowledgement waits for such a replica.
+    private static bool IsFarBehind(HostedPartition partition, FetchResponse.PartitionData data)
     {
-        long begun = scheduler.Time.GetTimestamp();
-        ErrorCode error = followed.Partition.AppendAsFollower(records, followed.Epoch);
-        pressure.Record(scheduler.Time.GetElapsedTime(begun));
-        return error;
+        long end = partition.Log.LogEndOffset;
+        for (var walk = new RecordBatchEnumerator(data.Records.Memory.Span); end < data.HighWatermark && walk.MoveNext(); )
+            end = walk.Current.LastOffset + 1;
+        return end < data.HighWatermark;
     }
 
     // Truncates the log, or at its end only forgets a leader epoch in which nothing was written.

@@ -146,7 +146,7 @@ internal sealed class DeadLetterQueue(
     private async Task<PartitionRead> ReadOriginalsAsync(IPartition partition, long first, CancellationToken cancellation)
     {
         ReadRange range = DeadLetterOriginals.RangeOf(partition, first);
-        PartitionRead read = await partition.ReadAsync(range, threads);
+        PartitionRead read = await partition.ReadAsync(range);
         if (read.Error != ErrorCode.OffsetMovedToTieredStorage)
             return read;
         using var timeout = new CancellationTokenSource(TierTime, scheduler.Time);

@@ -30,7 +30,7 @@ internal sealed class ShareLogReader(IPartition partition, ShareSettings group)
     )
     {
         var range = new ReadRange(window.First, End, maxBytes, Aborted: group.ReadsCommitted ? AbortedLookup.OnDemand : AbortedLookup.None);
-        PartitionRead read = await partition.ReadAsync(range, threads);
+        PartitionRead read = await partition.ReadAsync(range);
         if (read.Error != ErrorCode.OffsetMovedToTieredStorage)
             tier.Drop();
         else if (tier.TryRead(range) is { } cold)

@@ -15,6 +15,12 @@ internal sealed class FileNode : DiskNode
 
     public long Length => cache.Length;
 
+    /// <summary>Gets whether a flush changes the length on the platter.</summary>
+    public bool HasNewLength => cache.Length != platter.Length;
+
+    /// <summary>Gets the pages that have not been sent to the <see cref="SimulatedVolume"/>, on a disk that has one.</summary>
+    public HashSet<long> UnsentPages => field ??= [];
+
     public long AllocatedBytes => cache.AllocatedBytes;
 
     public long MissingBytes(long position, int count) => cache.MissingBytes(position, count);

@@ -47,6 +47,9 @@ public sealed class SimulatedDisk : IFileSystem
     /// <summary>Gets or sets the promise that the disk breaks. Copies break it too.</summary>
     public DiskLie Lie { get; set; } = DiskLie.None;
 
+    /// <summary>Gets or sets the latency and the limits of the disk; null if the time of blocking work does not depend on what it does.</summary>
+    public SimulatedVolume? Volume { get; set; }
+
     /// <summary>Bytes the disk holds; null: no bound.</summary>
     public long? CapacityBytes { get; set; }
 
@@ -264,6 +267,7 @@ public sealed class SimulatedDisk : IFileSystem
         Check();
         BeginOpening(directory);
         FolderNode folder = tree.Folder(directory);
+        Volume?.Commit();
         if (Start(DiskOperationKind.FlushDirectory, directory, 0, 0, 0) is { } failure)
         {
             if (!Lie.HidesFailedFlush)
@@ -313,8 +317,21 @@ public sealed class SimulatedDisk : IFileSystem
             openFiles[node]--;
     }
 
+    // Makes nothing durable, but can fail as a flush does.
+    internal void WriteBack(FileNode node, string path, long position, int bytes)
+    {
+        Send(node, position, position + bytes, isWriteBack: true);
+        if (Start(DiskOperationKind.Flush, path, position, bytes, 0) is not { } failure)
+            return;
+        node.FailFlush(random);
+        throw Failed(failure, DiskOperationKind.Flush, path);
+    }
+
     internal void Flush(FileNode node, string path)
     {
+        Send(node, 0, long.MaxValue);
+        if (node.HasNewLength)
+            Volume?.Commit();
         if (Start(DiskOperationKind.Flush, path, 0, 0, 0) is { } failure)
         {
             node.FailFlush(random);
@@ -330,6 +347,12 @@ public sealed class SimulatedDisk : IFileSystem
     internal void BeginWrite(FileNode node, string path, long position, ReadOnlySpan<byte> source)
     {
         DiskFailure? failure = Start(DiskOperationKind.Write, path, position, source.Length, WorldTrace.Digest(source));
+        for (
+            long page = position / PagedBytes.PageBytes;
+            Volume is not null && page * PagedBytes.PageBytes < position + source.Length;
+            page++
+        )
+            node.UnsentPages.Add(page);
         int room = source.Length;
         if (failure is null && CapacityBytes is { } capacity)
         {
@@ -347,6 +370,13 @@ public sealed class SimulatedDisk : IFileSystem
             node.Write(position, source[..random.Below(room)]); // a device fails in the middle
         throw Failed(found, DiskOperationKind.Write, path);
     }
+
+    private void Send(FileNode node, long from, long to, bool isWriteBack = false) =>
+        Volume?.Transfer(
+            (long)PagedBytes.PageBytes
+                * node.UnsentPages.RemoveWhere(page => page >= from / PagedBytes.PageBytes && page * PagedBytes.PageBytes < to),
+            isWriteBack
+        );
 
     private void CheckName(string name, string path)
     {

@@ -41,6 +41,8 @@ internal sealed class SimulatedFile : IFile
     {
         Check();
         disk.Begin(DiskOperationKind.Read, path, position, target.Length, default);
+        if (IsUncached || node.Load(position, target.Length))
+            disk.Volume?.Transfer(Math.Min(target.Length, node.Length - position));
         return IsUncached ? node.ReadStored(position, target) : node.Read(position, target);
     }
 
@@ -48,7 +50,10 @@ internal sealed class SimulatedFile : IFile
     public int ReadCached(long position, Span<byte> target)
     {
         Check();
-        return node.Load(position, target.Length) ? -1 : Read(position, target);
+        if (!node.Load(position, target.Length))
+            return Read(position, target);
+        disk.Volume?.Transfer(target.Length);
+        return -1;
     }
 
     public void Write(long position, ReadOnlySpan<byte> source)
@@ -79,6 +84,18 @@ internal sealed class SimulatedFile : IFile
         flushFailed = true;
         disk.Flush(node, path);
         flushFailed = false;
+    }
+
+    // A disk without a volume stands for the systems that can only flush whole files.
+    public bool TryWriteBack(long position, int bytes, bool waits)
+    {
+        Check();
+        if (disk.Volume is null || flushFailed)
+            return false;
+        flushFailed = true;
+        disk.WriteBack(node, path, position, bytes);
+        flushFailed = false;
+        return true;
     }
 
     public bool TryHold()

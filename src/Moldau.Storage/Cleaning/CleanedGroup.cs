@@ -74,6 +74,10 @@ internal sealed class CleanedGroup(LogState log, long firstOffset, SegmentCapaci
         return written;
     }
 
+    /// <summary>Writes the dirty pages to the volume, so that the final flush does not fill its queue. Blocking.</summary>
+    public void WriteBack() =>
+        segments.ForEach(segment => segment.Log.EndWriteBack(segment.Log.BeginWriteBack(int.MaxValue), log.Directory.Io));
+
     /// <summary>
     /// Completes the segments and makes them durable. Blocking. They get the modification time of the last segment of the group.
     /// </summary>

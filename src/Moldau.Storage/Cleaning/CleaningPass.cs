@@ -4,13 +4,14 @@ using Moldau.Protocol.Transport;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Scheduling;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Cleaning;
 
 /// <summary>
 /// Cleans one log: collects the keys of its dirty part, then rewrites the segments up to there, a group at a time, without overridden
-/// records. It works in steps of a few megabytes on the blocking threads, so that flushes can run in between, and pauses between them as
+/// records. It works in steps whose size the I/O scheduler sets, so that flushes can run in between, and pauses between them as
 /// the I/O budget requires. The log is locked only while segments are swapped.
 /// </summary>
 internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWorker worker, Func<bool> hasReplicaOutOfSync)
@@ -223,6 +224,7 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
         }
 
         Written(target.Write(), ref bytes);
+        target.WriteBack();
         return more;
     }
 
@@ -243,7 +245,12 @@ internal sealed class CleaningPass(LogState log, DirtySection section, CleanerWo
             if (IsOver)
                 throw new CleaningAbandonedException(log.Partition);
             long bytes = 0;
-            await log.Directory.Memory.DecompressAsync(worker.RunBlocking, () => more = step(worker.Budget.StepBytes, ref bytes));
+            IoScheduler io = log.Directory.Io;
+            int bytesMax = Math.Min(worker.Budget.StepBytes, io.ShareOf(IoClass.Compaction).Bytes);
+            await log.Directory.Memory.DecompressAsync(
+                work => io.RunAsync(IoClass.Compaction, worker.RunBlocking, work),
+                () => more = step(bytesMax, ref bytes)
+            );
             bytesRead += bytes;
             long wait = worker.Budget.Spend(bytes, log.Directory.UptimeMs);
             if (wait > 0)

@@ -9,7 +9,8 @@ namespace Moldau.Storage.Directories;
 /// </summary>
 /// <remarks>
 /// A write that hangs holds the lock of its log. The watch therefore looks for locks that stay taken while their log does not grow, and for
-/// flushes and creations that do not end. A log that is being moved may wait for the disk of the other directory (<see
+/// creations that do not end. Flushes hang if no write reaches the volume, however long they queue.
+/// A log that is being moved may wait for the disk of the other directory (<see
 /// cref="LogState.WaitsFor"/>).
 /// </remarks>
 internal sealed class DiskWatch(LogStore store, LogDirectory directory) : BackgroundLoop(store.Scheduler, "disk-watch")
@@ -25,6 +26,9 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
     /// (<c>broker.session.timeout.ms</c>). A slow disk may take seconds for a flush.
     /// </summary>
     private static readonly TimeSpan HangingTime = TimeSpan.FromSeconds(9);
+
+    /// <summary>The time after which one flush hangs although others end. No queue of the I/O scheduler is that long.</summary>
+    private static readonly TimeSpan LostFlushTime = TimeSpan.FromSeconds(30);
 
     /// <summary>The time without another slow operation after which a disk can be relied on again.</summary>
     private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(10);
@@ -86,12 +90,15 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
     {
         (TimeSpan write, TimeSpan flush) = Look();
         Judge(write, flush);
-        idleRounds = isAwake || isHanging || write + flush > TimeSpan.Zero ? 0 : idleRounds + 1;
+        idleRounds =
+            isAwake || isHanging || (directory.Io.Backlog.IsFull && !directory.IsOffline) || write + flush > TimeSpan.Zero
+                ? 0
+                : idleRounds + 1;
         isAwake = false;
         return Task.FromResult(idleRounds < IdleRoundsMax ? NextTurn.After(Interval) : NextTurn.WhenWoken);
     }
 
-    // Returns for how long the oldest write and the oldest flush have been in progress.
+    // Returns for how long the oldest write has been in progress, and for how long flushes have made none.
     private (TimeSpan Write, TimeSpan Flush) Look()
     {
         long now = directory.UptimeMs,
@@ -105,7 +112,7 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
             {
                 var time = TimeSpan.FromMilliseconds(now - awaited);
                 flush = Max(flush, time);
-                if (time >= HangingTime)
+                if (WithoutProgress(time) >= HangingTime)
                     begun = Math.Min(begun, awaited);
             }
         }
@@ -119,8 +126,11 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
                 flush = Max(flush, store.Scheduler.Time.GetElapsedTime(flushing));
             return false;
         });
-        return (TimeSpan.FromMilliseconds(now - begun), flush);
+        return (TimeSpan.FromMilliseconds(now - begun), Max(WithoutProgress(flush), directory.StalledFor));
     }
+
+    private TimeSpan WithoutProgress(TimeSpan flush) =>
+        flush < LostFlushTime && directory.Io.SinceProgress is var quiet && quiet < flush ? quiet : flush;
 
     private static long HeldSince(LogState log, long now)
     {
@@ -144,6 +154,8 @@ internal sealed class DiskWatch(LogStore store, LogDirectory directory) : Backgr
         if (isBlocked || wasBlocked)
             directory.Listener.Blocked(directory);
         TimeSpan longest = Max(write, flush);
+        // Flushes that lack space are repeated for as long as that lasts.
+        directory.Io.Backlog.SetStuck(longest >= BlockedTime || directory.IsOffline || directory.IsFull);
         if (longest >= BlockedTime)
             slowAtMs = directory.UptimeMs;
         isHanging = longest >= HangingTime || (wasHanging && directory.UptimeMs - slowAtMs < QuietTime.TotalMilliseconds);

@@ -8,6 +8,7 @@ using Moldau.Storage.Files;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Journaling;
 using Moldau.Storage.Manifests;
+using Moldau.Storage.Scheduling;
 
 namespace Moldau.Storage;
 
@@ -22,7 +23,6 @@ public sealed class LogDirectory
 
     private readonly LogStore store;
     private readonly Lock namesGate = new();
-    private readonly string readThreads;
     private Exception? failure;
     private bool namesUnflushed,
         removalsUnflushed;
@@ -35,10 +35,11 @@ public sealed class LogDirectory
     {
         this.store = store;
         Path = path;
-        readThreads = $"reads from {path}";
+        BackgroundThreads = $"background flushes in {path}";
         Id = id;
         Deletions = new DelayedDeletions(this, store.Files, store.Logger);
         Space = new VolumeSpace(store.Files, path);
+        Io = new IoScheduler(this);
         Commits = new GroupCommit(this);
         Journal = new Journal(this, store.Options.JournalBytes);
         JournalRounds = new JournalRounds(this, store.Options);
@@ -100,6 +101,12 @@ public sealed class LogDirectory
     /// <summary>Gets whether the disk has not answered for some seconds.</summary>
     public bool IsHanging => Watch.IsHanging;
 
+    /// <summary>Gets for how long flushes have been awaited without any write reaching the volume; zero if none is awaited. Takes no lock.</summary>
+    public TimeSpan StalledFor => Io.StalledFor;
+
+    /// <summary>Gets the I/O scheduler.</summary>
+    public IoScheduler Io { get; }
+
     /// <summary>Gets the counts of flushes and appended bytes.</summary>
     public DirectoryActivity Activity { get; } = new();
 
@@ -157,6 +164,9 @@ public sealed class LogDirectory
     internal long UptimeMs => store.Scheduler.Time.GetTimestamp() / (store.Scheduler.Time.TimestampFrequency / 1000);
 
     internal DelayedDeletions Deletions { get; }
+
+    /// <summary>Gets the name of the threads for flushes that nobody waits for.</summary>
+    internal string BackgroundThreads { get; }
 
     internal GroupCommit Commits { get; }
 
@@ -285,6 +295,7 @@ public sealed class LogDirectory
             LogMessages.FailureNotMarked(Logger, Path, refused.Message);
         }
 
+        Io.Backlog.SetStuck(true);
         // The listener informs the operator. This message helps to find the cause.
         LogMessages.DirectoryFailed(Logger, cause, Path);
         Listener.Failed(this, cause);
@@ -384,11 +395,6 @@ public sealed class LogDirectory
         return false;
     }
 
-    /// <summary>
-    /// Runs a read for a client that has to wait for the disk. These reads have threads of their own, so that they do not delay flushes.
-    /// </summary>
-    internal Task RunColdRead(Action read) => Scheduler.RunBlockingOn(readThreads, read);
-
     /// <summary>Returns whether a file is in the directory.</summary>
     internal bool Contains(string path) =>
         path.Length > Path.Length
@@ -443,8 +449,6 @@ public sealed class LogDirectory
     internal void DeleteLater(string path, long delayMs, bool isFolder = false)
     {
         Deletions.Add(path, isFolder, UptimeMs + delayMs);
-        if (isFolder)
-            Journal.LogDeleted();
         Housekeeping.Wake();
     }
 

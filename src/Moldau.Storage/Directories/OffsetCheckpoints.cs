@@ -47,7 +47,7 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
         }
 
         // A recovery point covers only what is flushed in place. The next checkpoint then has what is in the journal now.
-        directory.Journal.Turn();
+        directory.Journal.TurnForCheckpoint();
     }
 
     /// <summary>Writes the recovery points, after the checksums that let them pass aborted transactions. No lock of a log is held.</summary>
@@ -145,22 +145,7 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
             if (unsaved <= Limits.RecoveryScanBytesKept)
                 break;
             unsaved -= log.Recovery.BytesSinceSnapshot;
-            Segments.LogSegment active;
-            lock (log.Gate)
-            {
-                if (log.Closed)
-                    continue;
-                LogRoll.Snapshot(log);
-                active = log.Active;
-                active.Offsets.File.Persist();
-                active.Times.File.Persist();
-                log.Flush.HasNewNames = true;
-            }
-
-            // The transaction index is left to the flush of the log: a concurrent one must not take it for durable before it is.
-            active.Offsets.File.Flush();
-            active.Times.File.Flush();
-            LogFlush.Run(log, FlushScope.All);
+            RecoveryAdvance.Run(log);
             // On a busy disk a thousand logs take many seconds, and a start would write again all that has arrived meanwhile.
             if (directory.UptimeMs - writtenMs < Limits.SlowJobPauseMs)
                 continue;

@@ -21,6 +21,7 @@ internal static class StoreClosing
             await directory.JournalRounds.CloseAsync();
             await directory.Journal.Release.StopAsync();
             await directory.Commits.CloseAsync();
+            directory.Io.Backlog.SetStuck(true);
         }
 
         foreach (LogMove move in store.Moves)

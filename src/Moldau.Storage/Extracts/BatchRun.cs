@@ -34,6 +34,9 @@ public sealed class BatchRun : IRegionFile
         ProducerSnapshotFile.Decode(openAtStart)?.ForEach(producers.Load);
     }
 
+    /// <summary>Gets the function that runs reads which wait for the disk.</summary>
+    internal Func<Action, Task>? RunRead { get; init; }
+
     /// <summary>Gets the first offset.</summary>
     public long StartOffset { get; }
 
@@ -128,7 +131,7 @@ public sealed class BatchRun : IRegionFile
     }
 
     /// <inheritdoc/>
-    Task? IRegionFile.RunRead(Action read) => regions[0].File.RunRead(read);
+    Task? IRegionFile.RunRead(Action read) => RunRead?.Invoke(read);
 
     /// <inheritdoc/>
     void IRegionFile.Release() { }

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Recovery;
+using Moldau.Storage.Scheduling;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Extracts;
@@ -16,10 +17,12 @@ public sealed class LogExtract : IDisposable
     private const int FilesMax = 256;
 
     private readonly List<HeldBatches> parts = [];
+    private readonly IoScheduler io;
     private int part;
     private long nextOffset;
 
-    private LogExtract(long from, byte[] openTransactions) => (nextOffset, EndOffset, OpenTransactions) = (from, from, openTransactions);
+    private LogExtract(IoScheduler io, long from, byte[] openTransactions) =>
+        (this.io, nextOffset, EndOffset, OpenTransactions) = (io, from, from, openTransactions);
 
     /// <summary>Gets the offset after the range.</summary>
     public long EndOffset { get; private set; }
@@ -42,7 +45,7 @@ public sealed class LogExtract : IDisposable
         byte[] open = openTransactions ?? OpenTransactionsAt(log, from);
         LogExtract? extract = GuardedReads.Run(
             log,
-            state => Hold(log, state, new LogExtract(from, open), to, enoughBytes),
+            state => Hold(log, state, new LogExtract(state.Directory.Io, from, open), to, enoughBytes),
             null,
             out ErrorCode error
         );
@@ -85,7 +88,7 @@ public sealed class LogExtract : IDisposable
     }
 
     /// <summary>Returns an empty run for the next batches.</summary>
-    internal BatchRun Begin() => new(nextOffset, OpenTransactions);
+    internal BatchRun Begin() => new(nextOffset, OpenTransactions) { RunRead = RunRead };
 
     /// <summary>Adds batches to a run until it has enough, and finishes it after the last one. Blocking.</summary>
     internal void Extend(BatchRun run, int enoughBytes)
@@ -97,8 +100,8 @@ public sealed class LogExtract : IDisposable
         }
     }
 
-    /// <summary>Runs a read on the threads of the disk, as <see cref="IRegionFile.RunRead"/> does.</summary>
-    internal Task? RunRead(Action read) => parts is [{ File: IRegionFile file }, ..] ? file.RunRead(read) : null;
+    /// <summary>Runs a read within the share of uploads.</summary>
+    internal Task RunRead(Action read) => io.ReadForUploadAsync(read);
 
     private static byte[] OpenTransactionsAt(PartitionLog log, long offset)
     {

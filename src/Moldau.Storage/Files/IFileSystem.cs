@@ -129,6 +129,15 @@ public interface IFile : IRegionFile, IDisposable
     /// Makes content and length durable (fdatasync). Blocking. A failure is final for the file, and later calls fail too.
     /// </summary>
     void Flush();
+
+    /// <summary>
+    /// Begins to write the dirty pages of a range to the device, so that a later flush has less to do. Nothing becomes durable. Returns
+    /// false if the system cannot do that. Blocking. A failure is final, as that of a flush is.
+    /// </summary>
+    /// <param name="position">The start of the range.</param>
+    /// <param name="bytes">Its length, above 0.</param>
+    /// <param name="waits">Whether to wait instead for the writes that an earlier call has begun.</param>
+    bool TryWriteBack(long position, int bytes, bool waits) => false;
 }
 
 /// <summary>

@@ -1,6 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using Moldau.Protocol;
 using Moldau.Storage.Integrity;
+using Moldau.Storage.Scheduling;
 
 namespace Moldau.Storage.Files;
 
@@ -35,6 +36,12 @@ internal sealed class LogFile(FileHandleCache cache, string path)
 
     // The position below which unflushed writes were without a descriptor for some time.
     private volatile int unwatchedEnd;
+
+    // The appended bytes that neither a flush nor a write-back has begun with. Changed with the lock held.
+    private volatile int dirtyBytes;
+
+    /// <summary>Gets the bytes that a flush would have to write, unless the system has written them. Takes no lock.</summary>
+    public int DirtyBytes => dirtyBytes;
 
     /// <summary>Gets or sets the end of the last append; 0 if the file is not being appended to.</summary>
     public int AppendedEnd { get; set; }
@@ -99,7 +106,7 @@ internal sealed class LogFile(FileHandleCache cache, string path)
         lock (gate)
         {
             covered = flushing = flushing.And(written);
-            (written, unwatched) = (default, unwatchedEnd);
+            (written, unwatched, dirtyBytes) = (default, unwatchedEnd, 0);
         }
 
         if (failedFlush is { } earlier)
@@ -121,6 +128,33 @@ internal sealed class LogFile(FileHandleCache cache, string path)
             unwatchedEnd = 0;
             if (flushing == covered)
                 flushing = default;
+        }
+    }
+
+    /// <summary>Begins to write the oldest dirty bytes to the device. Returns them; none if the system cannot do that. Blocking.</summary>
+    /// <exception cref="FileNotFoundException">Retention or the deletion of the topic has removed the file.</exception>
+    /// <exception cref="DiskException">A write failed. Later flushes fail too.</exception>
+    public (int From, int Bytes) BeginWriteBack(int bytesMax)
+    {
+        int from,
+            bytes;
+        lock (gate)
+            (from, bytes) = (Math.Max(0, written.To - dirtyBytes), Math.Min(dirtyBytes, bytesMax));
+        if (bytes == 0 || !TryWriteBack(from, bytes, waits: false))
+            return default;
+        lock (gate)
+            dirtyBytes = Math.Clamp(written.To - from - bytes, 0, dirtyBytes);
+        ThreadIo.WroteBack(bytes);
+        return (from, bytes);
+    }
+
+    /// <summary>Waits for the writes of <see cref="BeginWriteBack"/>, with its exceptions, and reports their progress. Blocking.</summary>
+    public void EndWriteBack((int From, int Bytes) begun, IoScheduler io)
+    {
+        for (long done = 0; done < begun.Bytes; done += Limits.ProgressBytes)
+        {
+            TryWriteBack(begun.From + done, (int)Math.Min(Limits.ProgressBytes, begun.Bytes - done), waits: true);
+            io.Progressed();
         }
     }
 
@@ -179,7 +213,7 @@ internal sealed class LogFile(FileHandleCache cache, string path)
     internal void Wrote(in UnflushedWrites batches)
     {
         lock (gate)
-            written = written.And(batches);
+            (written, dirtyBytes) = (written.And(batches), dirtyBytes + batches.To - batches.From);
     }
 
     /// <summary>Called by the open file after its length was set.</summary>
@@ -189,6 +223,21 @@ internal sealed class LogFile(FileHandleCache cache, string path)
         {
             (written, flushing) = (written.Before(length), flushing.Before(length));
             unwatchedEnd = Math.Min(unwatchedEnd, length);
+            dirtyBytes = Math.Clamp(written.To - written.From, 0, dirtyBytes);
+        }
+    }
+
+    private bool TryWriteBack(long position, int bytes, bool waits)
+    {
+        using OpenFile file = Acquire();
+        try
+        {
+            return file.File.TryWriteBack(position, bytes, waits);
+        }
+        catch (DiskException failure) when (failure.Failure == DiskFailure.Flush)
+        {
+            failedFlush = failure;
+            throw;
         }
     }
 }
@@ -232,6 +281,7 @@ internal sealed class OpenFile(Lock gate, LogFile owner, IFile file) : IRegionFi
     public int Read(long position, Span<byte> target)
     {
         bool isRecent = owner.AppendedEnd is > 0 and var end && end - position <= Limits.RecentBytes;
+        ThreadIo.Read(isRecent ? 0 : target.Length);
         return !isRecent && ReadCached(position, target) is >= 0 and var count ? count : file.Read(position, target);
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using Moldau.Protocol.Transport;
 
@@ -61,6 +62,22 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : IFile
             {
                 throw new DiskException(DiskFailure.Flush, path, failure.Message, failure);
             }
+        }
+    }
+
+    public bool TryWriteBack(long position, int bytes, bool waits)
+    {
+        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
+            return false;
+        // Linux reports a failed write once to each descriptor. If it does so here, the next flush would succeed.
+        lock (flushGate)
+        {
+            if (UnixFiles.WriteBack(handle, position, bytes, waits) is not { } errno)
+                return false;
+            if (errno == 0)
+                return true;
+            flushFailed = true;
+            throw new DiskException(DiskFailure.Flush, path, $"{path}: flush: {Marshal.GetPInvokeErrorMessage(errno)}");
         }
     }
 

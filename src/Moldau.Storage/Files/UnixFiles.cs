@@ -7,6 +7,12 @@ namespace Moldau.Storage.Files;
 internal static partial class UnixFiles
 {
     private const int Interrupted = 4; // EINTR
+    private const int NotPermitted = 1; // EPERM, from a filter of system calls
+    private const int InvalidArgument = 22; // EINVAL
+    private const int NotImplemented = 38; // ENOSYS
+    private const int NotSupported = 95; // EOPNOTSUPP
+    private const uint StartWrites = 2; // SYNC_FILE_RANGE_WRITE
+    private const uint AwaitWrites = 1; // SYNC_FILE_RANGE_WAIT_BEFORE
     private const int ReadOnly = 0;
     private const int ReadWrite = 2;
     private const int CloseOnExecLinux = 0x80000;
@@ -84,6 +90,14 @@ internal static partial class UnixFiles
     /// <summary>Asks Linux for huge pages for memory that has not been used yet. Nothing changes if it has none.</summary>
     public static void PreferHugePages(nint address, nuint bytes) => _ = madvise(address, bytes, HugePage);
 
+    /// <summary>See <see cref="IFile.TryWriteBack"/>. Returns 0 or an error number; null if the call is not available. Linux, 64 bit only.</summary>
+    public static int? WriteBack(SafeFileHandle handle, long position, int bytes, bool waits)
+    {
+        int errno = Retry(() => sync_file_range(handle, position, bytes, waits ? AwaitWrites : StartWrites));
+        // A call that waits also returns the errors of earlier writes, whatever their numbers.
+        return !waits && errno is NotPermitted or InvalidArgument or NotImplemented or NotSupported ? null : errno;
+    }
+
     private static int Retry(Func<int> call)
     {
         while (true)
@@ -117,6 +131,9 @@ internal static partial class UnixFiles
 
     [LibraryImport("libc")]
     private static partial int madvise(nint address, nuint length, int advice);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int sync_file_range(SafeFileHandle handle, long position, long length, uint flags);
 
     private sealed class FolderCalls : IFolderCalls
     {

@@ -2,6 +2,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Scheduling;
 using Moldau.Storage.Segments;
 
 namespace Moldau.Storage.Journaling;
@@ -9,7 +10,7 @@ namespace Moldau.Storage.Journaling;
 /// <summary>
 /// Makes small appends to many logs of a directory durable with one flush: their bytes are copied from the segments into one file. Its two
 /// files take turns. While one is written, the logs in the other are flushed in place, and it is then cleared (<see cref="JournalRelease"/>).
-/// If both are full, logs are flushed in place. See docs/adr/0018.
+/// If both are full, logs are flushed in place. See docs/adr/0018, and docs/adr/0055 for its size.
 /// </summary>
 /// <remarks>
 /// An entry overwrites bytes of a segment when it is replayed. Whatever else gives these bytes another meaning (a truncation, a cleaning,
@@ -33,6 +34,9 @@ internal sealed class Journal
         generation,
         incarnations,
         fileBytes,
+        allowedFileBytes,
+        turnedMs,
+        checkpointedGeneration,
         fullLoggedMs = long.MinValue;
     private volatile bool isReleasing;
     private bool isCreated;
@@ -57,8 +61,11 @@ internal sealed class Journal
     /// <summary>Gets whether a round would find space. Only a hint without the lock.</summary>
     public bool HasRoom => configuredBytes > 0 && directory.Space.HasAmpleRoom && !IsFull;
 
-    /// <summary>Gets whether the current file is half full, so that the other one is needed soon.</summary>
-    public bool NeedsRoom => Current.Position >= fileBytes / 2;
+    /// <summary>Gets the share of the current file that is used.</summary>
+    public double Fill => (double)Current.Position / Math.Max(1, fileBytes);
+
+    /// <summary>Gets whether the current file is full, and the other one is not released yet.</summary>
+    public bool IsFull => isReleasing && Current.Position >= fileBytes;
 
     /// <summary>Gets the number of logs with entries in the current file.</summary>
     public int CurrentLogs
@@ -70,8 +77,8 @@ internal sealed class Journal
         }
     }
 
-    /// <summary>Gets whether a file may have records of a deleted log, until <see cref="Turn"/> has been called for each.</summary>
-    public bool HasDeletedRecords => files[0].HasDeletedRecords || files[1].HasDeletedRecords;
+    /// <summary>Gets whether a file has records, also void ones.</summary>
+    public bool HasRecords => files[0].HasRecords || files[1].HasRecords;
 
     private long Id
     {
@@ -82,17 +89,14 @@ internal sealed class Journal
         }
     }
 
-    private bool IsFull => isReleasing && Current.Position >= fileBytes;
-
     private JournalFile Current => files[Volatile.Read(ref generation) & 1];
 
     /// <summary>
-    /// Returns whether the bytes in the journal are all that the appends to a log need to be durable: they are few, they are in the segment
+    /// Returns whether the bytes in the journal are all that the appends to a log need to be durable: they are in the segment
     /// that was last flushed in place, and no other file of the log has changed. Indexes and aborted transactions are rebuilt by recovery.
     /// </summary>
     public static bool Suffices(LogState log)
     {
-        LogMark end = log.End;
         return log
                 is {
                     Flush.HasNewNames: false,
@@ -101,39 +105,43 @@ internal sealed class Journal
                     Active.IndexesUnflushed: false,
                     Closed: false
                 }
-            && log.Flush.InPlace.SegmentBase == end.SegmentBase
-            && end.Position - log.Flush.Durable.Position <= Limits.JournalEntryBytesMax;
+            && log.Flush.InPlace.SegmentBase == log.End.SegmentBase;
+    }
+
+    /// <summary>Returns whether the journal makes the appends to a log durable at a lower cost than a flush in place.</summary>
+    public static bool IsCheaper(LogState log)
+    {
+        (LogMark durable, LogMark end) = (log.Flush.Durable, log.End);
+        long bytes = end.Position - (durable.SegmentBase == end.SegmentBase ? durable.Position : 0);
+        return !log.Ticket.Owner.IsCatchingUp && log.Directory.Io.Policy.Journals(bytes, log.Ticket.BytesPerSecond);
     }
 
     /// <summary>Returns an incarnation for a log that no entry has had.</summary>
     public LogIncarnation NextIncarnation(LogState log) => new(Id, Interlocked.Increment(ref incarnations), log.TopicId);
 
-    /// <summary>Records that a log is closed and deleted. Its records are erased from each file when that is next cleared.</summary>
-    public void LogDeleted() => Array.ForEach(files, static file => file.LogDeleted());
-
-    /// <summary>Makes the appends to logs durable with one flush, and sets the outcome of each ticket. Blocking.</summary>
+    /// <summary>Makes the appends to logs durable with one flush, and sets the outcome of each ticket. Returns the cost. Blocking.</summary>
     /// <exception cref="IOException">Nothing has become durable.</exception>
-    public void Commit(List<FlushTicket> round)
+    public IoCost Commit(List<FlushTicket> round)
     {
         lock (writeGate)
         {
             frame.Truncate();
             copied.Clear();
             bool hasRoom = MakeRoom();
-            Current.BeginUse();
+            long frameBytes = Math.Min(fileBytes, Math.Min(directory.Io.Policy.FlightBytes, Limits.JournalFrameBytes));
             foreach (FlushTicket ticket in round)
             {
                 ticket.Outcome =
                     !hasRoom ? JournalOutcome.InPlace
-                    : frame.Length >= Math.Min(fileBytes, Limits.JournalFrameBytes) ? JournalOutcome.NextRound
+                    : !frame.IsEmpty && frame.Length >= frameBytes ? JournalOutcome.NextRound
                     : TryCopy(ticket.Log) ? JournalOutcome.Durable
                     : JournalOutcome.InPlace;
             }
 
-            if (!frame.IsEmpty)
-                AppendFrame();
+            IoCost cost = frame.IsEmpty ? default : AppendFrame();
             foreach ((LogState log, LogMark end) in copied)
                 log.Flush.Journaled = end;
+            return cost;
         }
     }
 
@@ -174,12 +182,26 @@ internal sealed class Journal
         }
     }
 
-    /// <summary>Begins to flush the logs with entries in place, so that their recovery points advance, and to clear the current file. Blocking.</summary>
-    public void Turn()
+    /// <summary>
+    /// Begins to flush the logs with entries in place, so that their recovery points advance, unless that has begun since the last
+    /// checkpoint. Blocking.
+    /// </summary>
+    public void TurnForCheckpoint()
     {
         lock (writeGate)
         {
-            if (isCreated && !isReleasing && (Current.Position > 0 || HasDeletedRecords))
+            if (!isReleasing && Current.Position > 0 && generation == checkpointedGeneration)
+                TurnLocked();
+            checkpointedGeneration = generation;
+        }
+    }
+
+    /// <summary>Ends a turn that has lasted long. Three turns erase a record, which its log may have dropped by then. Blocking.</summary>
+    public void TurnIfOld()
+    {
+        lock (writeGate)
+        {
+            if (isCreated && !isReleasing && directory.UptimeMs - turnedMs >= Limits.JournalTurnMsMax)
                 TurnLocked();
         }
     }
@@ -190,7 +212,10 @@ internal sealed class Journal
         older.Clear();
         lock (logsGate)
             older.Logs.Clear();
+        bool wasFull = IsFull;
         isReleasing = false;
+        if (wasFull)
+            directory.Commits.OfferToJournal();
     }
 
     /// <summary>Says, at most once a minute, that logs are flushed in place for lack of room.</summary>
@@ -215,7 +240,7 @@ internal sealed class Journal
             return files[0].Logs.ContainsKey(partition) || files[1].Logs.ContainsKey(partition);
     }
 
-    private void AppendFrame()
+    private IoCost AppendFrame()
     {
         if (!isCreated)
         {
@@ -225,18 +250,27 @@ internal sealed class Journal
             isCreated = true;
         }
 
-        Current.Append(frame);
+        if (HasRecords)
+            return Current.Append(frame);
+        turnedMs = directory.UptimeMs;
+        IoCost cost = Current.Append(frame);
+        directory.Housekeeping.Wake();
+        return cost;
     }
 
     private bool MakeRoom()
     {
-        if (fileBytes == 0)
-            fileBytes = Math.Max(1, Math.Min(configuredBytes, directory.TotalBytes / Limits.JournalShare) / 2);
-        if (Current.Position < fileBytes)
-            return true;
+        IoPolicy policy = directory.Io.Policy;
+        if (allowedFileBytes == 0)
+            allowedFileBytes = Math.Max(1, Math.Min(configuredBytes, directory.TotalBytes / Limits.JournalShare) / 2);
+        fileBytes = Math.Min(allowedFileBytes, policy.JournalFileBytesMax);
         if (isReleasing)
-            return false;
-        TurnLocked();
+            return Current.Position < fileBytes;
+        bool isDue =
+            Current.Position >= Limits.JournalTurnBytesMin
+            && directory.UptimeMs - turnedMs >= policy.JournalTurn(CurrentLogs).TotalMilliseconds;
+        if (isDue || Current.Position >= fileBytes)
+            TurnLocked();
         return true;
     }
 
@@ -246,16 +280,14 @@ internal sealed class Journal
         LogState[] logs;
         lock (logsGate)
             logs = [.. older.Logs.Values];
-        isReleasing = true;
+        (isReleasing, turnedMs) = (true, directory.UptimeMs);
         Volatile.Write(ref generation, generation + 1);
         Release.Start(older, logs);
     }
 
     private bool TryCopy(LogState log)
     {
-        // A flush in place has taken the changes of other files and not finished them, or the log is being truncated or moved.
-        if (!log.Flush.Gate.TryEnter())
-            return false;
+        bool hasGate = log.Flush.Gate.TryEnter();
         LogMark from,
             to;
         LogSegment segment;
@@ -264,7 +296,10 @@ internal sealed class Journal
         {
             lock (log.Gate)
             {
-                if (log.Mark.State != MarkState.Created || !Suffices(log))
+                // A flush in place has taken the changes of other files and not finished them, or the log is being truncated or moved.
+                if (!hasGate && !log.Flush.IsFlushingOnlyRecords)
+                    return false;
+                if (log.Mark.State != MarkState.Created || !Suffices(log) || !IsCheaper(log))
                     return false;
                 (from, to, segment, log.Flush.UnflushedSinceMs) = (log.Flush.Durable, log.End, log.Active, -1);
                 if (to.Position == from.Position)
@@ -276,7 +311,8 @@ internal sealed class Journal
         }
         finally
         {
-            log.Flush.Gate.Exit();
+            if (hasGate)
+                log.Flush.Gate.Exit();
         }
 
         if (!TryRead(log.Partition, incarnation, segment, from, to.Position - from.Position))

@@ -1,13 +1,14 @@
 using Moldau.Protocol;
 using Moldau.Storage.Files;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Scheduling;
 
 namespace Moldau.Storage.Journaling;
 
 /// <summary>
 /// Represents one of the two files of a journal. It grows ahead of its frames and is overwritten in later generations, because a flush that
 /// changes neither size nor allocation is one write for the disk instead of three. Used by one thread at a time, except for
-/// <see cref="Logs"/> and <see cref="HasDeletedRecords"/>.
+/// <see cref="Logs"/> and <see cref="HasRecords"/>.
 /// </summary>
 /// <remarks>The first frame is overwritten in place. It lies within one sector, which a power cut does not tear.</remarks>
 internal sealed class JournalFile(LogDirectory directory, int number)
@@ -24,9 +25,9 @@ internal sealed class JournalFile(LogDirectory directory, int number)
     private long allocated,
         flushedBytes,
         declaredBytes;
-    private int deletions,
-        erasedDeletions;
-    private volatile bool hasHadFrames;
+
+    // The position after the frames of all generations that are not erased; 0 if there are none.
+    private long recordsEnd;
 
     /// <summary>Gets the size of the frames of the current generation, without the first one.</summary>
     public long Position { get; private set; }
@@ -34,8 +35,8 @@ internal sealed class JournalFile(LogDirectory directory, int number)
     /// <summary>Gets the logs with entries in the current generation. Guarded by a lock of the <see cref="Journal"/>.</summary>
     public Dictionary<TopicPartition, LogState> Logs { get; } = [];
 
-    /// <summary>Gets whether frames of any generation may have records of a log that was deleted.</summary>
-    public bool HasDeletedRecords => Volatile.Read(ref deletions) != Volatile.Read(ref erasedDeletions);
+    /// <summary>Gets whether the file has frames of any generation.</summary>
+    public bool HasRecords => Volatile.Read(ref recordsEnd) > 0;
 
     /// <summary>Creates the file and flushes its first frame, unless that is done. Blocking.</summary>
     public void Create(long journalId)
@@ -49,51 +50,50 @@ internal sealed class JournalFile(LogDirectory directory, int number)
         allocated = flushedBytes = declaredBytes = JournalFrame.FirstFrameBytes;
     }
 
-    /// <summary>Records that the file is about to get a frame. Called before its logs are checked for their deletion.</summary>
-    public void BeginUse() => hasHadFrames = true;
-
-    /// <summary>Records that a log is deleted, and gets no more entries. The next <see cref="Clear"/> then erases all frames.</summary>
-    public void LogDeleted()
-    {
-        if (hasHadFrames)
-            Interlocked.Increment(ref deletions);
-    }
-
-    /// <summary>Appends a frame and flushes it. Blocking. If that fails, the next frame takes its place.</summary>
-    public void Append(JournalFrame frame)
+    /// <summary>Appends a frame and flushes it. Returns the cost. Blocking. If that fails, the next frame takes its place.</summary>
+    public IoCost Append(JournalFrame frame)
     {
         // Only a size that is durable may be declared, so the first frame follows one flush behind.
         long declared = flushedBytes,
             start = JournalFrame.FirstFrameBytes + Position;
         if (declared != declaredBytes)
             WriteFirstFrame(generation, declared);
+        Volatile.Write(ref recordsEnd, Math.Max(recordsEnd, start + frame.Length));
         file!.Write(start, frame.Seal(generation, (int)start));
         if (start + frame.Length > allocated)
-            Grow(file, start + frame.Length, frame.Length < LargeFrameBytes ? GrowthBytesMax : 0);
+            Grow(file, start + frame.Length, frame.Length < LargeFrameBytes && directory.Io.Policy.PadsJournal ? GrowthBytesMax : 0);
         file.Flush();
         (declaredBytes, flushedBytes) = (declared, allocated);
         Position += frame.Length;
+        return allocated > declared ? IoCost.OfAppend(allocated - start) : IoCost.OfWrite(frame.Length);
     }
 
-    /// <summary>Makes all frames void, durably, and erases them if they may have records of a deleted log. Blocking.</summary>
+    /// <summary>
+    /// Makes all frames void, durably, and erases those of earlier generations. A small generation is erased too. A large one is left for
+    /// the next to overwrite, which costs a busy node nothing. Blocking.
+    /// </summary>
     public void Clear()
     {
-        int seen = Volatile.Read(ref deletions);
-        bool erases = seen != erasedDeletions;
-        if (erases)
-            (allocated, flushedBytes, hasHadFrames) = (JournalFrame.FirstFrameBytes, JournalFrame.FirstFrameBytes, false);
+        long kept = JournalFrame.FirstFrameBytes + (Position > GrowthBytesMax ? Position : 0);
+        // Zeros keep room for the next frames. Beyond that, truncating is cheaper.
+        bool truncates = recordsEnd > kept + GrowthBytesMax;
+        if (truncates)
+            allocated = flushedBytes = Math.Min(flushedBytes, kept + GrowthBytesMax);
         // The files take turns, and the other one has the next generation.
         JournalGeneration next = generation with { Number = generation.Number + 2 };
         WriteFirstFrame(next, flushedBytes);
         file!.Flush();
-        if (erases)
-        {
+        if (truncates)
             file.SetLength(allocated);
+        if (recordsEnd > kept)
+        {
+            for (long at = kept, end = Math.Min(recordsEnd, file.Length); at < end; at += Zeros.Length)
+                file.Write(at, Zeros.AsSpan(0, (int)Math.Min(Zeros.Length, end - at)));
             file.Flush();
         }
 
         (generation, declaredBytes, Position) = (next, flushedBytes, 0);
-        Volatile.Write(ref erasedDeletions, seen);
+        Volatile.Write(ref recordsEnd, kept > JournalFrame.FirstFrameBytes ? kept : 0);
     }
 
     public void Close()

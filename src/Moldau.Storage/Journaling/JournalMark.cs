@@ -20,14 +20,15 @@ internal sealed class JournalMark
 
     // The name of a mark of the last run that is still in the folder.
     private string? leftover;
+    private MarkState state;
 
-    /// <summary>Gets or sets whether the file exists.</summary>
-    public MarkState State { get; set; }
+    /// <summary>Gets whether the file exists.</summary>
+    public MarkState State => state;
 
     /// <summary>Gets the incarnation in the name of the file. Changed with <see cref="LogState.Gate"/> held.</summary>
     public LogIncarnation Incarnation { get; private set; }
 
-    /// <summary>Gets or sets whether the journal may have an entry for the incarnation. Guarded by <see cref="FlushState.Gate"/>.</summary>
+    /// <summary>Gets or sets whether the journal may have an entry for the incarnation. Set only while the log can get entries.</summary>
     public bool IsUsed { get; set; }
 
     /// <summary>Returns whether a file is a mark.</summary>
@@ -62,6 +63,13 @@ internal sealed class JournalMark
     /// <summary>Returns how the names of the marks of a journal begin.</summary>
     public static string PrefixOf(long journalId) => SegmentNames.File(journalId, ".");
 
+    /// <summary>Has the next flush in place create the mark, unless it exists. Takes no lock.</summary>
+    public void Want()
+    {
+        if (state == MarkState.None)
+            Interlocked.CompareExchange(ref state, MarkState.Wanted, MarkState.None);
+    }
+
     /// <summary>Creates the mark if the log is waiting for it. The next flush in place makes it durable. Blocking.</summary>
     public void CreateIfWanted(LogState log)
     {
@@ -76,7 +84,7 @@ internal sealed class JournalMark
                 DeleteLeftover(log);
                 LogIncarnation first = log.Directory.Journal.NextIncarnation(log);
                 log.Files.Open(PathOf(log, first), FileOpen.CreateEmpty).Dispose();
-                (log.Flush.HasNewNames, Incarnation, State) = (true, first, MarkState.Created);
+                (log.Flush.HasNewNames, Incarnation, state) = (true, first, MarkState.Created);
             }
         }
         catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))

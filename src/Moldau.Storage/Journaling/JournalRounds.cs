@@ -1,78 +1,72 @@
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Logs;
+using Moldau.Storage.Scheduling;
 
 namespace Moldau.Storage.Journaling;
 
 /// <summary>
-/// Decides which flushes go through the journal, and commits them in rounds, beside those in place: a round covers the logs that were
-/// requested during the previous one, or until it is due (<see cref="JournalPace"/>). Each log is queued at most once. Thread-safe.
+/// Commits flushes through the journal in rounds, beside those in place: a round covers the logs that were requested during the previous
+/// one. Each log is queued at most once. Thread-safe. A request takes a lock only if it has to start the loop.
 /// </summary>
 internal sealed class JournalRounds
 {
     private readonly LogDirectory directory;
     private readonly string thread;
-    private readonly bool isAlwaysShared;
-    private readonly Action commit;
-    private readonly JournalPace pace;
-    private readonly long createdAt;
+    private readonly int? intervalMs;
+    private readonly Action commit,
+        pause;
+    private readonly Func<Task> drain;
     private readonly Lock gate = new();
-    private List<FlushTicket> queue = [];
-    private List<FlushTicket> round = [];
-    private FlushTicket? last;
+    private readonly List<FlushTicket> round = [];
+
+    // The end of a list through FlushTicket.QueuedAfter.
+    private FlushTicket? lastQueued;
     private Task running = Task.CompletedTask;
-    private long sharedUntilMs = long.MinValue,
-        begunAt;
-    private bool isRunning,
-        closed;
+    private IoCost cost;
+    private TimeSpan roundBegan,
+        wait;
+    private long begunAt;
+    private bool isRunning;
+    private volatile bool closed;
 
     public JournalRounds(LogDirectory directory, LogStoreOptions options)
     {
         this.directory = directory;
-        isAlwaysShared = options.JournalsLoneLogs;
-        pace = new JournalPace(TimeSpan.FromMilliseconds(options.JournalIntervalMs));
-        createdAt = directory.Scheduler.Time.GetTimestamp();
+        intervalMs = options.JournalIntervalMs;
         // Its own thread, so that it does not wait behind the flushes in place.
         thread = $"journal of {directory.Path}";
-        commit = directory.Scheduler.Guard(() => directory.Journal.Commit(round));
+        commit = directory.Scheduler.Guard(() => cost = directory.Journal.Commit(round));
+        // Not a timer, which fires up to 4 ms late.
+        pause = directory.Scheduler.Guard(() => directory.Scheduler.Pause(wait));
+        drain = DrainAsync;
     }
 
     /// <summary>Gets the timestamp at which the round in progress began; 0 if there is none.</summary>
     public long BegunAt => Volatile.Read(ref begunAt);
 
-    private TimeSpan Now => directory.Scheduler.Time.GetElapsedTime(createdAt);
-
     /// <summary>Requests that the appends to a log become durable. Returns false if it has to be flushed in place. Never blocks.</summary>
     public bool TryRequest(LogState log)
     {
-        if (!log.Flush.IsOnAppend)
+        if (!log.Flush.IsOnAppend || closed || directory.IsOffline || !Journal.IsCheaper(log))
             return false;
-        lock (gate)
+        if (!directory.Journal.HasRoom)
         {
-            if (closed || directory.IsOffline || !IsShared(log.Ticket))
-                return false;
-            if (!directory.Journal.HasRoom)
-            {
-                directory.Journal.ReportFull();
-                return false;
-            }
-
-            WantMark(log);
-            if (log.Mark.State != MarkState.Created || !Journal.Suffices(log))
-                return false;
-            pace.Requested(Now, ref log.Ticket.PaceWindow);
-            Enqueue(log.Ticket);
-            return true;
+            directory.Journal.ReportFull();
+            return false;
         }
+
+        log.Mark.Want();
+        if (log.Mark.State != MarkState.Created || !Journal.Suffices(log))
+            return false;
+        Enqueue(log.Ticket);
+        return true;
     }
 
     /// <summary>Has the next flush in place create the mark of a log that is likely to need the journal. Never blocks.</summary>
     public void Expect(LogState log)
     {
-        lock (gate)
-        {
-            if (log.Flush.IsOnAppend && directory.Journal.HasRoom)
-                WantMark(log);
-        }
+        if (log.Flush.IsOnAppend && directory.Journal.HasRoom)
+            log.Mark.Want();
     }
 
     /// <summary>Stops accepting requests, and completes when the accepted ones are done or passed on.</summary>
@@ -85,87 +79,93 @@ internal sealed class JournalRounds
         }
     }
 
-    // Only the lock of the rounds lets the state leave None.
-    private static void WantMark(LogState log)
-    {
-        if (log.Mark.State == MarkState.None)
-            log.Mark.State = MarkState.Wanted;
-    }
-
-    // A log that has the disk to itself needs one flush either way, and in place nothing is written twice.
-    private bool IsShared(FlushTicket ticket)
-    {
-        long now = directory.UptimeMs;
-        if (ticket != last && last is not null && (isRunning || directory.Commits.IsRunning))
-            sharedUntilMs = now + Limits.JournalSharedMs;
-        last = ticket;
-        return now < sharedUntilMs || isAlwaysShared;
-    }
-
     private void Enqueue(FlushTicket ticket)
     {
-        if (ticket.WaitsForJournal)
+        if (!ticket.TryQueueForJournal())
             return;
-        ticket.WaitsForJournal = true;
-        queue.Add(ticket);
-        if (isRunning)
+        FlushTicket? before;
+        do ticket.QueuedAfter = before = Volatile.Read(ref lastQueued);
+        while (Interlocked.CompareExchange(ref lastQueued, ticket, before) != before);
+        if (!TryBecomeRunner())
             return;
-        isRunning = true;
-        running = directory.Scheduler.StartOn(thread, "journal", DrainAsync);
+        lock (gate)
+        {
+            if (!closed)
+                running = directory.Scheduler.StartOn(thread, "journal", drain);
+        }
     }
+
+    private bool TryBecomeRunner() => !Volatile.Read(ref isRunning) && !Interlocked.Exchange(ref isRunning, true);
 
     private async Task DrainAsync()
     {
-        while (true)
+        while (!directory.IsOffline && (round.Count > 0 || HasWork()))
         {
-            await WaitUntilDueAsync();
-            if (!TakeRound())
-                return;
-            long begun = directory.Scheduler.Time.GetTimestamp();
-            Volatile.Write(ref begunAt, Math.Max(1, begun));
-            try
-            {
-                await directory.Scheduler.RunInPlaceOn(thread, commit);
-                directory.FlushTook(directory.Scheduler.Time.GetElapsedTime(begun));
-            }
-            // The only place that handles a failed round. Without space or descriptors, the logs are flushed in place.
-            catch (IOException failure)
-            {
-                directory.FailUnlessShortage(failure);
-                round.ForEach(static ticket => ticket.Outcome = JournalOutcome.InPlace);
-            }
-
-            Volatile.Write(ref begunAt, 0);
+            // The logs that the last frame had no room for come first.
+            if (round.Count == 0)
+                await TakeRoundAsync();
+            await CommitAsync();
             using (LoopQueue.Gather())
-                round.ForEach(Conclude);
+            {
+                foreach (FlushTicket ticket in round)
+                    Conclude(ticket);
+            }
+
+            round.RemoveAll(static ticket => ticket.Outcome != JournalOutcome.NextRound);
         }
     }
 
-    private async ValueTask WaitUntilDueAsync()
+    // Ends the loop unless a log is queued. A request that arrives meanwhile has either seen the end, or is seen here.
+    private bool HasWork()
     {
-        TimeSpan from = Now,
-            wait;
-        int journaledLogs = directory.Journal.CurrentLogs;
-        lock (gate)
-            wait = queue.Count > 0 ? pace.NextWait(from, journaledLogs) : TimeSpan.Zero;
-        if (wait == TimeSpan.Zero)
-            return;
-        // Not a timer, which fires up to 4 ms late.
-        await directory.Scheduler.RunInPlaceOn(thread, () => directory.Scheduler.Pause(wait));
-        lock (gate)
-            pace.Waited(from, wait, Now);
-    }
-
-    private bool TakeRound()
-    {
+        if (Volatile.Read(ref lastQueued) is not null)
+            return true;
         lock (gate)
         {
-            (queue, round) = (round, queue);
-            queue.Clear();
-            foreach (FlushTicket ticket in round)
-                ticket.WaitsForJournal = false;
-            return isRunning = round.Count > 0 && !directory.IsOffline;
+            Interlocked.Exchange(ref isRunning, false);
+            return Volatile.Read(ref lastQueued) is not null && TryBecomeRunner();
         }
+    }
+
+    // In whole milliseconds, since threads sleep no finer.
+    private TimeSpan TimeUntilDue()
+    {
+        TimeSpan interval =
+            intervalMs is not { } configured ? directory.Io.Policy.JournalInterval
+            : directory.Journal.CurrentLogs >= Limits.JournalIntervalLogs ? TimeSpan.FromMilliseconds(configured)
+            : TimeSpan.Zero;
+        return TimeSpan.FromMilliseconds(Math.Round((roundBegan + interval - directory.Io.Now).TotalMilliseconds));
+    }
+
+    private async Task TakeRoundAsync()
+    {
+        if ((wait = TimeUntilDue()) > TimeSpan.Zero)
+            await directory.Scheduler.RunInPlaceOn(thread, pause);
+        for (FlushTicket? ticket = Interlocked.Exchange(ref lastQueued, null); ticket is not null; ticket = ticket.QueuedAfter)
+            round.Add(ticket);
+        round.Reverse();
+        round.ForEach(static ticket => ticket.JoinRound());
+        roundBegan = directory.Io.Now;
+    }
+
+    private async Task CommitAsync()
+    {
+        directory.Io.PartitionAwaited();
+        using RunningIo io = directory.Io.Begin(IoClass.Awaited);
+        Volatile.Write(ref begunAt, Math.Max(1, directory.Scheduler.Time.GetTimestamp()));
+        try
+        {
+            await directory.Scheduler.RunInPlaceOn(thread, commit);
+            directory.FlushTook(io.End(cost));
+        }
+        // The only place that handles a failed round. Without space or descriptors, the logs are flushed in place.
+        catch (IOException failure)
+        {
+            directory.FailUnlessShortage(failure);
+            round.ForEach(static ticket => ticket.Outcome = JournalOutcome.InPlace);
+        }
+
+        Volatile.Write(ref begunAt, 0);
     }
 
     private void Conclude(FlushTicket ticket)
@@ -173,13 +173,10 @@ internal sealed class JournalRounds
         switch (ticket.Outcome)
         {
             case JournalOutcome.Durable:
+                ticket.Settle(ticket.JournaledBytes);
                 directory.Listener.Flushed(ticket.Owner);
                 break;
-            case JournalOutcome.NextRound:
-                lock (gate)
-                    Enqueue(ticket);
-                break;
-            default:
+            case JournalOutcome.InPlace:
                 directory.Commits.Request(ticket, FlushScope.All);
                 break;
         }

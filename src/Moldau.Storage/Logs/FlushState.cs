@@ -37,6 +37,13 @@ internal sealed class FlushState(LogState log)
         set => field = log.Owned(value);
     }
 
+    /// <summary>Gets or sets whether <see cref="Gate"/> is held for nothing but a flush of records, beside which the journal may take more.</summary>
+    public bool IsFlushingOnlyRecords
+    {
+        get;
+        set => field = log.Owned(value);
+    }
+
     /// <summary>Gets or sets whether records were removed from the end without a flush since (<see cref="CutFlush"/>).</summary>
     public bool IsCut
     {

@@ -1,35 +1,52 @@
 using Moldau.Storage.Journaling;
+using Moldau.Storage.Scheduling;
 
 namespace Moldau.Storage.Logs;
 
 /// <summary>
-/// Represents a log in the group commit of its directory: the requested flush, and the one in progress. A log that is moved gets a new
-/// ticket, so that the group commits of two directories never share one.
+/// Represents a log in the flushes of its directory: the requested flush, the one in progress, and its part of the backlog. A log that is
+/// moved gets a new ticket, so that two directories never share one.
 /// </summary>
 internal sealed class FlushTicket(LogState log, PartitionLog owner)
 {
-    private int paceWindow;
+    // Both only grow, so that a round of the journal and a flush in place can cover the same bytes.
+    private long appended,
+        settled;
+    private bool waitsForJournal;
+    private (TimeSpan At, long Bytes) measured;
 
     /// <summary>Gets the state of the log in this directory.</summary>
     public LogState Log { get; } = log;
 
-    /// <summary>Gets or sets whether the log is queued for the journal. Guarded by the lock of its rounds.</summary>
-    public bool WaitsForJournal { get; set; }
+    /// <summary>Gets the log that is passed to the listener.</summary>
+    public PartitionLog Owner { get; } = owner;
 
-    /// <summary>Gets the window in which <see cref="JournalPace"/> has last counted the log. Guarded by the same lock.</summary>
-    public ref int PaceWindow => ref paceWindow;
+    /// <summary>Gets all bytes that have entered the backlog. A flush that begins now covers them.</summary>
+    public long AppendedBytes => Volatile.Read(ref appended);
+
+    /// <summary>Gets the recent traffic of the log. Only a hint: two flushes may measure it at once.</summary>
+    public double BytesPerSecond { get; private set; }
+
+    /// <summary>Gets or sets the log that was queued for the journal before this one.</summary>
+    public FlushTicket? QueuedAfter { get; set; }
+
+    /// <summary>Gets the <see cref="AppendedBytes"/> at the beginning of the journal's last round.</summary>
+    public long JournaledBytes { get; private set; }
 
     /// <summary>Gets or sets what the last round of the journal has done for the log.</summary>
     public JournalOutcome Outcome { get; set; }
 
-    /// <summary>Gets the log that is passed to the listener.</summary>
-    public PartitionLog Owner { get; } = owner;
-
     /// <summary>Gets or sets the requested scope. Guarded by the lock of the group commit.</summary>
     public FlushScope? Asked { get; set; }
 
-    /// <summary>Gets or sets the scope of the flush in progress. Used by the group commit only.</summary>
-    public FlushScope Covered { get; set; }
+    /// <summary>Gets or sets the scope of the flush in progress; null if there is none. Set with the same lock.</summary>
+    public FlushScope? Covered { get; set; }
+
+    /// <summary>Gets or sets when the group commit has last taken the log, by <see cref="IoScheduler.Now"/>.</summary>
+    public TimeSpan TakenAt { get; set; }
+
+    /// <summary>Gets or sets the bytes that the flush in progress may have in flight.</summary>
+    public long FlightBytes { get; set; }
 
     /// <summary>Gets or sets the timestamp at which the flush of the group commit began; 0 if there is none.</summary>
     public long BegunAt
@@ -38,12 +55,49 @@ internal sealed class FlushTicket(LogState log, PartitionLog owner)
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>Gets the bytes that the last <see cref="Run"/> had to write.</summary>
+    public long WrittenBytes { get; private set; }
+
     /// <summary>Gets the action that flushes <see cref="Covered"/>. Blocking.</summary>
     public Action Run => field ??= Log.Directory.Scheduler.Guard(Flush);
+
+    /// <summary>Adds an append to the backlog. The caller then requests a flush.</summary>
+    public void Appended(int bytes)
+    {
+        Log.Directory.Io.Backlog.Add(bytes);
+        Interlocked.Add(ref appended, bytes);
+    }
+
+    /// <summary>Removes the appends up to a value of <see cref="AppendedBytes"/> from the backlog, because they are durable.</summary>
+    public void Settle(long upTo)
+    {
+        for (long before; (before = Volatile.Read(ref settled)) < upTo; )
+        {
+            if (Interlocked.CompareExchange(ref settled, upTo, before) == before)
+                Log.Directory.Io.Backlog.Remove(upTo - before);
+        }
+
+        TimeSpan now = Log.Directory.Io.Now,
+            passed = now - measured.At;
+        if (passed >= VolumeEstimator.Period)
+            (BytesPerSecond, measured) = ((upTo - measured.Bytes) / passed.TotalSeconds, (now, upTo));
+    }
+
+    /// <summary>Marks the log as queued for the journal. Returns false if it is already.</summary>
+    public bool TryQueueForJournal() => !Interlocked.Exchange(ref waitsForJournal, true);
+
+    /// <summary>Records that a round of the journal has taken the log from the queue. Later appends queue it again.</summary>
+    public void JoinRound()
+    {
+        QueuedAfter = null;
+        Interlocked.Exchange(ref waitsForJournal, false);
+        JournaledBytes = AppendedBytes;
+    }
 
     private void Flush()
     {
         Log.Mark.CreateIfWanted(Log);
-        LogFlush.Run(Log, Covered);
+        WrittenBytes = LogWriteBack.DirtyBytes(Log, Covered!.Value);
+        LogFlush.Run(Log, Covered.Value);
     }
 }

@@ -45,7 +45,7 @@ internal static class GuardedAppends
         }
 
         if (result.Error == ErrorCode.None && !result.IsDuplicate)
-            AfterAppend(log, rolled);
+            AfterAppend(log, records.Length, rolled);
         return result;
     }
 
@@ -70,15 +70,18 @@ internal static class GuardedAppends
         }
 
         if (result.Error == ErrorCode.None && found.BatchCount > 0)
-            AfterAppend(log, rolled);
+            AfterAppend(log, found.ValidBytes, rolled);
         return result;
     }
 
-    private static void AfterAppend(PartitionLog log, bool rolled)
+    private static void AfterAppend(PartitionLog log, int bytes, bool rolled)
     {
         LogState now = log.State;
         try
         {
+            // Producers do not wait for a replica that catches up. Its fetcher bounds what it has ahead.
+            if (now.Flush.IsOnAppend && !log.IsCatchingUp)
+                now.Ticket.Appended(bytes);
             if (now.Flush.IsOnAppend || now.End.Offset - now.Flush.InPlace.Offset >= now.Config.FlushMessages)
                 LogFlush.Request(now, FlushScope.All);
             else if (rolled)
@@ -97,13 +100,15 @@ internal static class GuardedAppends
     private static bool MayAppend(LogState log, int bytes, SpaceUse use)
     {
         log.Directory.Watch.Changing();
+        if (use == SpaceUse.Records && log.Directory.Io.Backlog.Refuses)
+            return false;
         return use == SpaceUse.MetadataLog || (!log.IsBlocked && log.Directory.HasRoomFor(bytes, use));
     }
 
     private static AppendResult Refuse(LogState log) =>
         AppendResult.Fail(
             ErrorCode.KafkaStorageError,
-            log.IsBlocked
+            log.IsBlocked || log.Directory.Io.Backlog.Refuses
                 ? $"the disk of log directory {log.WaitsFor ?? log.Directory} does not answer"
                 : $"the volume of log directory {log.Directory} is full; records are accepted again once there is space",
             (Offset)log.LogStartOffset

@@ -23,6 +23,7 @@ internal static class LogAppend
         int segments = log.Segments.Length;
         try
         {
+            TimeSpan began = log.Directory.Io.Now;
             CutFlush.Run(log);
             if (LogRoll.IsDue(log, batches.Length, shape.MaxTimestampMs, shape.LastOffset, nowMs))
                 LogRoll.Roll(log, NextBaseOffset(log, shape), nowMs);
@@ -30,6 +31,7 @@ internal static class LogAppend
             // An append that fails is cut off.
             log.Flush.IsCut = true;
             active.Append(batches, log.Config.IndexIntervalBytes);
+            log.Directory.Io.Wrote(began);
             log.Flush.IsCut = false;
             // After the write: one that lacks space is repeated, and would then remove the epochs of earlier batches. Readers see the
             // batches once the end is set.

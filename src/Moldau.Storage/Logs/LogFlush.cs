@@ -33,12 +33,14 @@ internal static class LogFlush
     /// <exception cref="IOException">The flush failed. What it covered may be lost.</exception>
     public static void Run(LogState log, FlushScope scope)
     {
+        // A caller that holds the lock is about to change the log.
+        bool isOnlyFlush = !log.Flush.Gate.IsHeldByCurrentThread;
         // One flush at a time: a second one would find nothing to flush and return before the first is done.
         lock (log.Flush.Gate)
         {
             try
             {
-                for (int attempt = 0; attempt < Limits.FlushRetries && !TryRun(log, scope); attempt++) { }
+                for (int attempt = 0; attempt < Limits.FlushRetries && !TryRun(log, scope, isOnlyFlush); attempt++) { }
 
                 log.Manifest.Update();
             }
@@ -61,9 +63,9 @@ internal static class LogFlush
             Run(log, FlushScope.All);
     }
 
-    private static bool TryRun(LogState log, FlushScope scope)
+    private static bool TryRun(LogState log, FlushScope scope, bool isOnlyFlush)
     {
-        if (Collect(log, scope) is not { } plan)
+        if (Collect(log, scope, isOnlyFlush) is not { } plan)
             return true;
         try
         {
@@ -84,7 +86,11 @@ internal static class LogFlush
         if (plan.TopicId)
             PartitionMetadataFile.Flush(log.Files, log.Folder);
         foreach (SegmentPlan step in plan.Segments)
+        {
             Flush(step);
+            log.Directory.Io.Progressed();
+        }
+
         foreach (long snapshot in plan.Snapshots)
             log.Files.FlushIfPresent(log.Recovery.SnapshotPath(snapshot));
         // Not part of the plan: this flush may just have created the file of a transaction index.
@@ -100,7 +106,7 @@ internal static class LogFlush
             log.Directory.FlushNames();
     }
 
-    private static Plan? Collect(LogState log, FlushScope scope)
+    private static Plan? Collect(LogState log, FlushScope scope, bool isOnlyFlush)
     {
         lock (log.Gate)
         {
@@ -133,6 +139,7 @@ internal static class LogFlush
                 log.Flush.Removals
             );
 
+            log.Flush.IsFlushingOnlyRecords = isOnlyFlush && plan is { Names: false, TopicId: false, Epochs: null };
             log.Flush.HasNewNames = false;
             log.Flush.UnflushedSinceMs = -1;
             return plan;
@@ -144,6 +151,7 @@ internal static class LogFlush
     {
         lock (log.Gate)
         {
+            log.Flush.IsFlushingOnlyRecords = false;
             log.Flush.HasNewNames |= plan.Names;
             foreach (long snapshot in plan.Snapshots.Intersect(log.Recovery.Snapshots).ToArray())
                 log.Recovery.AddSnapshot(snapshot, isFlushed: false);
@@ -175,6 +183,7 @@ internal static class LogFlush
     {
         lock (log.Gate)
         {
+            log.Flush.IsFlushingOnlyRecords = false;
             if (plan.Names)
                 log.Flush.RemovalsFlushed(plan.Removals);
             if (plan.TopicId)

@@ -67,6 +67,7 @@ internal sealed class LogCopy(PartitionLog log, LogDirectory target, string fold
             StartOver(source);
         int bytes = CopyNext(source, bytesMax);
         bytesUnflushed += bytes;
+        LogWriteBack.TryWrite([State], int.MaxValue);
         if (bytesUnflushed >= Limits.MoveFlushBytes)
             Flush();
         return bytes;

@@ -1,5 +1,6 @@
 using Moldau.Protocol.Transport;
 using Moldau.Storage.Integrity;
+using Moldau.Storage.Scheduling;
 
 namespace Moldau.Storage.Scrubbing;
 
@@ -137,7 +138,14 @@ internal sealed class ScrubLoop(LogStore store, LogDirectory directory)
             long rate = requested?.BytesPerSecond ?? Options.BytesPerSecond,
                 beganMs = directory.UptimeMs,
                 spent = 0;
-            await store.Scheduler.RunBlockingOn(threads, () => spent = Step(pass, Math.Clamp(rate / 4, 1, Limits.ScrubStepBytesMax)));
+            // A step has one operation in flight, however large it is.
+            int bytesMax = Math.Max(Limits.UncachedReadBytes, directory.Io.ShareOf(IoClass.Scrub).Bytes);
+            using (RunningIo running = directory.Io.Begin(IoClass.Scrub))
+            {
+                await store.Scheduler.RunBlockingOn(threads, () => spent = Step(pass, Math.Clamp(rate / 4, 1, bytesMax)));
+                running.End(IoCost.OfRead(spent));
+            }
+
             // A new rate ends the pause.
             if (position is not null && spent * 1000 / rate - (directory.UptimeMs - beganMs) is > 0 and var pauseMs)
                 await PauseAsync(Within(pauseMs));

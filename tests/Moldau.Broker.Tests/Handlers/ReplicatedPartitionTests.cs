@@ -327,7 +327,6 @@ public sealed class ReplicatedPartitionTests
                 new FetchResponseWriter(led.Metadata),
                 new FetchWait(led.Purgatory),
                 static () => int.MaxValue,
-                led.Scheduler,
                 selectsByRack: true
             ),
             version,

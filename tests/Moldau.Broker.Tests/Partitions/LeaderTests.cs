@@ -203,7 +203,7 @@ public sealed class LeaderTests
         var target = new FetchTarget { Topic = "t" };
         target.Update(offset, currentEpoch, lastEpoch, 0, 1000);
         var origin = new FetchOrigin(follower, FetchIsolation.LogEnd, IsRepeated: isRepeated);
-        Task read = reader.ReadAsync(target, 1000, atLeastOneBatch: true, origin, new DirectoryThreads(led.Scheduler)).AsTask();
+        Task read = reader.ReadAsync(target, 1000, atLeastOneBatch: true, origin).AsTask();
         Assert.True(read.IsCompletedSuccessfully);
         error = target.Result.Error;
         target.DropRecords();

@@ -154,8 +154,7 @@ internal sealed class ReplicaHost(int id, SimulatedProcess process, IReadOnlyDic
                 new FetchReader(finder, throttles.Leader),
                 new FetchResponseWriter(Metadata, throttles.Leader),
                 new FetchWait(purgatory),
-                static () => int.MaxValue,
-                process.Scheduler
+                static () => int.MaxValue
             ),
             new ListOffsetsHandler(finder, purgatory, process.Scheduler),
         ]);

@@ -2,6 +2,8 @@ using Moldau.Broker.Tests.Node;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Simulation.Disk;
+using Moldau.Storage;
 
 namespace Moldau.Broker.Tests.Replication;
 
@@ -94,6 +96,34 @@ public sealed class SlowDiskTests
 
             Assert.All(response.Responses, static topic => Assert.Equal(0, topic.PartitionResponses[0].ErrorCode));
             Assert.InRange(time.GetElapsedTime(began), 2 * flush, Partitions / 4 * flush);
+        });
+
+    [Fact]
+    public void Overload_with_acks_1_slows_the_producer_down_and_loses_nothing() => ClusterWorld.Run(1, static async cluster =>
+        {
+            const int Count = 60;
+            await CreateTopicAsync(cluster);
+            (cluster.World.Weather.LatencyMax, cluster.World.Weather.SpikePermille) = (TimeSpan.FromMilliseconds(1), 0);
+            cluster.World.Weather.WindowBytes = 1 << 20;
+            foreach (var machine in cluster.Machines)
+                machine.Disk.Volume = new SimulatedVolume { BytesPerSecond = 1e6 };
+            Assert.True(cluster.Node(1).Services.Partitions.TryGet("t", 0, out var leader));
+            LogDirectory directory = leader.Log.Directory;
+            RawClient client = await cluster.ConnectAsync(1);
+            byte[] batch = Batches.Of(directory.NowMs, new string('x', 300_000));
+
+            for (int i = 0; i < Count; i++)
+            {
+                ProduceResponse response = await client.AskAsync(Batches.Produce("t", 0, batch, acks: 1), 9);
+                Assert.Equal(0, response.Responses[0].PartitionResponses[0].ErrorCode);
+                Assert.InRange(directory.Io.Backlog.Bytes, 0, (i < Count / 2 ? 25 : 10) * batch.Length);
+                await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromMilliseconds(100));
+            }
+
+            await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromSeconds(20));
+            Assert.InRange(directory.Io.Backlog.Waits, 1, Count);
+            Assert.Equal(Count, leader.HighWatermark);
+            Assert.True(PartitionOf(cluster.Node(1).Context.Metadata.Image) is { LeaderEpoch: 0, Isr.Length: 3 });
         });
 
     private static PartitionRegistration? PartitionOf(MetadataImage image) => image.Topics.Find("t")?.Partition(0);

@@ -60,8 +60,7 @@ public sealed class AllocationTests : IAsyncLifetime
                 new FetchReader(finder),
                 new FetchResponseWriter(metadata),
                 new FetchWait(purgatory),
-                () => int.MaxValue,
-                scheduler
+                () => int.MaxValue
             ),
         ]);
     }

@@ -79,7 +79,7 @@ public sealed class GroupCommitTests
         {
             SimulatedProcess process = host.Start();
             LogStore store = await LogStore.OpenAsync(
-                new LogStoreOptions { Directories = ["/data"] },
+                new LogStoreOptions { Directories = ["/data"], JournalBytes = 0 },
                 process.Files,
                 process.Scheduler,
                 NullLogger.Instance

@@ -48,7 +48,7 @@ public sealed class ReserveTests
                 PartitionLog log = store.Create("t", Small with { SegmentBytes = 1024 * 1024 });
                 List<LogDirectory> changes = [];
                 store.Logs.Listener = new RoomListener(changes.Add);
-                while (store.Disk.FreeBytes("/data") > Reserve + 300_000)
+                while (store.Disk.FreeBytes("/data") > Reserve + 250_000)
                 {
                     Assert.Equal(ErrorCode.None, log.AppendAsLeader(TestBatch.Sized(50_000, 5), Client).Error);
                     await store.Pass(TimeSpan.FromMilliseconds(100));
@@ -121,7 +121,7 @@ public sealed class ReserveTests
     private static async Task FillAsync(SimulatedStore store, PartitionLog log, int bytes)
     {
         while (Copy(log, bytes).Error == ErrorCode.None)
-            await store.Pass(TimeSpan.FromMilliseconds(1));
+            await store.Pass(TimeSpan.FromMilliseconds(20));
         await store.Pass(TimeSpan.FromSeconds(1));
     }
 

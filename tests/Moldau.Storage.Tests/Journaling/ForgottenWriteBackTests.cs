@@ -88,7 +88,7 @@ public sealed class ForgottenWriteBackTests
 
     private Task<LogStore> OpenAsync() =>
         LogStore.OpenAsync(
-            new LogStoreOptions { Directories = ["/one"], JournalsLoneLogs = true },
+            new LogStoreOptions { Directories = ["/one"] },
             disk,
             new InlineScheduler(new FakeTimeProvider()),
             NullLogger.Instance

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text;
 using Moldau.Protocol;
 using Moldau.Simulation.Disk;
@@ -19,6 +20,21 @@ internal static class JournalDisk
     {
         using IFile file = disk.Open(path, FileOpen.Read);
         return AtomicFile.ReadAll(file, path, int.MaxValue).ToArray();
+    }
+
+    /// <summary>Writes the files of an embedded archive to <c>/one</c>.</summary>
+    public static void Unpack(this IFileSystem disk, string archive)
+    {
+        using var zip = new ZipArchive(typeof(JournalDisk).Assembly.GetManifestResourceStream(archive)!);
+        foreach (ZipArchiveEntry entry in zip.Entries)
+        {
+            using var bytes = new MemoryStream();
+            using (Stream content = entry.Open())
+                content.CopyTo(bytes);
+            string path = $"/one/{entry.FullName}";
+            disk.CreateDirectory(path[..path.LastIndexOf('/')]);
+            disk.Change(path, file => file.Write(0, bytes.ToArray()));
+        }
     }
 
     /// <summary>Changes a file durably.</summary>

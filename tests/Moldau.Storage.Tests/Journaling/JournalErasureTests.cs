@@ -34,14 +34,37 @@ public sealed class JournalErasureTests
                 await store.Pass(TimeSpan.FromSeconds(1));
                 Assert.Equal((15, 16), (kept.State.Flush.InPlace.Offset, kept.FlushedOffset.Value));
             },
-            with: static options =>
-                options with
-                {
-                    JournalsLoneLogs = true,
-                    InitialTaskDelayMs = long.MaxValue,
-                    RecoveryCheckpointIntervalMs = long.MaxValue,
-                }
+            with: static options => options with { InitialTaskDelayMs = long.MaxValue, RecoveryCheckpointIntervalMs = long.MaxValue }
         );
+
+    // The journal does not know why a value is gone, so a trim stands for compaction and retention too.
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(100, false)]
+    [InlineData(100, true)]
+    public void A_trimmed_value_leaves_the_journal_within_two_minutes(int largeBatches, bool keepsWriting) =>
+        SimulatedStore.Run(async store =>
+        {
+            store.Logs.Start();
+            PartitionLog log = store.Create("t");
+            for (int i = 0; i < largeBatches + 5; i++)
+            {
+                log.Write("secret" + new string('x', i < largeBatches ? 15_000 : 0), 1);
+                await store.Pass(TimeSpan.FromMilliseconds(150));
+            }
+
+            Assert.True(HasSecret(store));
+            log.SetHighWatermark(log.LogEndOffset);
+            log.DeleteRecords(log.LogEndOffset);
+            for (int second = 0; second < 100; second++)
+            {
+                log.Write("public", keepsWriting ? 1 : 0);
+                await store.Pass(TimeSpan.FromSeconds(1));
+            }
+
+            Assert.Equal((false, keepsWriting), (HasSecret(store), log.Directory.Journal.HasRecords));
+        });
 
     private static bool HasSecret(SimulatedStore store) =>
         Enumerable.Range(0, 2).Any(file => store.Disk.Bytes($"/data/moldau.journal-{file}").AsSpan().IndexOf("secret"u8) >= 0);

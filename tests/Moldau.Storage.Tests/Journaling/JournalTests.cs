@@ -64,9 +64,9 @@ public sealed class JournalTests
     }
 
     [Theory]
-    [InlineData(1, 200)]
-    [InlineData(3, 200_000)]
-    public void A_lone_log_and_large_appends_are_not_written_twice(int count, int bytes) =>
+    [InlineData(1, 1_000_000)]
+    [InlineData(3, 1_000_000)]
+    public void Large_appends_are_not_written_twice(int count, int bytes) =>
         SimulatedStore.Run(async store =>
         {
             PartitionLog[] logs = [.. Enumerable.Range(0, count).Select(i => store.Create($"t{i}"))];

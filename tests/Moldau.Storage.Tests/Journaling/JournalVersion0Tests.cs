@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Journaling;
 using static Moldau.Storage.Tests.Journaling.JournalDisk;
@@ -18,19 +17,7 @@ public sealed class JournalVersion0Tests
 
     private readonly SimulatedDisk disk = new(1);
 
-    public JournalVersion0Tests()
-    {
-        using var zip = new ZipArchive(typeof(JournalVersion0Tests).Assembly.GetManifestResourceStream("journal-version-0.zip")!);
-        foreach (ZipArchiveEntry entry in zip.Entries)
-        {
-            using var bytes = new MemoryStream();
-            using (Stream content = entry.Open())
-                content.CopyTo(bytes);
-            string path = $"/one/{entry.FullName}";
-            disk.CreateDirectory(path[..path.LastIndexOf('/')]);
-            disk.Change(path, file => file.Write(0, bytes.ToArray()));
-        }
-    }
+    public JournalVersion0Tests() => disk.Unpack("journal-version-0.zip");
 
     [Theory]
     [InlineData(false)]

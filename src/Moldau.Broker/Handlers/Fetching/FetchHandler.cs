@@ -29,7 +29,6 @@ internal sealed class FetchHandler(
     FetchResponseWriter writer,
     FetchWait wait,
     Func<int> fetchMaxBytes,
-    IScheduler scheduler,
     ApiHandler<FetchRequest, FetchResponse>? metadataLog = null,
     bool selectsByRack = false,
     IClientQuota? quota = null
@@ -43,7 +42,6 @@ internal sealed class FetchHandler(
     private const int UnleasedWaitBytes = 64 * 1024;
 
     private readonly IClientQuota quota = quota ?? UnlimitedQuota.Instance;
-    private readonly DirectoryThreads threads = new(scheduler);
 
     /// <summary>Gets what answers brokers that read any replica; null if they are served as consumers.</summary>
     public AnyReplicaFetch? AnyReplica { get; init; }
@@ -238,7 +236,7 @@ internal sealed class FetchHandler(
         plan.HasCold = plan.HasBeyondEnd = false;
         for (FetchTarget? target = plan.First; target is not null; target = target.Next)
         {
-            await reader.ReadAsync(target, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0, origin, threads);
+            await reader.ReadAsync(target, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0, origin);
             if (target.Result.IsCold)
             {
                 plan.HasCold = true;

@@ -1,7 +1,6 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Replication;
 using Moldau.Security;
@@ -66,8 +65,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     /// <param name="atLeastOneBatch">Whether to return the first batch even if it is larger than <paramref name="maxBytes"/>, so that the
     /// client can always make progress.</param>
     /// <param name="origin">The sender of the request.</param>
-    /// <param name="threads">The share of fetches in the threads that wait for disks.</param>
-    public ValueTask ReadAsync(FetchTarget target, int maxBytes, bool atLeastOneBatch, in FetchOrigin origin, DirectoryThreads threads)
+    public ValueTask ReadAsync(FetchTarget target, int maxBytes, bool atLeastOneBatch, in FetchOrigin origin)
     {
         if (Admit(target, origin, out LeaderEpoch epoch) is not { } partition)
             return ValueTask.CompletedTask;
@@ -91,7 +89,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         AbortedLookup aborted = AbortedLookupOf(origin.Isolation);
         var range = new ReadRange(target.FetchOffset, readableEnd, Math.Max(0, bytes), atLeastOneBatch && bytes >= 0, aborted);
         var begun = new BegunRead(partition, epoch, readableEnd, HasNegativeSize: bytes < 0);
-        ValueTask<PartitionRead> reading = partition.ReadAsync(range, threads);
+        ValueTask<PartitionRead> reading = partition.ReadAsync(range);
         if (!reading.IsCompletedSuccessfully)
             return CompleteAsync(target, origin, begun, reading);
         Complete(target, origin, begun, reading.Result);

@@ -63,26 +63,18 @@ internal sealed class ProduceHandler(
             context.Connection.Usage?.Uses(transactionalId);
         if (context.Request.TransactionalId is not null && verification is not null)
             pending.Verified = await verification.VerifyAsync(context);
-        if (threads.DelayOf(context.Request, context.Version >= FirstVersionWithTopicIds) is not AppendDelay.None and var delay)
+        if (threads.IsSlowToValidate(context.Request, context.Version >= FirstVersionWithTopicIds))
         {
             List<PostponedAppend> all = [];
             AppendAll(context, pending, all);
-            await AppendDelayedAsync(context, pending, all, delay);
+            await AppendDelayedAsync(context, pending, all);
         }
         else
         {
             using (DecompressionLimit.Enter(DecompressionMemory.UnleasedBytes))
                 AppendAll(context, pending);
-            // The turn includes the append. Connections yield after 1 ms, between requests, so a much longer turn is due to the append.
-            if (!pending.NeedsMemory)
-                threads.AppendedInline(context.Connection.TurnTime);
-            if (pending.Postponed is { Count: > 0 } postponed)
-                await AppendDelayedAsync(
-                    context,
-                    pending,
-                    postponed,
-                    pending.NeedsMemory ? AppendDelay.Compression : AppendDelay.FirstOfLog
-                );
+            if (pending.Postponed is { } postponed)
+                await AppendDelayedAsync(context, pending, postponed);
         }
 
         // The order of appends is settled, and the frame is free. The connection reads its next request while this one waits for the flush,
@@ -112,9 +104,8 @@ internal sealed class ProduceHandler(
     }
 
     // Separate method, so that the inline path allocates no closure.
-    private Task AppendDelayedAsync(Context context, PendingAppends pending, List<PostponedAppend> appends, AppendDelay delay) =>
+    private Task AppendDelayedAsync(Context context, PendingAppends pending, List<PostponedAppend> appends) =>
         threads.RunDelayedAsync(
-            delay,
             appends,
             append => Append(context, append.Batch, pending, mayBlock: true),
             append => RefuseForMemory(context, append, pending)
@@ -161,12 +152,12 @@ internal sealed class ProduceHandler(
         bool isDone = false;
         try
         {
-            // Batches behind one that needs memory are postponed too, since they may be for the same partition.
-            isDone = (mayBlock || !pending.NeedsMemory) && TryAppendRecords(context, batch, pending, mayBlock);
+            // Batches behind a postponed one are postponed too, since they may be for the same partition.
+            isDone = (mayBlock || pending.Postponed is null) && TryAppendRecords(context, batch, pending, mayBlock);
         }
         catch (DecompressionLimitException) when (!mayBlock)
         {
-            pending.NeedsMemory = true;
+            // The batch is too large to be decompressed on the socket thread.
         }
 
         if (!isDone)
@@ -413,6 +404,8 @@ internal sealed class ProduceHandler(
 
     private readonly record struct PostponedAppend(IPartition? Partition, Batch Batch) : IDelayedAppend
     {
+        public int Bytes => Batch.Data.Records.Length;
+
         public int CompressedBytes => UnvalidatedBatch.IsCompressed(Batch.Data.Records.Memory.Span) ? Batch.Data.Records.Length : 0;
     }
 
@@ -439,9 +432,6 @@ internal sealed class ProduceHandler(
         /// <summary>Gets or sets the appends that wait for the disk, as the first ones of logs do, or for memory; null if none do.</summary>
         public List<PostponedAppend>? Postponed { get; set; }
 
-        /// <summary>Gets or sets whether a batch is too large to be decompressed on the socket thread.</summary>
-        public bool NeedsMemory { get; set; }
-
         /// <summary>
         /// Gets whether one of the partitions has a replica on an Apache Kafka broker (<see cref="IPartition.HasKafkaReplica"/>).
         /// </summary>
@@ -460,7 +450,7 @@ internal sealed class ProduceHandler(
         public void Clear()
         {
             appends.Clear();
-            HasFailure = HasKafkaReplica = NeedsMemory = false;
+            HasFailure = HasKafkaReplica = false;
             Postponed = null;
             Verified = null;
         }

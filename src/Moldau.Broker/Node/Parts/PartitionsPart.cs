@@ -60,7 +60,6 @@ internal sealed class PartitionsPart(
                     new FetchResponseWriter(node.Metadata, leaderThrottle, node.Events),
                     new FetchWait(node.Purgatory, TierTimeouts.Of(node.DynamicConfig)),
                     () => node.Options.Values.Get(ReplicationKeys.FetchMaxBytes),
-                    node.Scheduler,
                     QuorumHandlerList.CreateFetch(quorum.Raft),
                     selectsByRack: node.Options.Values.Get(ReplicationKeys.ReplicaSelectorClass)
                         == ReplicationKeys.RackAwareReplicaSelector,

@@ -30,21 +30,20 @@ public static class MoldauKeys
 
     public static readonly ConfigKey<int> JournalBytes = Section.Int(
         "moldau.journal.bytes",
-        128 * 1024 * 1024,
+        512 * 1024 * 1024,
         ConfigRule.Between(0, 1024 * 1024 * 1024),
         Low(
             ReadOnly,
-            "The size of the journal in each log directory, through which one flush makes small writes to many partitions durable. On a small volume it is a 32nd of that. 0 flushes each partition by itself."
+            "The largest size of the journal in each log directory, through which one flush makes small writes to many partitions durable. Within this limit, a 32nd of the volume and a quarter of the memory budget, the size follows the traffic. 0 flushes each partition by itself."
         )
     );
 
-    public static readonly ConfigKey<int> JournalIntervalMs = Section.Int(
+    public static readonly ConfigKey<int?> JournalIntervalMs = Section.OptionalInt(
         "moldau.journal.interval.ms",
-        2,
         ConfigRule.Between(0, 50),
         Low(
             ReadOnly,
-            "The time between two flushes of a journal while many partitions are written by producers that do not wait for each answer. It saves operations of the disk, and adds half of it to the latency. With 5,000 such partitions it is twice as long. 0 flushes as often as the disk allows."
+            "The time between two flushes of a journal while at least 32 partitions are written. It saves I/O operations, and adds up to that much latency. By default, flushes are spaced only while the volume is at its IOPS limit. 0 flushes as often as the disk allows."
         )
     );
 

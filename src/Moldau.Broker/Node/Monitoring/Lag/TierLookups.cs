@@ -1,5 +1,4 @@
 using Moldau.Broker.Partitions;
-using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
@@ -20,7 +19,6 @@ internal sealed class TierLookups(IScheduler scheduler)
     /// <summary>How long a scrape waits for the store. A download that takes longer serves the next one.</summary>
     private static readonly TimeSpan ReadTime = TimeSpan.FromMilliseconds(500);
 
-    private readonly DirectoryThreads threads = new(scheduler);
     private Dictionary<(string Group, Uuid TopicId, int Partition), RecordSearch> searches = [];
     private Task running = Task.CompletedTask;
     private long scrape;
@@ -65,7 +63,7 @@ internal sealed class TierLookups(IScheduler scheduler)
     private async Task<ReadOnlyMemory<byte>> ReadAsync(IPartition partition, long offset, CancellationToken cancellation)
     {
         var range = new ReadRange(offset, partition.HighWatermark, ReadBytes);
-        PartitionRead local = await partition.ReadAsync(range, threads);
+        PartitionRead local = await partition.ReadAsync(range);
         using PartitionRead read =
             local.Error == ErrorCode.OffsetMovedToTieredStorage ? await partition.ReadTierAsync(range, cancellation) : local;
         ReadOnlyMemory<byte> batches = default;

@@ -1,0 +1,171 @@
+namespace Moldau.Storage.Scheduling;
+
+/// <summary>
+/// Estimates the latency, IOPS and bandwidth of a volume from the work that runs on it (docs/adr/0055). Cloud volumes allow bursts, so the
+/// duration of one write says nothing about their limits. A limit shows only while operations queue: it is then the rate at which they end.
+/// Pure, and not thread-safe.
+/// </summary>
+internal sealed class VolumeEstimator
+{
+    /// <summary>The time over which work is summed up. An estimate changes when two periods in a row agree, so that a stall changes none.</summary>
+    public static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
+
+    // Operations queue if the volume is busy for this share of a period, and they take this multiple of their latency.
+    private const double BusyShare = 0.75,
+        QueuedFactor = 2.5;
+
+    // No volume's bandwidth limits smaller operations, and larger ones are not worth gathering further.
+    private const int SmallBytes = 16 * 1024,
+        LargeBytes = 64 * 1024;
+
+    // The growth in each period of an estimate that nothing confirms, by which a limit that was raised or misjudged is found again.
+    private const double BandwidthProbe = 1.02,
+        IopsProbe = 1.08;
+
+    private static readonly VolumeEstimate Usual = new();
+
+    private static readonly TimeSpan SaturationMemory = TimeSpan.FromSeconds(30),
+        NoticeableWait = TimeSpan.FromMilliseconds(10);
+
+    private Sums current,
+        previous;
+    private TimeSpan periodBegan,
+        countedUntil;
+    private long appendedBefore;
+    private int running;
+    private bool isAlone;
+
+    /// <summary>Gets the estimate at the end of the last period.</summary>
+    public VolumeEstimate Estimate { get; private set; } = Usual;
+
+    /// <summary>Records that work begins.</summary>
+    public void Begin(TimeSpan now)
+    {
+        CountBusyTime(now);
+        isAlone = running++ == 0;
+    }
+
+    /// <summary>Records that work has ended.</summary>
+    public void End(TimeSpan now, TimeSpan took, in IoCost cost, bool isAwaited)
+    {
+        CountBusyTime(now);
+        running--;
+        // Faster background work has been served by the page cache, or the system has written its pages before.
+        if (cost.Steps == 0 || took <= (isAwaited ? TimeSpan.Zero : Estimate.Latency * cost.Steps / 2))
+            return;
+        current.Cost = current.Cost.And(cost);
+        current.Time += took;
+        if (!isAwaited)
+            return;
+        TimeSpan step = took / cost.Steps;
+        current.FastestStep = current.Awaited++ == 0 || step < current.FastestStep ? step : current.FastestStep;
+        current.AwaitedTime += took;
+        if (isAlone && cost.Bytes <= 2 * SmallBytes)
+            (current.LoneSteps, current.LoneTime) = (current.LoneSteps + 1, current.LoneTime + step);
+    }
+
+    /// <summary>Ends the period if it is over, and returns whether it has.</summary>
+    /// <param name="now">The time of a clock that only runs forward.</param>
+    /// <param name="appendedBytes">All bytes that have been appended to logs so far.</param>
+    public bool TryEndPeriod(TimeSpan now, long appendedBytes)
+    {
+        if (now - periodBegan < Period)
+            return false;
+        CountBusyTime(now);
+        (current.Length, current.Appended) = (now - periodBegan, appendedBytes - appendedBefore);
+        TimeSpan latency = NextLatency();
+        current.Limit = FindLimit(latency);
+        VolumeLimit limit = current.Limit == previous.Limit ? current.Limit : VolumeLimit.None;
+        Estimate = new VolumeEstimate
+        {
+            Latency = latency,
+            Limit = limit,
+            BytesPerSecond = NextBandwidth(limit),
+            Iops = NextIops(limit),
+            AppendedBytesPerSecond = (current.Appended + previous.Appended) / (current.Length + previous.Length).TotalSeconds,
+            IopsSaturation = NextSaturation(Estimate.IopsSaturation, VolumeLimit.Iops),
+            BandwidthSaturation = NextSaturation(Estimate.BandwidthSaturation, VolumeLimit.Bandwidth),
+        };
+        (previous, current, periodBegan, appendedBefore) = (current, default, now, appendedBytes);
+        return true;
+    }
+
+    private void CountBusyTime(TimeSpan now)
+    {
+        if (running > 0)
+            current.Busy += now - countedUntil;
+        countedUntil = now;
+    }
+
+    // Small writes that have the volume to themselves show its latency. Under load there are none, and the fastest write gives bounds.
+    private TimeSpan NextLatency()
+    {
+        long known = Estimate.Latency.Ticks,
+            fastest = current.FastestStep.Ticks;
+        long seen =
+            current.LoneSteps > 0 ? current.LoneTime.Ticks / current.LoneSteps
+            : current.Awaited > 0 ? Math.Clamp(known, fastest / 8, fastest)
+            : known;
+        return TimeSpan.FromTicks(Math.Clamp((known + seen) / 2, 1, 4 * known));
+    }
+
+    private VolumeLimit FindLimit(TimeSpan latency)
+    {
+        IoCost cost = current.Cost;
+        if (current.Busy < current.Length * BusyShare || current.Time <= latency * cost.Steps * QueuedFactor)
+            return VolumeLimit.None;
+        double size = cost.Bytes / cost.Operations;
+        bool isNearBandwidth = current.WhileBusy(cost.Bytes) >= 0.85 * Estimate.BytesPerSecond;
+        return size >= LargeBytes || (size > SmallBytes && isNearBandwidth) ? VolumeLimit.Bandwidth : VolumeLimit.Iops;
+    }
+
+    private double NextBandwidth(VolumeLimit limit)
+    {
+        double known = Estimate.BytesPerSecond,
+            whileBusy = Math.Max(current.WhileBusy(current.Cost.Bytes), previous.WhileBusy(previous.Cost.Bytes));
+        // Operations of a medium size may have reached both limits, and must not wear the estimate down.
+        if (limit == VolumeLimit.Bandwidth && current.Cost.Bytes >= LargeBytes * current.Cost.Operations)
+            return whileBusy;
+        double proven = Math.Min(current.PerSecond(current.Cost.Bytes), previous.PerSecond(previous.Cost.Bytes)),
+            probed = current.Limit == VolumeLimit.None ? Math.Min(known * BandwidthProbe, Math.Max(Usual.BytesPerSecond, whileBusy)) : 0;
+        return Math.Max(known, Math.Max(proven, probed));
+    }
+
+    private double NextIops(VolumeLimit limit)
+    {
+        if (limit == VolumeLimit.Iops)
+            return Math.Max(current.WhileBusy(current.Cost.Operations), previous.WhileBusy(previous.Cost.Operations));
+        double known = Estimate.Iops,
+            proven = Math.Min(current.PerSecond(current.Cost.Operations), previous.PerSecond(previous.Cost.Operations)),
+            likely = Usual.Iops * Math.Max(1, Estimate.BytesPerSecond / Usual.BytesPerSecond);
+        return Math.Max(known, Math.Max(proven, Math.Min(known * IopsProbe, likely)));
+    }
+
+    // Background work takes whatever a volume has left, which is no reason to buy more.
+    private double NextSaturation(double known, VolumeLimit limit)
+    {
+        double kept = Math.Exp(-current.Length / SaturationMemory);
+        bool isFelt = current.Limit == limit && current.AwaitedTime > NoticeableWait * current.Awaited;
+        return known * kept + (isFelt ? 1 - kept : 0);
+    }
+
+    /// <summary>Contains the sums of one period.</summary>
+    private struct Sums
+    {
+        public IoCost Cost;
+        public TimeSpan Length,
+            Busy,
+            Time,
+            AwaitedTime,
+            LoneTime,
+            FastestStep;
+        public int Awaited,
+            LoneSteps;
+        public long Appended;
+        public VolumeLimit Limit;
+
+        public readonly double PerSecond(double amount) => Length > TimeSpan.Zero ? amount / Length.TotalSeconds : 0;
+
+        public readonly double WhileBusy(double amount) => Busy > TimeSpan.Zero ? amount / Busy.TotalSeconds : 0;
+    }
+}

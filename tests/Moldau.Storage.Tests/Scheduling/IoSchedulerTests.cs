@@ -1,0 +1,233 @@
+using Moldau.Protocol;
+using Moldau.Simulation.Disk;
+using Moldau.Storage.Directories;
+using Moldau.Storage.Scheduling;
+
+namespace Moldau.Storage.Tests.Scheduling;
+
+/// <summary>Tests whole stores on a simulated volume that is ten times as slow as the scheduler expects. All times are simulated.</summary>
+public sealed class IoSchedulerTests : ILogListener
+{
+    private const int LatencyMs = 10;
+
+    private static readonly AppendContext Client = new((LeaderEpoch)1);
+
+    private readonly SimulatedVolume volume = new()
+    {
+        Latency = TimeSpan.FromMilliseconds(LatencyMs),
+        Iops = 300,
+        BytesPerSecond = 12.5e6,
+    };
+
+    private readonly Dictionary<PartitionLog, TaskCompletionSource> flushes = [];
+    private readonly Dictionary<int, byte[]> batches = [];
+    private SimulatedStore store = null!;
+
+    private LogDirectory Directory => store.Logs.Directories[0];
+
+    [Fact]
+    public void A_small_record_to_a_lone_log_is_one_write() =>
+        Run(async () =>
+        {
+            PartitionLog log = await CreateAsync("t");
+            long before = volume.Operations;
+            await WriteAsync(log, 200);
+            Assert.Equal(1, volume.Operations - before);
+        });
+
+    [Fact]
+    public void A_large_append_does_not_wait_for_the_roll_of_another_log() =>
+        Run(async () =>
+        {
+            volume.BytesPerSecond = volume.Iops = 1e9;
+            PartitionLog log = await CreateAsync("t"),
+                rolling = await CreateAsync("rolling");
+            long aloneMs = await WriteAsync(log, 1_010_000);
+            rolling.Roll();
+            Task<long> roll = WriteAsync(rolling, 200);
+            await store.Pass(TimeSpan.FromMilliseconds(1));
+            // It may have to wait for one commit of the file system.
+            Assert.InRange(await WriteAsync(log, 1_010_000), 0, aloneMs + IoCost.CommitWrites * LatencyMs);
+            Assert.InRange(await roll, 3 * aloneMs, long.MaxValue);
+        });
+
+    [Fact]
+    public void At_the_limit_of_bandwidth_appends_are_gathered_and_written_once() =>
+        Run(async () =>
+        {
+            PartitionLog[] logs = await Task.WhenAll(Enumerable.Range(0, 24).Select(i => CreateAsync($"t{i}")));
+            long endMs = store.NowMs + 8000;
+            Task writing = Task.WhenAll(logs.SelectMany(log => Enumerable.Range(0, 8).Select(_ => WriteUntilAsync(log, 16_000, endMs))));
+            await store.Pass(TimeSpan.FromSeconds(5));
+            (long appended, long written) = (Directory.Activity.AppendedBytes, volume.Bytes);
+            await store.Pass(TimeSpan.FromSeconds(3));
+            (appended, written) = (Directory.Activity.AppendedBytes - appended, volume.Bytes - written);
+            await writing;
+
+            Assert.InRange(appended / 3 / volume.BytesPerSecond, 0.7, 1);
+            Assert.InRange((double)written / appended, 0.9, 1.3);
+            Assert.All(logs, static log => Assert.Equal(log.LogEndOffset.Value, log.State.Flush.InPlace.Offset));
+        });
+
+    [Fact]
+    public void Overload_is_no_hang_and_does_not_hold_up_the_metadata_log() =>
+        Run(async () =>
+        {
+            volume.BytesPerSecond = 2e6;
+            PartitionLog log = await CreateAsync("t"),
+                metadata = store.Logs.Create(WellKnown.ClusterMetadata, new Uuid(1, 1), LogConfig.Default);
+            metadata.FlushOnAppend = false;
+            await WriteAsync(metadata, 200);
+            for (int i = 0; i < 50; i++)
+                Append(log, 1_000_000);
+            for (int i = 0; i < 15; i++)
+            {
+                await store.Pass(TimeSpan.FromSeconds(1));
+                Assert.True(log.CanStoreRecords);
+            }
+
+            Task room = Directory.Io.Backlog.ReserveAsync(1);
+            Assert.InRange(await WriteAsync(metadata, 200), 0, 1000);
+            Assert.Equal((true, false), (log.IsAppendSlow, room.IsCompleted));
+            await room;
+            Assert.Equal((log.LogEndOffset, 0L), (log.FlushedOffset, Directory.Io.Backlog.Bytes));
+        });
+
+    [Fact]
+    public void A_volume_without_progress_hangs_and_refuses_the_appends_that_wait() =>
+        Run(async () =>
+        {
+            PartitionLog log = await CreateAsync("t");
+            volume.Latency = TimeSpan.FromSeconds(12);
+            while (!Directory.Io.Backlog.IsFull)
+                Append(log, 1_000_000);
+            await Directory.Io.Backlog.ReserveAsync(1);
+            Assert.InRange(Directory.StalledFor.TotalSeconds, 2, 3);
+            Assert.Equal(ErrorCode.KafkaStorageError, log.AppendAsLeader(TestBatch.Sized(200), Client).Error);
+            await store.Pass(TimeSpan.FromSeconds(8));
+            Assert.True(Directory.IsHanging);
+
+            volume.Latency = TimeSpan.FromMilliseconds(LatencyMs);
+            await store.Pass(TimeSpan.FromSeconds(20));
+            await WriteAsync(log, 200);
+            Assert.Equal((false, TimeSpan.Zero), (Directory.IsHanging, Directory.StalledFor));
+        });
+
+    [Fact]
+    public void A_failed_write_back_acknowledges_nothing_and_takes_the_directory_offline() =>
+        Run(async () =>
+        {
+            PartitionLog log = await CreateAsync("t");
+            Offset flushed = log.FlushedOffset;
+            store.Disk.Faults.Rule = static operation =>
+                operation is { Kind: DiskOperationKind.Flush, Length: > 0 } ? Storage.Files.DiskFailure.Flush : null;
+            for (int i = 0; i < 10; i++)
+                Append(log, 1_000_000);
+            await store.Pass(TimeSpan.FromSeconds(5));
+            Assert.Equal((flushed, true), (log.FlushedOffset, Directory.IsOffline));
+        });
+
+    [Fact]
+    public void Cold_reads_and_a_replica_that_catches_up_both_proceed_and_leave_the_queue_short() =>
+        Run(async () =>
+        {
+            PartitionLog log = await CreateAsync("t"),
+                old = await CreateAsync("old"),
+                copy = await CreateAsync("copy");
+            for (int i = 0; i < 24; i++)
+                await WriteAsync(old, 1_000_000);
+            old.Roll();
+            await WriteAsync(old, 200);
+            store.Disk.Damage.Evict("/data/old-0/00000000000000000000.log");
+            old.Distrust(Offset.Zero, old.LogEndOffset);
+            copy.IsFollower = copy.IsCatchingUp = true;
+            Task copying = Task.WhenAll(Enumerable.Range(0, 20).Select(_ => WriteAsync(copy, 1_000_000))),
+                reading = Task.WhenAll(Enumerable.Range(2, 24).Select(i => Directory.Io.ReadAsync(() => Read(old, old.LogEndOffset - i))));
+
+            List<long> waitsMs = [];
+            while (!copying.IsCompleted || !reading.IsCompleted)
+                waitsMs.Add(await WriteAsync(log, 200));
+
+            Assert.InRange(waitsMs.Count, 50, 1000);
+            Assert.InRange(waitsMs.Max(), LatencyMs, 11 * LatencyMs);
+        });
+
+    [Fact]
+    public void The_journal_takes_appends_to_a_log_while_that_is_released() =>
+        Run(async () =>
+        {
+            PartitionLog log = await CreateAsync("t");
+            log.FlushOnAppend = false;
+            long released = log.LogEndOffset;
+            store.Disk.BeforeOperation += operation =>
+            {
+                if (operation.Kind != DiskOperationKind.Flush || log.LogEndOffset > released)
+                    return;
+                Append(log, 200);
+                // Another thread, since this one holds the lock of the flush.
+                var round = new Thread(() => Directory.Journal.Commit([log.State.Ticket]));
+                round.Start();
+                round.Join();
+            };
+            Directory.Journal.TurnForCheckpoint();
+            await store.Pass(TimeSpan.FromSeconds(1));
+            Assert.Equal((released, released + 1), (log.State.Flush.InPlace.Offset, log.FlushedOffset.Value));
+        });
+
+    void ILogListener.Flushed(PartitionLog log)
+    {
+        if (flushes.Remove(log, out TaskCompletionSource? awaited))
+            awaited.SetResult();
+    }
+
+    private static void Read(PartitionLog log, long offset)
+    {
+        LogReadResult read = log.Read((Offset)offset, 1, log.LogEndOffset, atLeastOneBatch: true);
+        Assert.InRange(read.SizeInBytes, 900_000, 1_100_000);
+        read.Records.Region!.Value.File.Release();
+    }
+
+    private void Run(Func<Task> scenario) =>
+        SimulatedStore.Run(
+            opened =>
+            {
+                (store, opened.Logs.Listener, opened.Weather.FlushMax) = (opened, this, TimeSpan.FromMicroseconds(10));
+                return scenario();
+            },
+            on: disk => disk.Volume = volume
+        );
+
+    // The first writes flush the new log, create the journal, and give that room.
+    private async Task<PartitionLog> CreateAsync(string topic)
+    {
+        PartitionLog log = store.Create(topic);
+        await WriteAsync(log, 200);
+        await WriteAsync(log, 30_000);
+        await WriteAsync(log, 200);
+        return log;
+    }
+
+    private void Append(PartitionLog log, int bytes)
+    {
+        byte[] batch = batches.GetValueOrDefault(bytes) ?? (batches[bytes] = TestBatch.Sized(bytes, store.NowMs));
+        Assert.Equal(ErrorCode.None, log.AppendAsLeader(batch.ToArray(), Client).Error);
+    }
+
+    // Returns the milliseconds until the batch is durable.
+    private async Task<long> WriteAsync(PartitionLog log, int bytes)
+    {
+        Append(log, bytes);
+        if (!log.FlushOnAppend)
+            log.RequestFlush();
+        (long beganMs, Offset end) = (store.NowMs, log.LogEndOffset);
+        while (log.FlushedOffset < end)
+            await (flushes.GetValueOrDefault(log) ?? (flushes[log] = new(TaskCreationOptions.RunContinuationsAsynchronously))).Task;
+        return store.NowMs - beganMs;
+    }
+
+    private async Task WriteUntilAsync(PartitionLog log, int bytes, long endMs)
+    {
+        while (store.NowMs < endMs)
+            await WriteAsync(log, bytes);
+    }
+}
