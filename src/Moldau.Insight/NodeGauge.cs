@@ -7,10 +7,15 @@ namespace Moldau.Insight;
 public sealed record NodeGauge(string Name, string Label = "", double Value = 0)
 {
     public const string FlushMs = "moldau_log_recent_flush_ms",
+        IopsLimit = "moldau_log_directory_iops_limit",
+        IopsSaturation = "moldau_log_directory_iops_saturation",
+        BandwidthLimit = "moldau_log_directory_bandwidth_limit",
+        BandwidthSaturation = "moldau_log_directory_bandwidth_saturation",
         CertificateSeconds = "moldau_listener_certificate_remaining_seconds",
         FailedReplicas = "kafka_server_replicafetchermanager_failedpartitionscount",
         UncleanableLogs = "kafka_log_logcleanermanager_uncleanable_partitions_count";
 
     /// <summary>Gets the metrics that a report contains.</summary>
-    public static IReadOnlyList<string> Names { get; } = [FlushMs, CertificateSeconds, FailedReplicas, UncleanableLogs];
+    public static IReadOnlyList<string> Names { get; } =
+    [FlushMs, IopsLimit, IopsSaturation, BandwidthLimit, BandwidthSaturation, CertificateSeconds, FailedReplicas, UncleanableLogs];
 }

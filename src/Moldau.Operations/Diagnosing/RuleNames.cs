@@ -15,6 +15,7 @@ internal static class RuleNames
     public const string DiskFull = "disk-full";
     public const string DiskFilling = "disk-filling";
     public const string DiskSlow = "disk-slow";
+    public const string DiskSaturated = "disk-saturated";
     public const string RecordsLost = "records-lost";
     public const string ReplicaDamaged = "replica-damaged";
     public const string FileDamaged = "file-damaged";

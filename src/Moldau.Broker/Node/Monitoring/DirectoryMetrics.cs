@@ -51,6 +51,42 @@ internal sealed class DirectoryMetrics(LogStore store, VolumeSizeMonitor volumes
             ),
             Each($"{Own}free_bytes", "By", "Free space on the volume of a log directory.", directory => volumes.Of(directory)?.FreeBytes),
             Each($"{Own}total_bytes", "By", "Size of the volume of a log directory.", directory => volumes.Of(directory)?.TotalBytes),
+            .. OfScheduler(),
+        ];
+
+    private IEnumerable<MetricFamily> OfScheduler() =>
+        [
+            Each($"{Own}write_latency_ms", "ms", "Estimated time of a write that does not queue at the volume.", static directory =>
+                directory.Io.Volume.Latency.TotalMilliseconds
+            ),
+            Each($"{Own}iops_limit", "1/s", "Estimated IOPS of the volume. A guess until it has reached that limit.", static directory =>
+                Math.Round(directory.Io.Volume.Iops)
+            ),
+            Each(
+                $"{Own}bandwidth_limit",
+                "By/s",
+                "Estimated bytes per second of the volume. A guess until it has reached that limit.",
+                static directory => Math.Round(directory.Io.Volume.BytesPerSecond)
+            ),
+            Each(
+                $"{Own}iops_saturation",
+                "1",
+                "Share of about the last minute in which writes have waited for the volume's IOPS.",
+                static directory => Math.Round(directory.Io.Volume.IopsSaturation, 3)
+            ),
+            Each(
+                $"{Own}bandwidth_saturation",
+                "1",
+                "Share of about the last minute in which writes have waited for the volume's bandwidth.",
+                static directory => Math.Round(directory.Io.Volume.BandwidthSaturation, 3)
+            ),
+            Each($"{Own}unflushed_bytes", "By", "Appended bytes that wait for a flush.", static directory => directory.Io.Backlog.Bytes),
+            Counter(
+                $"{Own}delayed_requests",
+                "{request}",
+                "Produce requests that have waited because a log directory had too many unflushed bytes.",
+                () => store.AllDirectories.Sum(static directory => directory.Io.Backlog.Waits)
+            ),
         ];
 
     private IEnumerable<PartitionLog> UncleanableIn(LogDirectory directory) => store.Uncleanable.Where(log => log.Directory == directory);

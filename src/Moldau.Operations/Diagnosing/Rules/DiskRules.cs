@@ -9,7 +9,7 @@ using Moldau.Protocol;
 
 namespace Moldau.Operations.Diagnosing.Rules;
 
-/// <summary>Finds disks that have failed, hang, are slow, full or nearly full.</summary>
+/// <summary>Finds disks that have failed, hang, are slow, saturated, full or nearly full.</summary>
 internal static class DiskRules
 {
     public static IEnumerable<Finding> Apply(Evidence evidence) =>
@@ -23,6 +23,7 @@ internal static class DiskRules
             from gauge in report.Gauges
             where gauge.Name == SharedAlerts.DiskSlow.Measure && SharedAlerts.DiskSlow.IsRaisedBy(gauge.Value)
             select Slow(evidence.View, report.Node, gauge),
+            .. evidence.Insight.Reports.SelectMany(static report => VolumeRules.Apply(report.Node, report.Gauges)),
         ];
 
     /// <summary>Returns the brokers with a directory that takes no records. Its finding also names their partitions.</summary>
@@ -35,7 +36,9 @@ internal static class DiskRules
     public static (string Reason, IReadOnlyList<Remedy> Remedies) ExplainRefusal(Evidence evidence, IReadOnlyCollection<int> brokers)
     {
         Finding? cause = Apply(evidence)
-            .Where(each => each.Rule != RuleNames.DiskFilling && brokers.Select(Subject.Broker).Contains(each.Subject))
+            .Where(each =>
+                each.Rule is not (RuleNames.DiskFilling or RuleNames.DiskSaturated) && brokers.Select(Subject.Broker).Contains(each.Subject)
+            )
             .MaxBy(static each => each.Severity);
         string disk = $"a disk of broker {cause?.Subject.Name ?? string.Join(" or ", brokers)}";
         return cause?.Rule switch
