@@ -64,6 +64,8 @@ internal sealed class ClusterScenario
         cluster = new SimulatedCluster(world, world.Random.Pick(Layouts), properties, hasChangingVoters);
         foreach (SimulatedNode node in cluster.Nodes)
             node.Host.Disk.Lie = lie.Disk;
+        if (!hasSlowNodes)
+            SeededVolumes.Attach(world, cluster.Nodes);
         if (hasSlowDisks)
             SlowDown(world.Random.Fork());
         if (lie.Messages?.Invoke() is { } messages)
