@@ -21,7 +21,7 @@ internal sealed class ConsumerGroupsTool(ToolLine line, ToolCluster cluster)
             new("list", "Print the ids of groups."),
             new("describe", "Print the offsets and the lag of groups."),
             new("delete", "Delete groups that have no members."),
-            new("reset-offsets", "Change the offsets of groups that have no members."),
+            new("reset-offsets", "Change the committed offsets of an inactive group."),
             new("delete-offsets", "Delete the offsets of a group for topics."),
             new("validate-regex REGEX", "Check the syntax of a subscription pattern (RE2)."),
             new("group ID", "A group; repeatable."),
