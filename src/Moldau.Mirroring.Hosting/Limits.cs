@@ -26,7 +26,7 @@ internal static class Limits
     /// <summary>The earlier source epochs in a position. They are needed only if this cluster loses the end of its copy.</summary>
     public const int EarlierEpochs = 16;
 
-    /// <summary>The partitions in one request of a worker to the steward.</summary>
+    /// <summary>The partitions in one request of a worker to the coordinator.</summary>
     public const int PartitionsPerSync = 1000;
 
     /// <summary>The bytes, fetched and decoded, after which a part of a comparison ends.</summary>
@@ -44,7 +44,7 @@ internal static class Limits
     /// <summary>The partitions of a fetcher from which its <see cref="FetchPace"/> grows, since each fetch looks at all of them.</summary>
     public const int PartitionsPerPace = 2000;
 
-    /// <summary>The schemas of a source, which the steward keeps in memory.</summary>
+    /// <summary>The schemas of a source, which the coordinator keeps in memory.</summary>
     public const int SchemaBytes = 128 << 20;
 
     /// <summary>How often a worker reads the definitions, and follows trims.</summary>

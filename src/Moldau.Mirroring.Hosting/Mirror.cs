@@ -2,7 +2,7 @@ using Moldau.Security;
 
 namespace Moldau.Mirroring.Hosting;
 
-/// <summary>Represents a mirror as the steward has recorded it.</summary>
+/// <summary>Represents a mirror as the coordinator has recorded it.</summary>
 /// <param name="Id">The id that it got at its creation.</param>
 /// <param name="Revision">Rises with each change of the definition.</param>
 /// <param name="Definition">The definition.</param>

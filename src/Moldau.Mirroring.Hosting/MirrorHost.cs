@@ -56,8 +56,8 @@ internal sealed class MirrorHost(BrokerNode node, ClientOptions asNode, MemorySh
     /// <summary>Gets a client of this cluster, with the identity of the node.</summary>
     public KafkaClient Here { get; } = new(WithLimits(asNode), node.Transport, node.Scheduler);
 
-    /// <summary>Gets the partition whose leader is the steward; null before the first mirror.</summary>
-    public PartitionRegistration? LedgerPartition => Image.Topics.Find(ServiceTopics.Mirrors)?.Partition(0);
+    /// <summary>Gets the partition whose leader is the coordinator; null before the first mirror.</summary>
+    public PartitionRegistration? StatePartition => Image.Topics.Find(ServiceTopics.Mirrors)?.Partition(0);
 
     /// <summary>Returns the mirror topics in an image, by name.</summary>
     public IReadOnlyList<MirrorTopic> TopicsIn(MetadataImage image)

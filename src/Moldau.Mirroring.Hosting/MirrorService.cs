@@ -7,8 +7,8 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Waiting;
 using Moldau.Metadata.Image;
+using Moldau.Mirroring.Hosting.Coordinating;
 using Moldau.Mirroring.Hosting.Copying;
-using Moldau.Mirroring.Hosting.Stewarding;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Security;
@@ -18,14 +18,14 @@ namespace Moldau.Mirroring.Hosting;
 
 /// <summary>
 /// Runs the mirrors on one broker (docs/adr/0054): a <see cref="MirrorWorker"/> for the partitions that it leads, and the
-/// <see cref="Steward"/> while it leads <c>_moldau_mirrors</c>. Thread-safe.
+/// <see cref="MirrorCoordinator"/> while it leads <c>_moldau_mirrors</c>. Thread-safe.
 /// </summary>
 internal sealed class MirrorService : IAsyncDisposable
 {
     private readonly MirrorHost host;
     private readonly MirrorWorker worker;
     private readonly BackgroundLoop watch;
-    private volatile Steward? steward;
+    private volatile MirrorCoordinator? coordinator;
 
     /// <summary>Starts the service.</summary>
     /// <param name="node">The started node.</param>
@@ -44,7 +44,7 @@ internal sealed class MirrorService : IAsyncDisposable
     /// <summary>Answers a request for <see cref="MirrorRequest.Service"/>.</summary>
     public Task<byte[]> AnswerUserAsync(Access caller, byte[] request) =>
         AnswerAsync(request, MirrorJson.Default.MirrorRequest, MirrorJson.Default.MirrorAnswer, asked =>
-            new UserRequests(host, () => steward, caller, asked).AnswerAsync(watch.Stopping)
+            new UserRequests(host, () => coordinator, caller, asked).AnswerAsync(watch.Stopping)
         );
 
     /// <summary>Answers a request for <see cref="NodeRequest.Service"/>.</summary>
@@ -54,7 +54,7 @@ internal sealed class MirrorService : IAsyncDisposable
             if (!caller.IsNode)
                 throw new MirrorException(ErrorCode.ClusterAuthorizationFailed, "only the brokers of the cluster send this request");
             if (asked.Updates is not null)
-                return await UserRequests.Loaded(steward).SyncAsync(asked.Updates);
+                return await UserRequests.Loaded(coordinator).SyncAsync(asked.Updates);
             if (asked.Wakes)
                 await worker.CatchUpAsync();
             return new NodeAnswer([], [], worker.Report(asked.Mirror));
@@ -65,7 +65,7 @@ internal sealed class MirrorService : IAsyncDisposable
     {
         await watch.StopAsync();
         await worker.StopAsync();
-        if (steward is { } last)
+        if (coordinator is { } last)
             await last.StopAsync();
         await host.DisposeAsync();
     }
@@ -90,7 +90,7 @@ internal sealed class MirrorService : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new MirrorException(ErrorCode.NotCoordinator, "the steward of the mirrors has changed, or the mirror has");
+            throw new MirrorException(ErrorCode.NotCoordinator, "the coordinator of the mirrors has changed, or the mirror has");
         }
     }
 
@@ -99,9 +99,9 @@ internal sealed class MirrorService : IAsyncDisposable
         while (true)
         {
             MetadataImage image = host.Image;
-            bool isWaiting = await ReplaceStewardAsync(image);
+            bool isWaiting = await ReplaceCoordinatorAsync(image);
             worker.Wake();
-            steward?.Wake();
+            coordinator?.Wake();
             if (isWaiting)
                 await host.Scheduler.Delay(Limits.WorkerTurn, stopped);
             else
@@ -113,21 +113,21 @@ internal sealed class MirrorService : IAsyncDisposable
         }
     }
 
-    // Returns whether this node should be the steward, and its replica is not open yet.
-    private async Task<bool> ReplaceStewardAsync(MetadataImage image)
+    // Returns whether this node should be the coordinator, and its replica is not open yet.
+    private async Task<bool> ReplaceCoordinatorAsync(MetadataImage image)
     {
         TopicImage? topic = image.Topics.Find(ServiceTopics.Mirrors);
         bool leads = topic?.Partition(0)?.Leader == host.NodeId && TopicSettings.ModeOf(image, topic.Name) == WriteMode.Mirror;
         IPartition? partition = leads ? host.Find(topic!.Id, 0) : null;
         var epoch = new LeaderEpoch(topic?.Partition(0)?.LeaderEpoch ?? -1);
-        if (steward is { } last && (last.Partition != partition || last.Epoch != epoch))
+        if (coordinator is { } last && (last.Partition != partition || last.Epoch != epoch))
         {
-            steward = null;
+            coordinator = null;
             await last.StopAsync();
         }
 
         if (partition is not null)
-            steward ??= new Steward(host, partition, epoch);
+            coordinator ??= new MirrorCoordinator(host, partition, epoch);
         return leads && partition is null;
     }
 }

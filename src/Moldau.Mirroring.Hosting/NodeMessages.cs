@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 using Moldau.Client.Clusters;
 using Moldau.Client.Connections;
+using Moldau.Mirroring.Hosting.Coordinating;
 using Moldau.Mirroring.Hosting.Copying;
-using Moldau.Mirroring.Hosting.Stewarding;
 using Moldau.Protocol;
 
 namespace Moldau.Mirroring.Hosting;
@@ -10,7 +10,7 @@ namespace Moldau.Mirroring.Hosting;
 /// <summary>Identifies a partition of this cluster.</summary>
 internal readonly record struct PartitionKey(string TopicId, int Partition);
 
-/// <summary>Represents what a leader tells the steward about a partition.</summary>
+/// <summary>Represents what a leader tells the coordinator about a partition.</summary>
 /// <param name="Key">The partition.</param>
 /// <param name="LeaderEpoch">The epoch in which the sender leads it.</param>
 /// <param name="Position">The position to record; null to read the recorded one, and to fence earlier leaders.</param>
@@ -26,12 +26,12 @@ internal sealed record RecordedPosition(PartitionKey Key, CopyPosition Position)
 /// <param name="Status">The state.</param>
 internal sealed record PartitionReport(PartitionKey Key, string Mirror, string Topic, PartitionStatus Status)
 {
-    /// <summary>Returns whether the partition waits for consent. Only the steward gives a recreated topic its stop.</summary>
+    /// <summary>Returns whether the partition waits for consent. Only the coordinator gives a recreated topic its stop.</summary>
     public bool IsStopped() => Status is { Stop: not null } or { Problem: SourceFetcher.OtherTopic };
 }
 
 /// <summary>Represents a request of one broker to another. Properties may be added, and are never renamed.</summary>
-/// <param name="Updates">For the steward: the positions. Null asks a worker for its report.</param>
+/// <param name="Updates">For the coordinator: the positions. Null asks a worker for its report.</param>
 /// <param name="Mirror">For a worker: the mirror to report on; null for all.</param>
 /// <param name="Wakes">For a worker: whether it reads the definitions first.</param>
 internal sealed record NodeRequest(IReadOnlyList<PositionUpdate>? Updates, string? Mirror = null, bool Wakes = false)
@@ -65,8 +65,8 @@ internal sealed record NodeRequest(IReadOnlyList<PositionUpdate>? Updates, strin
 }
 
 /// <summary>Represents the answer to a <see cref="NodeRequest"/>.</summary>
-/// <param name="Mirrors">From the steward: all mirrors.</param>
-/// <param name="Positions">From the steward: the positions of the updates that it has accepted.</param>
+/// <param name="Mirrors">From the coordinator: all mirrors.</param>
+/// <param name="Positions">From the coordinator: the positions of the updates that it has accepted.</param>
 /// <param name="Reports">From a worker: the partitions that it leads.</param>
 internal sealed record NodeAnswer(
     IReadOnlyList<Mirror> Mirrors,
@@ -74,7 +74,7 @@ internal sealed record NodeAnswer(
     IReadOnlyList<PartitionReport> Reports
 );
 
-/// <summary>Writes and reads the messages between brokers, and the records of the steward.</summary>
+/// <summary>Writes and reads the messages between brokers, and the records of the coordinator.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull

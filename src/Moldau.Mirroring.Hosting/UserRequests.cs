@@ -3,31 +3,31 @@ using Moldau.Client.Admin;
 using Moldau.Insight;
 using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
+using Moldau.Mirroring.Hosting.Coordinating;
 using Moldau.Mirroring.Hosting.Sources;
-using Moldau.Mirroring.Hosting.Stewarding;
 using Moldau.Protocol;
 using Moldau.Security;
 using Moldau.Storage;
 
 namespace Moldau.Mirroring.Hosting;
 
-/// <summary>Authorizes one request of a user, and answers it on the steward. Other brokers name the steward.</summary>
+/// <summary>Authorizes one request of a user, and answers it on the coordinator. Other brokers name the coordinator.</summary>
 /// <param name="host">The broker.</param>
-/// <param name="current">Returns the steward; null while this node is not it.</param>
+/// <param name="current">Returns the coordinator; null while this node is not it.</param>
 /// <param name="caller">The user.</param>
 /// <param name="request">The request.</param>
-internal sealed class UserRequests(MirrorHost host, Func<Steward?> current, Access caller, MirrorRequest request)
+internal sealed class UserRequests(MirrorHost host, Func<MirrorCoordinator?> current, Access caller, MirrorRequest request)
 {
     private string Name => request.Name ?? throw MirrorException.Invalid("the request names no mirror");
 
-    /// <summary>Returns a steward that can answer.</summary>
+    /// <summary>Returns a coordinator that can answer.</summary>
     /// <exception cref="MirrorException">There is none here at the moment.</exception>
-    public static Steward Loaded(Steward? steward)
+    public static MirrorCoordinator Loaded(MirrorCoordinator? coordinator)
     {
         (
-            steward ?? throw new MirrorException(ErrorCode.NotCoordinator, $"this broker does not lead {ServiceTopics.Mirrors}")
+            coordinator ?? throw new MirrorException(ErrorCode.NotCoordinator, $"this broker does not lead {ServiceTopics.Mirrors}")
         ).CheckLoaded();
-        return steward;
+        return coordinator;
     }
 
     public async Task<MirrorAnswer> AnswerAsync(CancellationToken stopped)
@@ -42,13 +42,13 @@ internal sealed class UserRequests(MirrorHost host, Func<Steward?> current, Acce
             );
         if (request.Verb == MirrorVerb.Create)
             CheckReleases(host.Image.Cluster);
-        if (host.LedgerPartition is not { } ledger)
-            return await WithoutLedgerAsync(stopped);
+        if (host.StatePartition is not { } stateLog)
+            return await WithoutStateLogAsync(stopped);
         if (TopicSettings.ModeOf(host.Image, ServiceTopics.Mirrors) != WriteMode.Mirror)
             throw MirrorException.Invalid($"clients can write to the topic {ServiceTopics.Mirrors}, so it is not trusted; delete it");
-        if (ledger.Leader != host.NodeId)
-            return ledger.Leader >= 0
-                ? new MirrorAnswer { Steward = ledger.Leader }
+        if (stateLog.Leader != host.NodeId)
+            return stateLog.Leader >= 0
+                ? new MirrorAnswer { Coordinator = stateLog.Leader }
                 : throw new MirrorException(ErrorCode.CoordinatorNotAvailable, $"the topic {ServiceTopics.Mirrors} has no leader");
         return await AnswerAsync(Loaded(current()));
     }
@@ -65,8 +65,8 @@ internal sealed class UserRequests(MirrorHost host, Func<Steward?> current, Acce
         }
     }
 
-    // Only a mirror creates the topic, or mirror topics whose ledger was deleted.
-    private async Task<MirrorAnswer> WithoutLedgerAsync(CancellationToken stopped)
+    // Only a mirror creates the topic, or mirror topics whose state log was deleted.
+    private async Task<MirrorAnswer> WithoutStateLogAsync(CancellationToken stopped)
     {
         if (host.TopicsIn(host.Image).Count == 0)
         {
@@ -74,7 +74,7 @@ internal sealed class UserRequests(MirrorHost host, Func<Steward?> current, Acce
                 return request is { Verb: MirrorVerb.Status, Name: null }
                     ? new MirrorAnswer { Mirrors = [] }
                     : throw MirrorException.NotFound(Name);
-            (_, MirrorPreview preview) = await Definitions.PreviewAsync(host, new LedgerState(), caller, request, stopped);
+            (_, MirrorPreview preview) = await Definitions.PreviewAsync(host, new CoordinatorState(), caller, request, stopped);
             if (request.IsDryRun)
                 return new MirrorAnswer { Preview = preview };
         }
@@ -88,12 +88,12 @@ internal sealed class UserRequests(MirrorHost host, Func<Steward?> current, Acce
             );
     }
 
-    private async Task<MirrorAnswer> AnswerAsync(Steward steward)
+    private async Task<MirrorAnswer> AnswerAsync(MirrorCoordinator coordinator)
     {
-        LedgerState state = steward.Ledger.State;
-        var view = new StatusView(host, steward);
+        CoordinatorState state = coordinator.StateLog.State;
+        var view = new StatusView(host, coordinator);
         if (request.Verb is MirrorVerb.Create or MirrorVerb.Alter)
-            return await DefineAsync(steward);
+            return await DefineAsync(coordinator);
         if (request.Verb == MirrorVerb.Status)
         {
             List<MirrorStatus> all = [];
@@ -106,10 +106,10 @@ internal sealed class UserRequests(MirrorHost host, Func<Steward?> current, Acce
         switch (request)
         {
             case { Verb: MirrorVerb.Order, Order: { } order }:
-                return new MirrorAnswer { Plan = await new Orders(host, steward, mirror, order, caller, Report).RunAsync() };
+                return new MirrorAnswer { Plan = await new Orders(host, coordinator, mirror, order, caller, Report).RunAsync() };
             case { Verb: MirrorVerb.Compare, Comparison: { } part }:
                 return caller.Allows(AclOperation.Read, ResourceType.Topic, part.Topic)
-                    ? new MirrorAnswer { Comparison = await new PartitionComparison(host, steward, mirror, part).RunAsync() }
+                    ? new MirrorAnswer { Comparison = await new PartitionComparison(host, coordinator, mirror, part).RunAsync() }
                     : throw new MirrorException(
                         ErrorCode.TopicAuthorizationFailed,
                         $"{caller.Principal} needs 'read' on the topic {part.Topic}"
@@ -118,14 +118,14 @@ internal sealed class UserRequests(MirrorHost host, Func<Steward?> current, Acce
                 Definitions.Delete(host, state, Name);
                 break;
             case { Verb: MirrorVerb.Delete }:
-                await ChangeAsync(steward, "has deleted it", latest => Definitions.Delete(host, latest, Name));
+                await ChangeAsync(coordinator, "has deleted it", latest => Definitions.Delete(host, latest, Name));
                 break;
             case { Verb: MirrorVerb.Pause or MirrorVerb.Resume }:
                 bool pauses = request.Verb == MirrorVerb.Pause;
-                await ChangeAsync(steward, pauses ? "has paused it" : "has resumed it", latest =>
-                    [LedgerRecord.Of(Find(latest) with { IsPaused = pauses })]
+                await ChangeAsync(coordinator, pauses ? "has paused it" : "has resumed it", latest =>
+                    [StateRecord.Of(Find(latest) with { IsPaused = pauses })]
                 );
-                await steward.UpkeepOf(mirror).SettleAsync();
+                await coordinator.UpkeepOf(mirror).SettleAsync();
                 await view.DescribeAsync(mirror, wakes: true);
                 break;
             default:
@@ -135,27 +135,27 @@ internal sealed class UserRequests(MirrorHost host, Func<Steward?> current, Acce
         return new MirrorAnswer();
     }
 
-    private async Task<MirrorAnswer> DefineAsync(Steward steward)
+    private async Task<MirrorAnswer> DefineAsync(MirrorCoordinator coordinator)
     {
-        LedgerState state = steward.Ledger.State;
-        (Mirror mirror, MirrorPreview preview) = await Definitions.PreviewAsync(host, state, caller, request, steward.Stopping);
+        CoordinatorState state = coordinator.StateLog.State;
+        (Mirror mirror, MirrorPreview preview) = await Definitions.PreviewAsync(host, state, caller, request, coordinator.Stopping);
         if (!request.IsDryRun && mirror.Revision != state.Mirrors.GetValueOrDefault(mirror.Definition.Name)?.Revision)
         {
             string change =
                 mirror.Revision == 1 ? $"has created it for the cluster {mirror.SourceClusterId}" : "has changed its definition";
-            await ChangeAsync(steward, change, latest => Definitions.Put(latest, mirror));
-            await new StatusView(host, steward).DescribeAsync(mirror, wakes: true);
+            await ChangeAsync(coordinator, change, latest => Definitions.Put(latest, mirror));
+            await new StatusView(host, coordinator).DescribeAsync(mirror, wakes: true);
         }
 
         return new MirrorAnswer { Preview = preview };
     }
 
-    private Mirror Find(LedgerState state) => state.Mirrors.GetValueOrDefault(Name) ?? throw MirrorException.NotFound(Name);
+    private Mirror Find(CoordinatorState state) => state.Mirrors.GetValueOrDefault(Name) ?? throw MirrorException.NotFound(Name);
 
-    private async Task ChangeAsync(Steward steward, string what, Func<LedgerState, IEnumerable<LedgerRecord>> change)
+    private async Task ChangeAsync(MirrorCoordinator coordinator, string what, Func<CoordinatorState, IEnumerable<StateRecord>> change)
     {
-        await steward.Ledger.ChangeAsync(change, steward.Stopping);
-        steward.Wake();
+        await coordinator.StateLog.ChangeAsync(change, coordinator.Stopping);
+        coordinator.Wake();
         Report(what);
     }
 

@@ -6,15 +6,15 @@ using Moldau.Protocol;
 namespace Moldau.Mirroring;
 
 /// <summary>
-/// Manages the mirrors of a cluster. Each call goes to the steward, and throws a <see cref="MirrorException"/> if that refuses it.
+/// Manages the mirrors of a cluster. Each call goes to the coordinator, and throws a <see cref="MirrorException"/> if that refuses it.
 /// </summary>
 internal sealed class MirrorAdmin(KafkaClient client)
 {
-    // The steward answers after it has asked the source, and a promotion copies the offsets of all groups.
+    // The coordinator answers after it has asked the source, and a promotion copies the offsets of all groups.
     private static readonly TimeSpan AnswerTime = TimeSpan.FromMinutes(2),
         Pace = TimeSpan.FromMilliseconds(100);
 
-    private int? steward;
+    private int? coordinator;
 
     /// <summary>Returns all mirrors, by name.</summary>
     public async Task<IReadOnlyList<MirrorStatus>> ListAsync(CancellationToken cancellation) =>
@@ -89,7 +89,7 @@ internal sealed class MirrorAdmin(KafkaClient client)
             try
             {
                 KafkaConnection connection = await (
-                    steward is { } known ? cluster.BrokerAsync(known, cancellation) : cluster.AnyAsync(attempt > 0, cancellation)
+                    coordinator is { } known ? cluster.BrokerAsync(known, cancellation) : cluster.AnyAsync(attempt > 0, cancellation)
                 );
                 MirrorAnswer answer = await ServiceCall.SendAsync(
                     connection,
@@ -99,9 +99,9 @@ internal sealed class MirrorAdmin(KafkaClient client)
                     AnswerTime,
                     cancellation
                 );
-                if (answer.Steward is not { } other)
+                if (answer.Coordinator is not { } other)
                     return answer;
-                steward = other;
+                coordinator = other;
                 if (isLast)
                     throw new MirrorException(ErrorCode.CoordinatorNotAvailable, "the brokers disagree about who manages the mirrors");
                 if (attempt == 0)
@@ -109,7 +109,7 @@ internal sealed class MirrorAdmin(KafkaClient client)
             }
             catch (KafkaException e) when (e.IsRetriable && !isLast)
             {
-                steward = null;
+                coordinator = null;
             }
 
             await cluster.Scheduler.Delay(Pace, cancellation);

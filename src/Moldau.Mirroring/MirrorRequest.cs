@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Moldau.Mirroring;
 
-/// <summary>Specifies what a user asks of the steward.</summary>
+/// <summary>Specifies what a user asks of the coordinator.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<MirrorVerb>))]
 internal enum MirrorVerb
 {
@@ -56,7 +56,8 @@ internal sealed record MirrorRequest(MirrorVerb Verb, string? Name)
 internal sealed record MirrorAnswer
 {
     /// <summary>Gets the broker that has to be asked instead; null if this one has answered.</summary>
-    public int? Steward { get; init; }
+    [JsonPropertyName("steward")]
+    public int? Coordinator { get; init; }
 
     /// <summary>Gets the status of the mirrors.</summary>
     public IReadOnlyList<MirrorStatus>? Mirrors { get; init; }

@@ -124,9 +124,9 @@ public sealed class EndingTests
                 await sites.CreateAsync();
                 for (int partition = 0; partition < 3; partition++)
                     await sites.CopiedAsync("t", partition);
-                int steward = (await sites.Here.Admin.Topics.DescribeAsync(["_moldau_mirrors"]))[0].Partitions[0].LeaderId,
-                    silent = (steward % 3) + 1;
-                sites.World.Network.Block(sites.Here.Hosts[steward - 1], sites.Here.Hosts[silent - 1]);
+                int coordinator = (await sites.Here.Admin.Topics.DescribeAsync(["_moldau_mirrors"]))[0].Partitions[0].LeaderId,
+                    silent = (coordinator % 3) + 1;
+                sites.World.Network.Block(sites.Here.Hosts[coordinator - 1], sites.Here.Hosts[silent - 1]);
 
                 MirrorPlan plan = await sites.PlanAsync(new MirrorOrder(MirrorAction.FailOver, []));
 

@@ -141,7 +141,7 @@ public sealed class OffsetRuleTests
 
     private static Commit? Of(long? offset) => offset is null ? null : new Commit(offset.Value);
 
-    // One partition through several passes, each by a new steward that has only the note.
+    // One partition through several passes, each by a new coordinator that has only the note.
     private sealed class Story
     {
         private byte[]? note;

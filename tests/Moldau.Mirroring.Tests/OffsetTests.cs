@@ -76,7 +76,7 @@ public sealed class OffsetTests
         });
 
     [Fact]
-    public void A_group_that_has_moved_keeps_its_offsets_also_under_another_steward() =>
+    public void A_group_that_has_moved_keeps_its_offsets_also_under_another_coordinator() =>
         TwoSites.Run(
             static async sites =>
             {
@@ -89,8 +89,8 @@ public sealed class OffsetTests
                 await CommitAsync(sites.Source, "g", 4);
                 await CommitAsync(sites.Source, "stays", 4);
                 await CommitAsync(sites.Here, "g", 9);
-                int steward = (await sites.Here.Admin.Topics.DescribeAsync(["_moldau_mirrors"]))[0].Partitions[0].LeaderId;
-                sites.Here.Hosts[steward - 1].Kill();
+                int coordinator = (await sites.Here.Admin.Topics.DescribeAsync(["_moldau_mirrors"]))[0].Partitions[0].LeaderId;
+                sites.Here.Hosts[coordinator - 1].Kill();
                 await sites.WaitAsync(15);
                 await sites.PauseAsync(false);
 

@@ -42,10 +42,10 @@ public sealed class SourcePropertyTests
     [InlineData("security.protocol=SASL_SSL|sasl.mechanism=AWS_MSK_IAM", "MSK IAM")]
     [InlineData("security.protocol=TLS", "expected PLAINTEXT")]
     [InlineData("connections.max.idle.ms=soon", "expected a whole number")]
-    public void Properties_are_refused_by_the_tool_and_the_steward_without_quoting_a_secret(string text, string reason)
+    public void Properties_are_refused_by_the_tool_and_the_coordinator_without_quoting_a_secret(string text, string reason)
     {
         MirrorDefinition definition = new("m", "old:9092", ["*"]) { SourceConfig = Parse(text), Schemas = new("https://registry.example") };
-        foreach (Action check in (Action[])[() => Prepare(text), () => Hosting.Stewarding.DefinitionRules.Check(definition)])
+        foreach (Action check in (Action[])[() => Prepare(text), () => Hosting.Coordinating.DefinitionRules.Check(definition)])
         {
             string message = Assert.Throws<MirrorException>(check).Message;
             Assert.Contains(reason, message, StringComparison.Ordinal);
@@ -71,7 +71,7 @@ public sealed class SourcePropertyTests
     [InlineData("security.protocol=SSL|ssl.keystore.key=${file:/secrets/tls.key}|ssl.keystore.certificate.chain=${file:/secrets/tls.crt}")]
     [InlineData(Endpoint + "file:///secrets/token")]
     [InlineData(Endpoint + "https://issuer.example/t?p=a|sasl.jaas.config=m required clientId=c clientSecret=\"${env:S}\" extension_a=b;")]
-    public void Prepared_properties_pass_the_steward_and_do_not_change_again(string text)
+    public void Prepared_properties_pass_the_coordinator_and_do_not_change_again(string text)
     {
         (IReadOnlyDictionary<string, string> kept, IReadOnlyList<string> warnings) = Prepare(text);
         Assert.Empty(warnings);

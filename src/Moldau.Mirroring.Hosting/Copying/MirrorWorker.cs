@@ -11,7 +11,7 @@ namespace Moldau.Mirroring.Hosting.Copying;
 
 /// <summary>
 /// Copies the mirror partitions that this node leads. Each turn compares them with the metadata, exchanges positions and definitions with
-/// the steward, and assigns them to their sources. While the steward is away, copying goes on until a position has to change.
+/// the coordinator, and assigns them to their sources. While the coordinator is away, copying goes on until a position has to change.
 /// </summary>
 internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Scheduler, "mirror worker", host.Node.Memory)
 {
@@ -99,10 +99,14 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
         ];
         try
         {
-            int steward = host.LedgerPartition?.Leader ?? -1;
+            int coordinator = host.StatePartition?.Leader ?? -1;
             foreach ((PartitionCopy Copy, PositionUpdate Update)[] chunk in pending.Chunk(Limits.PartitionsPerSync).DefaultIfEmpty([]))
             {
-                NodeAnswer answer = await new NodeRequest([.. chunk.Select(static each => each.Update)]).SendAsync(host, steward, stopped);
+                NodeAnswer answer = await new NodeRequest([.. chunk.Select(static each => each.Update)]).SendAsync(
+                    host,
+                    coordinator,
+                    stopped
+                );
                 mirrors = answer.Mirrors;
                 Dictionary<PartitionKey, CopyPosition> recorded = answer.Positions.ToDictionary(
                     static each => each.Key,
@@ -118,7 +122,7 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
         }
         catch (KafkaException failure)
         {
-            foreach ((PartitionCopy copy, _) in pending.Where(static each => each.Copy.IsWaitingForSteward))
+            foreach ((PartitionCopy copy, _) in pending.Where(static each => each.Copy.IsWaitingForCoordinator))
                 copy.Failed($"its position cannot be recorded: {failure.Message}");
             return false;
         }

@@ -24,7 +24,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     private readonly Lock gate = new();
     private readonly CopyLag lag = new();
 
-    // Null until the steward has answered. Nothing is appended while the two differ.
+    // Null until the coordinator has answered. Nothing is appended while the two differ.
     private CopyPosition? position,
         saved;
     private (string Reason, long SinceMs)? problem;
@@ -67,10 +67,10 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     /// <summary>Gets whether the source's last answer was applied. Otherwise a fetch session must not leave the partition out.</summary>
     public bool IsInformed { get; private set; }
 
-    /// <summary>Gets whether nothing can be appended before the steward has answered.</summary>
-    public bool IsWaitingForSteward => position is null || !IsSaved;
+    /// <summary>Gets whether nothing can be appended before the coordinator has answered.</summary>
+    public bool IsWaitingForCoordinator => position is null || !IsSaved;
 
-    /// <summary>Returns what to tell the steward; null if there is nothing. A stopped partition asks whether it has consent.</summary>
+    /// <summary>Returns what to tell the coordinator; null if there is nothing. A stopped partition asks whether it has consent.</summary>
     public PositionUpdate? NextUpdate(long nowMs)
     {
         lock (gate)
@@ -87,7 +87,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         }
     }
 
-    /// <summary>Takes the steward's answer to an update.</summary>
+    /// <summary>Takes the coordinator's answer to an update.</summary>
     public void Recorded(PositionUpdate update, CopyPosition recorded, long nowMs)
     {
         CopyPosition? first = position is null ? Fitted(recorded) : null;

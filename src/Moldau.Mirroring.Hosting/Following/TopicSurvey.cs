@@ -4,7 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
-using Moldau.Mirroring.Hosting.Stewarding;
+using Moldau.Mirroring.Hosting.Coordinating;
 using Moldau.Protocol;
 
 namespace Moldau.Mirroring.Hosting.Following;
@@ -70,7 +70,7 @@ internal sealed class TopicSurvey
     public static async Task<TopicSurvey> TakeAsync(
         MirrorHost host,
         Mirror mirror,
-        LedgerState state,
+        CoordinatorState state,
         KafkaClient source,
         CancellationToken cancellation
     )
@@ -103,7 +103,7 @@ internal sealed class TopicSurvey
 
     private void Skip(CopiedKind kind, string topic, string reason) => NotCopied.Add(new NotCopied(kind, topic, reason));
 
-    private List<(TopicMetadata, MirrorTopic?)> Compare(MirrorHost host, Mirror mirror, LedgerState state, Predicate<string> selects)
+    private List<(TopicMetadata, MirrorTopic?)> Compare(MirrorHost host, Mirror mirror, CoordinatorState state, Predicate<string> selects)
     {
         MetadataImage image = host.Image;
         string name = mirror.Definition.Name;
@@ -166,7 +166,7 @@ internal sealed class TopicSurvey
     }
 
     // Late writes are counted for the partitions of the copy. These are the other places that the source's clients can write to.
-    private static string? Outgrown(Ending ending, TopicMetadata there, LedgerState state) =>
+    private static string? Outgrown(Ending ending, TopicMetadata there, CoordinatorState state) =>
         there.Error != ErrorCode.None ? null
         : there.Id.ToString() != ending.SourceId && ending.SourceId != Uuid.Zero.ToString()
             ? "its copy has ended, and the source has another topic with this name"

@@ -4,7 +4,7 @@ namespace Moldau.Mirroring.Hosting.Sources;
 
 /// <summary>
 /// Contains the keys whose latest record so far is on one side only. Compaction explains that only if a later record follows. The caller
-/// of a comparison carries them from part to part, so that the steward keeps nothing.
+/// of a comparison carries them from part to part, so that the coordinator keeps nothing.
 /// </summary>
 internal sealed class OpenKeys
 {
@@ -53,7 +53,7 @@ internal sealed class OpenKeys
         return Count > 0 ? bytes : null;
     }
 
-    // FNV-1a, which is the same on every steward.
+    // FNV-1a, which is the same on every coordinator.
     private static long HashOf(ReadOnlySpan<byte> key)
     {
         ulong hash = 14695981039346656037;

@@ -1,6 +1,6 @@
 using Moldau.Client;
+using Moldau.Mirroring.Hosting.Coordinating;
 using Moldau.Mirroring.Hosting.Copying;
-using Moldau.Mirroring.Hosting.Stewarding;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Compression;
@@ -9,10 +9,10 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Mirroring.Hosting.Sources;
 
 /// <summary>
-/// Compares a part of a mirror's partition with the source, by reading both as a consumer. It holds the steward's client of the source for
+/// Compares a part of a mirror's partition with the source, by reading both as a consumer. It holds the coordinator's client of the source for
 /// one request at a time, so that passes and promotions go on.
 /// </summary>
-internal sealed class PartitionComparison(MirrorHost host, Steward steward, Mirror mirror, ComparisonRequest part)
+internal sealed class PartitionComparison(MirrorHost host, MirrorCoordinator coordinator, Mirror mirror, ComparisonRequest part)
 {
     private readonly OpenKeys open = new(part.OpenKeys);
 
@@ -24,7 +24,9 @@ internal sealed class PartitionComparison(MirrorHost host, Steward steward, Mirr
         // The copy first: whatever it has, or has trimmed, the source had before.
         ComparedLog copy = await DescribeAsync(isSource: false);
         // Read after the end of the copy, since facts are recorded before the append.
-        CopyPosition? position = steward.Ledger.State.Positions.GetValueOrDefault(new PartitionKey($"{copy.TopicId}", part.Partition));
+        CopyPosition? position = coordinator.StateLog.State.Positions.GetValueOrDefault(
+            new PartitionKey($"{copy.TopicId}", part.Partition)
+        );
         long copiedEnd = position?.FinalEnd ?? (position is null && ending is not null ? 0 : copy.End),
             end = Math.Min(Math.Min(copy.End, copiedEnd), part.To ?? long.MaxValue),
             first = Math.Max(part.From, position?.Start ?? 0);
@@ -49,7 +51,7 @@ internal sealed class PartitionComparison(MirrorHost host, Steward steward, Mirr
         string name = mirror.Definition.Name;
         Metadata.Image.TopicImage? here = host.Image.Topics.Find(part.Topic);
         Ending? ending =
-            steward.Ledger.State.Endings.GetValueOrDefault(part.Topic) is { } known
+            coordinator.StateLog.State.Endings.GetValueOrDefault(part.Topic) is { } known
             && known.Mirror == name
             && known.TopicId == $"{here?.Id}"
                 ? known
@@ -156,7 +158,7 @@ internal sealed class PartitionComparison(MirrorHost host, Steward steward, Mirr
     {
         try
         {
-            return await (isSource ? steward.UpkeepOf(mirror).WithSourceAsync(ask) : ask(host.Here, steward.Stopping));
+            return await (isSource ? coordinator.UpkeepOf(mirror).WithSourceAsync(ask) : ask(host.Here, coordinator.Stopping));
         }
         catch (Exception failure) when (failure is RecordFormatException or (KafkaException and not MirrorException))
         {

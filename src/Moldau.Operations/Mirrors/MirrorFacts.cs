@@ -122,7 +122,7 @@ internal static class MirrorFacts
         followers.Select(static each =>
             (
                 each.Kind == CopiedKind.Acl ? "ACLs" : $"{each.Kind}s",
-                each.At is { } at ? $"{Numbers.Of(each.Count)}, last copied {Time(at)}" : "not copied since this steward has begun"
+                each.At is { } at ? $"{Numbers.Of(each.Count)}, last copied {Time(at)}" : "not copied since this coordinator has begun"
             )
         );
 

@@ -178,7 +178,7 @@ internal sealed class MirrorScenario
         return setup.Definition(source, since);
     }
 
-    // Returns the status; null if the steward does not answer.
+    // Returns the status; null if the coordinator does not answer.
     private async Task<MirrorStatus?> ObserveAsync()
     {
         await process.Scheduler.Delay(StatusInterval);

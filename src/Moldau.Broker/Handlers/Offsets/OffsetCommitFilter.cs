@@ -35,7 +35,7 @@ internal sealed class OffsetCommitFilter(GroupTopics topics, ApiKey api, TableCh
         foreach (OffsetCommitRequest.OffsetCommitRequestTopic asked in request.Topics)
         {
             ErrorCode error = topics.Find(access, api, byId, asked.Name, asked.TopicId, out TopicImage? topic);
-            // A late commit of a replaced steward must not set back the consumers that have moved here.
+            // A late commit of a replaced mirror coordinator must not set back the consumers that have moved here.
             if (topic is not null && OwnTags.OffsetCommit.IsMirrored.In(request.UnknownTags) is not null && !topics.IsCopied(topic))
                 error = ErrorCode.PolicyViolation;
             var taken = new OffsetCommitRequest.OffsetCommitRequestTopic

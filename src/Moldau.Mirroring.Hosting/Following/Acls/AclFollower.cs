@@ -2,7 +2,7 @@ using System.Globalization;
 using Moldau.Broker.Configuration;
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Mirroring.Hosting.Stewarding;
+using Moldau.Mirroring.Hosting.Coordinating;
 using Moldau.Protocol;
 using Moldau.Security;
 
@@ -37,7 +37,7 @@ internal sealed class AclFollower(NamePatterns groups) : IFollower
             throw MirrorException.Invalid("the source hides its ACLs; the mirror's user needs Describe on the cluster");
         // Also those that the source has lost, or that the owner may no longer write: their readers are revoked all the same.
         List<MirrorTopic> copies = host.TopicsOf(mirror);
-        LedgerState state = pass.Ledger.State;
+        CoordinatorState state = pass.StateLog.State;
         List<string> topics = [.. copies.Where(each => state.EndingOf(each) is null).Select(static each => each.Name)];
         var findings = new Findings(Kind);
         List<AclEntry> wanted = new AclSelection(topics, groups, here, findings).Select(source);
@@ -104,8 +104,8 @@ internal sealed class AclFollower(NamePatterns groups) : IFollower
         Task NoteAsync(IEnumerable<AclEntry> entries, byte[]? value)
         {
             string mirror = pass.Mirror.Definition.Name;
-            IEnumerable<string> names = entries.Select(NameOf).Where(name => pass.Ledger.State.Note(mirror, name)?[0] != value?[0]);
-            return pass.Ledger.ChangeInStepsAsync(names.Select(name => LedgerRecord.Note(mirror, name, value)), cancellation);
+            IEnumerable<string> names = entries.Select(NameOf).Where(name => pass.StateLog.State.Note(mirror, name)?[0] != value?[0]);
+            return pass.StateLog.ChangeInStepsAsync(names.Select(name => StateRecord.Note(mirror, name, value)), cancellation);
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class AclFollower(NamePatterns groups) : IFollower
                 + $"{Uri.EscapeDataString(entry.ResourceName)}/{Uri.EscapeDataString(entry.Principal)}/{Uri.EscapeDataString(entry.Host)}"
         );
 
-    private static IEnumerable<(AclEntry, bool)> NotesIn(LedgerState state, string mirror) =>
+    private static IEnumerable<(AclEntry, bool)> NotesIn(CoordinatorState state, string mirror) =>
         from name in state.NotesOf(mirror)
         where name.StartsWith(NotePrefix, StringComparison.Ordinal)
         let parts = Array.ConvertAll(name.Split('/'), Uri.UnescapeDataString)

@@ -1,6 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
-using Moldau.Mirroring.Hosting.Stewarding;
+using Moldau.Mirroring.Hosting.Coordinating;
 using Moldau.Protocol;
 using Moldau.Security;
 
@@ -27,7 +27,7 @@ internal sealed class GroupCopy(OffsetRound round, string id, bool isSelected)
     public Dictionary<TopicPartition, Commit?>? Source { get; private set; }
 
     /// <summary>Gets the notes that have changed.</summary>
-    public List<LedgerRecord> Notes { get; } = [];
+    public List<StateRecord> Notes { get; } = [];
 
     /// <summary>Gets the topics for which offsets are to be written.</summary>
     public IEnumerable<MirrorTopic> Written => plans.Where(static each => each.Plan.Writes.Count > 0).Select(static each => each.Topic);
@@ -142,7 +142,7 @@ internal sealed class GroupCopy(OffsetRound round, string id, bool isSelected)
         {
             MirrorTopic topic = round.Topics[name];
             string key = OffsetNote.NameOf(topic.Id, id);
-            byte[]? noted = Pass.Ledger.State.Note(mirror, key);
+            byte[]? noted = Pass.StateLog.State.Note(mirror, key);
             IEnumerable<OffsetFacts> facts =
                 from number in partitions[name].Order()
                 let at = new TopicPartition(name, number)
@@ -155,7 +155,7 @@ internal sealed class GroupCopy(OffsetRound round, string id, bool isSelected)
             OffsetPlan plan = OffsetRules.Plan(OffsetNote.Read(noted), [.. facts], Pass.Host.NowMs, Pass.Final.Contains(name), joinsHere);
             plans.Add((topic, plan));
             if (plan.Note.ToBytes() is var next && !next.AsSpan().SequenceEqual(noted))
-                Notes.Add(LedgerRecord.Note(mirror, key, next));
+                Notes.Add(StateRecord.Note(mirror, key, next));
         }
 
         return plans.Exists(static each => each.Plan.IsHeld);

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
-using Moldau.Mirroring.Hosting.Stewarding;
+using Moldau.Mirroring.Hosting.Coordinating;
 using Moldau.Protocol;
 
 namespace Moldau.Mirroring.Hosting.Following.Offsets;
@@ -35,7 +35,7 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
     public async Task<FollowerResult> PassAsync(FollowerPass pass, CancellationToken cancellation)
     {
         var findings = new Findings(Kind);
-        await pass.Ledger.ChangeInStepsAsync(Orphans(pass), cancellation);
+        await pass.StateLog.ChangeInStepsAsync(Orphans(pass), cancellation);
         var round = new OffsetRound(pass, cancellation);
         if (pass.Topics.Count == 0 || (patterns.IsEmpty && pass.Final.Count == 0 && round.NotedTopics.Count == 0))
             return findings.ToResult(0);
@@ -68,13 +68,13 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => default;
 
-    private static IEnumerable<LedgerRecord> Orphans(FollowerPass pass)
+    private static IEnumerable<StateRecord> Orphans(FollowerPass pass)
     {
         string mirror = pass.Mirror.Definition.Name;
         HashSet<Uuid> topics = [.. pass.Host.TopicsOf(mirror).Select(static each => each.Id)];
-        return from name in pass.Ledger.State.NotesOf(mirror)
+        return from name in pass.StateLog.State.NotesOf(mirror)
             where OffsetNote.Parse(name) is { } note && !topics.Contains(note.TopicId)
-            select LedgerRecord.Note(mirror, name, null);
+            select StateRecord.Note(mirror, name, null);
     }
 
     private static string? ReasonToSkip(string group, SortedDictionary<string, GroupListing> listed) =>
@@ -88,7 +88,7 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
         {
             (KafkaException? unread, bool hasReadAll) = await Overlap.RunAsync(step, Lanes, static each => each.ReadAsync());
             await round.CheckTopicsAsync(step.SelectMany(static each => each.Written));
-            await round.Pass.Ledger.ChangeInStepsAsync(step.SelectMany(static each => each.Notes), cancellation);
+            await round.Pass.StateLog.ChangeInStepsAsync(step.SelectMany(static each => each.Notes), cancellation);
             (KafkaException? unwritten, bool hasWrittenAll) = await Overlap.RunAsync(step, Lanes, static each => each.WriteAsync());
             findings.Fail(unread ?? unwritten);
             if (!hasReadAll || !hasWrittenAll)

@@ -20,7 +20,7 @@ internal sealed class OffsetRound(FollowerPass pass, CancellationToken cancellat
     /// <summary>Gets the names of the topics for which each group has a note.</summary>
     public ILookup<string, string> NotedTopics { get; } =
         (
-            from name in pass.Ledger.State.NotesOf(pass.Mirror.Definition.Name)
+            from name in pass.StateLog.State.NotesOf(pass.Mirror.Definition.Name)
             let note = OffsetNote.Parse(name)
             where note is not null
             join topic in pass.Topics on note!.Value.TopicId equals topic.Id
@@ -36,7 +36,7 @@ internal sealed class OffsetRound(FollowerPass pass, CancellationToken cancellat
         Dictionary<TopicPartition, long> firsts = (
             from topic in pass.Topics
             from each in topic.Image.Partitions
-            let position = pass.Ledger.State.Positions.GetValueOrDefault(new PartitionKey(topic.Id.ToString(), each.Key))
+            let position = pass.StateLog.State.Positions.GetValueOrDefault(new PartitionKey(topic.Id.ToString(), each.Key))
             where each.Value.Leader >= 0 && position is { IsBegun: true, Stop: null or { IsAccepted: true } }
             select KeyValuePair.Create(new TopicPartition(topic.Name, each.Key), position.Start)
         ).ToDictionary();

@@ -56,7 +56,7 @@ internal static class OffsetRules
     // A promotion writes older offsets again, so that they do not expire soon after it.
     private static readonly TimeSpan RenewalAge = TimeSpan.FromHours(1);
 
-    // A write whose wait has ended, or that of a replaced steward, can still arrive.
+    // A write whose wait has ended, or that of a replaced coordinator, can still arrive.
     private const int OwnMarks = 4;
 
     /// <summary>Returns the plan for a group and a topic.</summary>

@@ -36,7 +36,7 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
         var findings = new Findings(Kind);
         if (await reader.ReadAsync(pass, cancellation) is { } there)
         {
-            HashSet<string> now = [.. pass.Ledger.State.Endings.Keys.Except(pass.Topics.Select(static each => each.Name))];
+            HashSet<string> now = [.. pass.StateLog.State.Endings.Keys.Except(pass.Topics.Select(static each => each.Name))];
             if (!now.SetEquals(ended))
                 (ended, settled) = (now, null);
             var scope = new ImportScope(subjects.Includes, subjects.Includes(null), now.Contains, new OwnerAccess(host, pass.Mirror.Owner));

@@ -12,7 +12,7 @@ namespace Moldau.Commands.Mirrors;
 /// <summary><c>moldau mirror verify</c>.</summary>
 internal static class MirrorVerifyCommand
 {
-    // The steward reads both sides of each of them.
+    // The coordinator reads both sides of each of them.
     private const int PartitionsAtOnce = 4;
 
     // Two histories differ at every offset.

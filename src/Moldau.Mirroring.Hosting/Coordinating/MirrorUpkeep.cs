@@ -7,9 +7,9 @@ using Moldau.Mirroring.Hosting.Following;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
-namespace Moldau.Mirroring.Hosting.Stewarding;
+namespace Moldau.Mirroring.Hosting.Coordinating;
 
-/// <summary>Contains what the steward has last seen of a mirror's source. Immutable.</summary>
+/// <summary>Contains what the coordinator has last seen of a mirror's source. Immutable.</summary>
 internal sealed record SourceView
 {
     /// <summary>Gets why the latest pass has failed; null if it has not.</summary>
@@ -33,11 +33,11 @@ internal sealed record SourceView
 }
 
 /// <summary>
-/// Makes everything but the records follow the source of one mirror, on the steward, for one revision of its definition: topics, configs,
+/// Makes everything but the records follow the source of one mirror, on the coordinator, for one revision of its definition: topics, configs,
 /// and the <see cref="Followers"/>. It also watches the source for writes to topics that have ended.
 /// </summary>
 #pragma warning disable CA1001 // The semaphore has no wait handle.
-internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror, SourceView earlier)
+internal sealed class MirrorUpkeep(MirrorHost host, StateLog stateLog, Mirror mirror, SourceView earlier)
     : BackgroundLoop(host.Scheduler, "mirror maintenance", host.Node.Memory)
 #pragma warning restore CA1001
 {
@@ -57,7 +57,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
 
     // Pausing and ending change no revision.
     private Mirror Current =>
-        ledger.State.Mirrors.GetValueOrDefault(mirror.Definition.Name) is { } now && now.Id == mirror.Id ? now : mirror;
+        stateLog.State.Mirrors.GetValueOrDefault(mirror.Definition.Name) is { } now && now.Id == mirror.Id ? now : mirror;
 
     /// <summary>Runs work with the source, while no pass runs. The token is cancelled when the definition changes.</summary>
     /// <exception cref="KafkaException">The source cannot be used, or the work has failed.</exception>
@@ -97,7 +97,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
     public async Task<(TopicSurvey Survey, HashSet<string> Changed)> FollowTopicsAsync(KafkaClient client, CancellationToken cancellation)
     {
         ClusterSnapshot before = client.Snapshot;
-        TopicSurvey survey = await TopicSurvey.TakeAsync(host, Current, ledger.State, client, cancellation);
+        TopicSurvey survey = await TopicSurvey.TakeAsync(host, Current, stateLog.State, client, cancellation);
         source.Compare(before, survey.AtSource.Values);
         HashSet<string> changed = Current.IsPaused ? [] : await TopicFollower.PassAsync(host, Current, survey, cancellation);
         view = view with
@@ -122,9 +122,9 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
     {
         MirrorTopic[] topics =
         [
-            .. survey.Copied.Select(static each => each.Here).OfType<MirrorTopic>().Where(each => ledger.State.EndingOf(each) is null),
+            .. survey.Copied.Select(static each => each.Here).OfType<MirrorTopic>().Where(each => stateLog.State.EndingOf(each) is null),
         ];
-        var pass = new FollowerPass(host, Current, client, ledger, topics, final) { FinalEnds = finalEnds };
+        var pass = new FollowerPass(host, Current, client, stateLog, topics, final) { FinalEnds = finalEnds };
         List<(FollowerStatus Status, IReadOnlyList<NotCopied> NotCopied)> results = [];
         List<string> waits = [];
         foreach (IFollower follower in followers)
@@ -192,7 +192,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
             await FollowAsync(client, survey, NoTopics, [], cancellation);
         TopicPartition[] ended =
         [
-            .. from each in ledger.State.Endings
+            .. from each in stateLog.State.Endings
             where each.Value.Mirror == mirror.Definition.Name
             let topic = survey.AtSource.GetValueOrDefault(each.Key)
             where topic is not null && topic.Id.ToString() == each.Value.SourceId
@@ -217,7 +217,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
     {
         string name = mirror.Definition.Name;
         SourceView seen = view;
-        LedgerState state = ledger.State;
+        CoordinatorState state = stateLog.State;
         List<(string Key, Occurrence Event)> problems = [];
         if (seen.Problem is { } problem && !Current.IsEnded)
             problems.Add(("source", Failing(problem)));
@@ -248,7 +248,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, Ledger ledger, Mirror mirror
     }
 
     /// <summary>Returns the offsets that the source has beyond the end of a promoted or failed-over partition.</summary>
-    public static long LateIn(LedgerState state, Ending ending, int partition, long sourceEnd)
+    public static long LateIn(CoordinatorState state, Ending ending, int partition, long sourceEnd)
     {
         CopyPosition? position = state.Positions.GetValueOrDefault(new PartitionKey(ending.TopicId, partition));
         long end =

@@ -3,7 +3,7 @@ using Moldau.Client;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Control;
 
-namespace Moldau.Mirroring.Hosting.Stewarding;
+namespace Moldau.Mirroring.Hosting.Coordinating;
 
 /// <summary>Checks a definition without asking its source. Pure.</summary>
 internal static class DefinitionRules

@@ -4,7 +4,7 @@ using Moldau.Client.Admin;
 using Moldau.Mirroring.Hosting.Copying;
 using Moldau.Protocol;
 
-namespace Moldau.Mirroring.Hosting.Stewarding;
+namespace Moldau.Mirroring.Hosting.Coordinating;
 
 /// <summary>Decides what an order does to each topic, and what a promotion waits for. Pure.</summary>
 internal static class PlanRules

@@ -4,10 +4,10 @@ using Moldau.Mirroring.Hosting.Copying;
 using Moldau.Protocol;
 using Moldau.Security;
 
-namespace Moldau.Mirroring.Hosting.Stewarding;
+namespace Moldau.Mirroring.Hosting.Coordinating;
 
-/// <summary>Describes mirrors from the ledger, the metadata and the reports of the workers.</summary>
-internal sealed class StatusView(MirrorHost host, Steward steward)
+/// <summary>Describes mirrors from the state log, the metadata and the reports of the workers.</summary>
+internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
 {
     private static readonly TimeSpan ReportTime = TimeSpan.FromSeconds(3);
 
@@ -18,7 +18,11 @@ internal sealed class StatusView(MirrorHost host, Steward steward)
     {
         string name = mirror.Definition.Name;
         Dictionary<PartitionKey, PartitionStatus> reports = await AskLeadersAsync(name, wakes);
-        (LedgerState state, MetadataImage image, SourceView view) = (steward.Ledger.State, host.Image, steward.ViewOf(mirror));
+        (CoordinatorState state, MetadataImage image, SourceView view) = (
+            coordinator.StateLog.State,
+            host.Image,
+            coordinator.ViewOf(mirror)
+        );
         Dictionary<string, MirrorTopic> copies = host.TopicsIn(image)
             .Where(each => each.Source.Mirror == name)
             .ToDictionary(static each => each.Name);
@@ -110,7 +114,7 @@ internal sealed class StatusView(MirrorHost host, Steward steward)
     private static PartitionStatus WithStop(PartitionStatus status, CopyStop? recreated) =>
         recreated is null ? status : status with { Stop = recreated with { Offset = status.CopiedEnd }, Problem = null };
 
-    private static PartitionStatus WithLate(PartitionStatus status, string topic, LedgerState state, Ending ending, SourceView view) =>
+    private static PartitionStatus WithLate(PartitionStatus status, string topic, CoordinatorState state, Ending ending, SourceView view) =>
         view.LaterEnds.TryGetValue(new TopicPartition(topic, status.Partition), out long end)
             ? status with
             {
@@ -118,13 +122,18 @@ internal sealed class StatusView(MirrorHost host, Steward steward)
             }
             : status;
 
-    private static PartitionStatus Ended(LedgerState state, PartitionKey key, int leader, Ending ending)
+    private static PartitionStatus Ended(CoordinatorState state, PartitionKey key, int leader, Ending ending)
     {
         PartitionStatus last = state.Positions[key].ToStatus(key.Partition, leader, ending.At.ToUnixTimeMilliseconds());
         return last with { StableEnd = last.CopiedEnd, LagMs = ending.SourceEnds is null ? last.LagMs : 0 };
     }
 
-    private PartitionStatus Copied(LedgerState state, PartitionKey key, int leader, Dictionary<PartitionKey, PartitionStatus> reports) =>
+    private PartitionStatus Copied(
+        CoordinatorState state,
+        PartitionKey key,
+        int leader,
+        Dictionary<PartitionKey, PartitionStatus> reports
+    ) =>
         reports.TryGetValue(key, out PartitionStatus? report)
             ? report
             : (state.Positions.GetValueOrDefault(key) ?? new CopyPosition(0)).ToStatus(key.Partition, leader, host.NowMs) with

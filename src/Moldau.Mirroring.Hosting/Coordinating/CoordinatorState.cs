@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using Moldau.Mirroring.Hosting.Copying;
 
-namespace Moldau.Mirroring.Hosting.Stewarding;
+namespace Moldau.Mirroring.Hosting.Coordinating;
 
 /// <summary>Represents the decision to make a mirror topic writable. It is never taken back.</summary>
 /// <param name="Mirror">The name of the mirror.</param>
@@ -17,29 +17,29 @@ internal sealed record Ending(string Mirror, string TopicId, string SourceId, Da
         new(topic.Source.Mirror, topic.Id.ToString(), topic.Source.TopicId.ToString(), at, sourceEnds);
 }
 
-/// <summary>Represents a record of the steward's topic. The key is <c>KIND/NAME</c>, and the value JSON or a tombstone.</summary>
-internal readonly record struct LedgerRecord(string Key, byte[]? Value)
+/// <summary>Represents a record of the coordinator's topic. The key is <c>KIND/NAME</c>, and the value JSON or a tombstone.</summary>
+internal readonly record struct StateRecord(string Key, byte[]? Value)
 {
-    public static LedgerRecord Of(Mirror mirror) =>
+    public static StateRecord Of(Mirror mirror) =>
         new($"mirror/{mirror.Definition.Name}", JsonSerializer.SerializeToUtf8Bytes(mirror, NodeJson.Default.Mirror));
 
-    public static LedgerRecord Of(PartitionKey key, CopyPosition? position) =>
+    public static StateRecord Of(PartitionKey key, CopyPosition? position) =>
         new(
             string.Create(CultureInfo.InvariantCulture, $"position/{key.TopicId}/{key.Partition}"),
             position is null ? null : JsonSerializer.SerializeToUtf8Bytes(position, NodeJson.Default.CopyPosition)
         );
 
-    public static LedgerRecord Of(string topic, Ending? ending) =>
+    public static StateRecord Of(string topic, Ending? ending) =>
         new($"ending/{topic}", ending is null ? null : JsonSerializer.SerializeToUtf8Bytes(ending, NodeJson.Default.Ending));
 
-    public static LedgerRecord WithoutMirror(string name) => new($"mirror/{name}", null);
+    public static StateRecord WithoutMirror(string name) => new($"mirror/{name}", null);
 
     /// <summary>Returns what a follower remembers, under a name of its choice. It is deleted with its mirror.</summary>
-    public static LedgerRecord Note(string mirror, string name, byte[]? value) => new($"note/{mirror}/{name}", value);
+    public static StateRecord Note(string mirror, string name, byte[]? value) => new($"note/{mirror}/{name}", value);
 }
 
-/// <summary>Contains what the steward's topic says. Immutable, and changed only by <see cref="Replay"/>.</summary>
-internal sealed record LedgerState
+/// <summary>Contains what the coordinator's topic says. Immutable, and changed only by <see cref="Replay"/>.</summary>
+internal sealed record CoordinatorState
 {
     public ImmutableSortedDictionary<string, Mirror> Mirrors { get; private init; } = Sorted<Mirror>();
 
@@ -70,7 +70,7 @@ internal sealed record LedgerState
         Endings.GetValueOrDefault(topic.Name) is { } ending && ending.TopicId == topic.Id.ToString() ? ending : null;
 
     /// <summary>Applies a record. One of an unknown kind belongs to a later release, and is skipped.</summary>
-    public LedgerState Replay(LedgerRecord record) =>
+    public CoordinatorState Replay(StateRecord record) =>
         record.Key.Split('/', 2) switch
         {
             ["mirror", var name] => this with { Mirrors = Set(Mirrors, name, record, NodeJson.Default.Mirror) },
@@ -88,7 +88,7 @@ internal sealed record LedgerState
     private static ImmutableSortedDictionary<TKey, T> Set<TKey, T>(
         ImmutableSortedDictionary<TKey, T> all,
         TKey key,
-        LedgerRecord record,
+        StateRecord record,
         System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> type
     )
         where TKey : notnull => record.Value is null ? all.Remove(key) : all.SetItem(key, JsonSerializer.Deserialize(record.Value, type)!);

@@ -3,7 +3,7 @@ using Moldau.Mirroring.Hosting.Following;
 using Moldau.Protocol;
 using Moldau.Security;
 
-namespace Moldau.Mirroring.Hosting.Stewarding;
+namespace Moldau.Mirroring.Hosting.Coordinating;
 
 /// <summary>Creates, changes, pauses and deletes mirrors.</summary>
 internal static class Definitions
@@ -12,7 +12,7 @@ internal static class Definitions
     /// <returns>The mirror as it would be recorded, and the preview.</returns>
     public static async Task<(Mirror Mirror, MirrorPreview Preview)> PreviewAsync(
         MirrorHost host,
-        LedgerState state,
+        CoordinatorState state,
         Access caller,
         MirrorRequest request,
         CancellationToken cancellation
@@ -61,16 +61,16 @@ internal static class Definitions
     }
 
     /// <summary>Returns the record of a previewed mirror, unless another change has come between.</summary>
-    public static IEnumerable<LedgerRecord> Put(LedgerState state, Mirror mirror)
+    public static IEnumerable<StateRecord> Put(CoordinatorState state, Mirror mirror)
     {
         Mirror? known = state.Mirrors.GetValueOrDefault(mirror.Definition.Name);
         if ((known?.Id ?? mirror.Id) != mirror.Id || (known?.Revision ?? 0) != mirror.Revision - 1)
             throw MirrorException.Invalid($"the mirror '{mirror.Definition.Name}' was changed meanwhile; try again");
-        return [LedgerRecord.Of(mirror with { IsPaused = known?.IsPaused ?? false, IsEnded = known?.IsEnded ?? false })];
+        return [StateRecord.Of(mirror with { IsPaused = known?.IsPaused ?? false, IsEnded = known?.IsEnded ?? false })];
     }
 
     /// <summary>Returns the records that delete a mirror.</summary>
-    public static IEnumerable<LedgerRecord> Delete(MirrorHost host, LedgerState state, string name)
+    public static IEnumerable<StateRecord> Delete(MirrorHost host, CoordinatorState state, string name)
     {
         if (host.TopicsOf(name) is { Count: > 0 } left)
             throw MirrorException.Invalid(
@@ -79,13 +79,13 @@ internal static class Definitions
             );
         return
         [
-            LedgerRecord.WithoutMirror(name),
-            .. state.Endings.Where(each => each.Value.Mirror == name).Select(static each => LedgerRecord.Of(each.Key, null)),
-            .. state.NotesOf(name).Select(note => LedgerRecord.Note(name, note, null)),
+            StateRecord.WithoutMirror(name),
+            .. state.Endings.Where(each => each.Value.Mirror == name).Select(static each => StateRecord.Of(each.Key, null)),
+            .. state.NotesOf(name).Select(note => StateRecord.Note(name, note, null)),
         ];
     }
 
-    private static Mirror Next(MirrorHost host, LedgerState state, Access caller, MirrorDefinition definition, bool isNew)
+    private static Mirror Next(MirrorHost host, CoordinatorState state, Access caller, MirrorDefinition definition, bool isNew)
     {
         string owner = caller.Principal.Text;
         if (!state.Mirrors.TryGetValue(definition.Name, out Mirror? known))

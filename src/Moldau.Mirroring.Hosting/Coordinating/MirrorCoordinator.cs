@@ -12,37 +12,37 @@ using Moldau.Storage;
 using ConfigChange = Moldau.Client.Admin.ConfigChange;
 using ConfigOperation = Moldau.Client.Admin.ConfigOperation;
 
-namespace Moldau.Mirroring.Hosting.Stewarding;
+namespace Moldau.Mirroring.Hosting.Coordinating;
 
 /// <summary>
 /// Manages all mirrors, on the broker that leads <c>_moldau_mirrors</c> and for one epoch of it. Each turn brings the cluster in line with
-/// the <see cref="Ledger"/>, so that a later steward completes whatever was decided. It never waits for a source.
+/// the <see cref="StateLog"/>, so that a later coordinator completes whatever was decided. It never waits for a source.
 /// </summary>
-internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch epoch)
-    : BackgroundLoop(host.Scheduler, "mirror steward", host.Node.Memory)
+internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, LeaderEpoch epoch)
+    : BackgroundLoop(host.Scheduler, "mirror coordinator", host.Node.Memory)
 {
     private const int ChangesAtOnce = 64;
 
     private volatile ImmutableSortedDictionary<string, MirrorUpkeep> upkeeps = ImmutableSortedDictionary.Create<string, MirrorUpkeep>(
         StringComparer.Ordinal
     );
-    private volatile string? unavailable = "the steward of the mirrors is reading their state";
+    private volatile string? unavailable = "the coordinator of the mirrors is reading their state";
     private string? lastFailure;
 
     public IPartition Partition => partition;
 
     public LeaderEpoch Epoch => epoch;
 
-    public Ledger Ledger { get; } = new(host, partition, epoch);
+    public StateLog StateLog { get; } = new(host, partition, epoch);
 
-    /// <summary>Throws a retriable exception until the ledger is loaded.</summary>
+    /// <summary>Throws a retriable exception until the state log is loaded.</summary>
     public void CheckLoaded()
     {
         if (unavailable is { } reason)
             throw new MirrorException(ErrorCode.CoordinatorLoadInProgress, reason);
     }
 
-    /// <summary>Returns what the steward has seen of a mirror's source.</summary>
+    /// <summary>Returns what the coordinator has seen of a mirror's source.</summary>
     public SourceView ViewOf(Mirror mirror) =>
         upkeeps.GetValueOrDefault(mirror.Definition.Name) is { } known && known.MirrorId == mirror.Id ? known.View : new();
 
@@ -57,10 +57,10 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
     {
         List<RecordedPosition> accepted = [];
         if (updates.Count > 0)
-            await Ledger.ChangeAsync(state => Accept(state, updates, accepted), Stopping);
+            await StateLog.ChangeAsync(state => Accept(state, updates, accepted), Stopping);
         if (accepted.Exists(static each => each.Position.IsSealed))
             Wake();
-        return new NodeAnswer([.. Ledger.State.Mirrors.Values], accepted, []);
+        return new NodeAnswer([.. StateLog.State.Mirrors.Values], accepted, []);
     }
 
     /// <inheritdoc/>
@@ -76,7 +76,7 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
     {
         try
         {
-            await Ledger.ChangeAsync(Tidy, stopped);
+            await StateLog.ChangeAsync(Tidy, stopped);
             await StartUpkeepsAsync();
             unavailable = null;
             bool isEnding = await EndAsync(stopped);
@@ -93,11 +93,11 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
         }
     }
 
-    private List<LedgerRecord> Accept(LedgerState state, IReadOnlyList<PositionUpdate> updates, List<RecordedPosition> accepted)
+    private List<StateRecord> Accept(CoordinatorState state, IReadOnlyList<PositionUpdate> updates, List<RecordedPosition> accepted)
     {
         Dictionary<string, MirrorTopic> topics = host.TopicsIn(host.Image)
             .ToDictionary(static each => each.Id.ToString(), StringComparer.Ordinal);
-        List<LedgerRecord> records = [];
+        List<StateRecord> records = [];
         foreach ((PartitionKey key, int leaderEpoch, CopyPosition? sent) in updates)
         {
             CopyPosition? known = state.Positions.GetValueOrDefault(key);
@@ -117,15 +117,15 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
             CopyPosition next = sent
                 ?? (known?.LeaderEpoch == leaderEpoch ? known : (known ?? first) with { LeaderEpoch = leaderEpoch, IsSealed = false });
             if (!ReferenceEquals(next, known))
-                records.Add(LedgerRecord.Of(key, next));
+                records.Add(StateRecord.Of(key, next));
             accepted.Add(new RecordedPosition(key, next));
         }
 
         return records;
     }
 
-    // A record is written only for what this node's metadata have, and a later steward's metadata are at least as new.
-    private IEnumerable<LedgerRecord> Tidy(LedgerState state)
+    // A record is written only for what this node's metadata have, and a later coordinator's metadata are at least as new.
+    private IEnumerable<StateRecord> Tidy(CoordinatorState state)
     {
         IReadOnlyList<MirrorTopic> topics = host.TopicsIn(host.Image);
         HashSet<string> needed =
@@ -134,19 +134,19 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
             .. state.Endings.Values.Select(static each => each.TopicId),
         ];
         foreach (PartitionKey key in state.Positions.Keys.Where(key => !needed.Contains(key.TopicId)))
-            yield return LedgerRecord.Of(key, null);
+            yield return StateRecord.Of(key, null);
         // A failover does not wait for the pass in progress, which may still create a topic.
         foreach (MirrorTopic late in topics.Where(each => state.EndingOf(each) is null))
         {
             if (state.Mirrors.GetValueOrDefault(late.Source.Mirror) is { IsEnded: true, Revision: > 0 })
-                yield return LedgerRecord.Of(late.Name, Ending.Of(late, host.Time.GetUtcNow(), sourceEnds: null));
+                yield return StateRecord.Of(late.Name, Ending.Of(late, host.Time.GetUtcNow(), sourceEnds: null));
         }
 
-        // Topics outlive a deleted ledger. With this entry they are shown, and can be failed over.
+        // Topics outlive a deleted state log. With this entry they are shown, and can be failed over.
         foreach (MirrorSource orphan in topics.Select(static each => each.Source).DistinctBy(static each => each.Mirror))
         {
             if (!state.Mirrors.ContainsKey(orphan.Mirror))
-                yield return LedgerRecord.Of(
+                yield return StateRecord.Of(
                     new Mirror("lost", 0, new MirrorDefinition(orphan.Mirror, "", []), "", orphan.Clusters[0]) { IsEnded = true }
                 );
         }
@@ -154,7 +154,7 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
 
     private async Task StartUpkeepsAsync()
     {
-        ImmutableSortedDictionary<string, Mirror> mirrors = Ledger.State.Mirrors;
+        ImmutableSortedDictionary<string, Mirror> mirrors = StateLog.State.Mirrors;
         foreach (string name in upkeeps.Keys.Union(mirrors.Keys).ToArray())
         {
             (MirrorUpkeep? running, Mirror? mirror) = (upkeeps.GetValueOrDefault(name), mirrors.GetValueOrDefault(name));
@@ -162,7 +162,9 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
                 continue;
             if (running is not null)
                 await running.StopAsync();
-            upkeeps = mirror is null ? upkeeps.Remove(name) : upkeeps.SetItem(name, new MirrorUpkeep(host, Ledger, mirror, ViewOf(mirror)));
+            upkeeps = mirror is null
+                ? upkeeps.Remove(name)
+                : upkeeps.SetItem(name, new MirrorUpkeep(host, StateLog, mirror, ViewOf(mirror)));
             upkeeps.GetValueOrDefault(name)?.Wake();
         }
     }
@@ -170,7 +172,7 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
     // Seals the topics that have an ending, and opens them when every leader has finished. Returns whether there are any.
     private async Task<bool> EndAsync(CancellationToken stopped)
     {
-        LedgerState state = Ledger.State;
+        CoordinatorState state = StateLog.State;
         MirrorTopic[] ending = [.. host.TopicsIn(host.Image).Where(each => state.EndingOf(each) is not null)];
         foreach (MirrorTopic[] chunk in ending.Chunk(ChangesAtOnce))
         {
@@ -193,7 +195,7 @@ internal sealed class Steward(MirrorHost host, IPartition partition, LeaderEpoch
     }
 
     // By its present leader, which after an unclean election may have another log than the one that was sealed.
-    private static bool IsSealed(LedgerState state, MirrorTopic topic, int number, PartitionRegistration partition) =>
+    private static bool IsSealed(CoordinatorState state, MirrorTopic topic, int number, PartitionRegistration partition) =>
         state.Positions.GetValueOrDefault(new PartitionKey(topic.Id.ToString(), number)) is { IsSealed: true } position
         && position.LeaderEpoch == partition.LeaderEpoch;
 }

@@ -6,29 +6,29 @@ using Moldau.Protocol.Batches;
 using Moldau.Storage;
 using Record = Moldau.Protocol.Batches.Record;
 
-namespace Moldau.Mirroring.Hosting.Stewarding;
+namespace Moldau.Mirroring.Hosting.Coordinating;
 
 /// <summary>
 /// Keeps the state of all mirrors in the only partition of <c>_moldau_mirrors</c>, for as long as this node leads it in one epoch. Changes
 /// are made one at a time, and are visible when they are committed. Thread-safe.
 /// </summary>
 #pragma warning disable CA1001 // The semaphore has no wait handle.
-internal sealed class Ledger(MirrorHost host, IPartition partition, LeaderEpoch epoch)
+internal sealed class StateLog(MirrorHost host, IPartition partition, LeaderEpoch epoch)
 #pragma warning restore CA1001
 {
     private const int StepBytes = 256 << 10;
 
     private readonly SemaphoreSlim turn = new(1);
-    private volatile LedgerState state = new();
+    private volatile CoordinatorState state = new();
 
     // The offset below which the state has the records.
     private long replayedTo;
 
-    public LedgerState State => state;
+    public CoordinatorState State => state;
 
     /// <summary>Reads what the partition has, and commits the records that a function makes of that state, all or none.</summary>
     /// <exception cref="MirrorException">The function refuses, or the records are not known to be committed.</exception>
-    public async Task ChangeAsync(Func<LedgerState, IEnumerable<LedgerRecord>> change, CancellationToken cancellation)
+    public async Task ChangeAsync(Func<CoordinatorState, IEnumerable<StateRecord>> change, CancellationToken cancellation)
     {
         await turn.WaitAsync(CancellationToken.None);
         try
@@ -39,7 +39,7 @@ internal sealed class Ledger(MirrorHost host, IPartition partition, LeaderEpoch 
                 return;
             using var batch = new RecordBatchBuilder(new RecordBatchOptions { BaseOffset = (Offset)replayedTo, LeaderEpoch = epoch });
             long nowMs = host.NowMs;
-            foreach (LedgerRecord record in records)
+            foreach (StateRecord record in records)
                 batch.Append(nowMs, Encoding.UTF8.GetBytes(record.Key), record.Value);
             AppendResult result = default;
             await partition.RunBlockingAsync(host.Threads, () => result = partition.AppendCopied(batch.Build(), epoch, WriteMode.Mirror));
@@ -55,7 +55,7 @@ internal sealed class Ledger(MirrorHost host, IPartition partition, LeaderEpoch 
 
     /// <summary>Commits records that do not depend on each other, in batches of a bounded size.</summary>
     /// <exception cref="MirrorException">Some are not known to be committed.</exception>
-    public async Task ChangeInStepsAsync(IEnumerable<LedgerRecord> records, CancellationToken cancellation)
+    public async Task ChangeInStepsAsync(IEnumerable<StateRecord> records, CancellationToken cancellation)
     {
         long bytes = 0;
         foreach (var step in records.GroupBy(each => (bytes += each.Key.Length + (each.Value?.Length ?? 0)) / StepBytes))
@@ -93,9 +93,9 @@ internal sealed class Ledger(MirrorHost host, IPartition partition, LeaderEpoch 
             ReadOnlyMemory<byte> bytes = read.Records.ToMemory();
             for (var walk = new RecordBatchEnumerator(bytes.Span); walk.MoveNextOrThrow(); replayedTo = walk.Current.LastOffset + 1)
             {
-                LedgerState next = state;
+                CoordinatorState next = state;
                 foreach (Record record in RecordReader.Open(bytes.Slice(walk.Position, walk.CurrentBytes.Length)))
-                    next = next.Replay(new LedgerRecord(Encoding.UTF8.GetString(record.Key.Span), record.Value.ToArray()));
+                    next = next.Replay(new StateRecord(Encoding.UTF8.GetString(record.Key.Span), record.Value.ToArray()));
                 state = next;
             }
 

@@ -3,15 +3,21 @@ using Moldau.Client.Admin;
 using Moldau.Mirroring.Hosting.Following;
 using Moldau.Protocol;
 
-namespace Moldau.Mirroring.Hosting.Stewarding;
+namespace Moldau.Mirroring.Hosting.Coordinating;
 
 /// <summary>Makes one attempt to promote topics. Nothing is pending after one that has to wait.</summary>
 /// <param name="host">The broker.</param>
-/// <param name="steward">The steward.</param>
+/// <param name="coordinator">The coordinator.</param>
 /// <param name="mirror">The mirror.</param>
 /// <param name="selects">Tells the topics of the order.</param>
 /// <param name="isShown">Tells the topics that the caller may describe.</param>
-internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror, Predicate<string> selects, Predicate<string> isShown)
+internal sealed class Promotion(
+    MirrorHost host,
+    MirrorCoordinator coordinator,
+    Mirror mirror,
+    Predicate<string> selects,
+    Predicate<string> isShown
+)
 {
     private const string Hidden = "a topic that you may not describe is not copied yet";
 
@@ -22,7 +28,7 @@ internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror,
     {
         if (mirror.IsPaused)
             return ["the mirror is paused; 'moldau mirror resume' continues it"];
-        MirrorUpkeep upkeep = steward.UpkeepOf(mirror);
+        MirrorUpkeep upkeep = coordinator.UpkeepOf(mirror);
         try
         {
             return await upkeep.WithSourceAsync((source, cancellation) => AttemptAsync(upkeep, source, decide, cancellation));
@@ -47,7 +53,7 @@ internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror,
         (TopicSurvey survey, HashSet<string> changed) = await upkeep.FollowTopicsAsync(source, cancellation);
         MirrorTopic[] topics =
         [
-            .. host.TopicsOf(mirror.Definition.Name).Where(each => selects(each.Name) && steward.Ledger.State.EndingOf(each) is null),
+            .. host.TopicsOf(mirror.Definition.Name).Where(each => selects(each.Name) && coordinator.StateLog.State.EndingOf(each) is null),
         ];
         List<string> waits = [.. WaitsOf(topics, survey, changed)];
         if (waits.Count > 0)
@@ -66,7 +72,7 @@ internal sealed class Promotion(MirrorHost host, Steward steward, Mirror mirror,
             after = await EndsAsync(IsolationLevel.ReadUncommitted);
         TimeSpan elapsed = host.Time.GetElapsedTime(began);
         Dictionary<string, TopicStatus> copies = (
-            await new StatusView(host, steward).DescribeAsync(mirror, wakes: true)
+            await new StatusView(host, coordinator).DescribeAsync(mirror, wakes: true)
         ).Topics.ToDictionary(static each => each.Name);
         foreach (TopicPartition each in partitions)
         {

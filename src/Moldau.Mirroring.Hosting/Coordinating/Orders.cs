@@ -7,16 +7,23 @@ using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
 
-namespace Moldau.Mirroring.Hosting.Stewarding;
+namespace Moldau.Mirroring.Hosting.Coordinating;
 
 /// <summary>Plans one promotion, failover or continuation, and carries it out if it has the consent of its plan.</summary>
 /// <param name="host">The broker.</param>
-/// <param name="steward">The steward.</param>
+/// <param name="coordinator">The coordinator.</param>
 /// <param name="mirror">The mirror.</param>
 /// <param name="order">The order.</param>
 /// <param name="caller">Who gives it.</param>
 /// <param name="decided">Called with what was done, once it is recorded.</param>
-internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, MirrorOrder order, Access caller, Action<string> decided)
+internal sealed class Orders(
+    MirrorHost host,
+    MirrorCoordinator coordinator,
+    Mirror mirror,
+    MirrorOrder order,
+    Access caller,
+    Action<string> decided
+)
 {
     private const int WaitsShown = 50;
     private static readonly TimeSpan ProducersTime = TimeSpan.FromSeconds(3);
@@ -40,7 +47,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
             return plan;
         List<string> waits = [];
         if (order.Action == MirrorAction.Promote)
-            waits = await new Promotion(host, steward, mirror, selects, MayDescribe).AttemptAsync(
+            waits = await new Promotion(host, coordinator, mirror, selects, MayDescribe).AttemptAsync(
                 order.Consent is null ? null : ends => EndAsync(ends!)
             );
         else if (order.Consent is null)
@@ -60,7 +67,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
         IEnumerable<string> known = plan.Topics.Select(static each => each.Status.Name);
         // The plan of a continuation lacks the topics that have not stopped, and those that it has deleted.
         if (order.Action == MirrorAction.Continue)
-            known = known.Concat(host.TopicsOf(Name).Select(static each => each.Name)).Concat(steward.ViewOf(mirror).KeepsMs.Keys);
+            known = known.Concat(host.TopicsOf(Name).Select(static each => each.Name)).Concat(coordinator.ViewOf(mirror).KeepsMs.Keys);
         if (MirrorDefinition.Unmatched(order.Topics, [.. known]) is { } pattern)
             throw MirrorException.Invalid($"no topic of the mirror '{Name}' matches {pattern}");
     }
@@ -70,12 +77,12 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
     {
         if (deleted.Length == 0)
             return;
-        MirrorUpkeep upkeep = steward.UpkeepOf(mirror);
+        MirrorUpkeep upkeep = coordinator.UpkeepOf(mirror);
         TopicSurvey survey;
         try
         {
             survey = await upkeep.WithSourceAsync(
-                (source, token) => TopicSurvey.TakeAsync(host, mirror, steward.Ledger.State, source, token)
+                (source, token) => TopicSurvey.TakeAsync(host, mirror, coordinator.StateLog.State, source, token)
             );
         }
         catch (KafkaException failure)
@@ -111,8 +118,8 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
 
     private async Task<MirrorPlan> PlanAsync()
     {
-        Mirror now = steward.Ledger.State.Mirrors.GetValueOrDefault(Name) ?? throw MirrorException.NotFound(Name);
-        MirrorStatus status = await new StatusView(host, steward).DescribeAsync(now);
+        Mirror now = coordinator.StateLog.State.Mirrors.GetValueOrDefault(Name) ?? throw MirrorException.NotFound(Name);
+        MirrorStatus status = await new StatusView(host, coordinator).DescribeAsync(now);
         List<string> unknown = [];
         IReadOnlyDictionary<TopicPartition, IReadOnlyList<ActiveProducer>> producers = await ProducersAsync(
             order.Action == MirrorAction.Promote ? [] : status.Topics,
@@ -140,7 +147,9 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
                 order.Action != MirrorAction.Continue
                 && (order.Topics.Count > 0 || now.IsEnded)
                 && topics.All(static each => each.Step == TopicStep.None)
-                && !(order.Action == MirrorAction.Promote && !now.IsEnded && steward.ViewOf(now).Lacking.Any(each => selects(each.Name))),
+                && !(
+                    order.Action == MirrorAction.Promote && !now.IsEnded && coordinator.ViewOf(now).Lacking.Any(each => selects(each.Name))
+                ),
             Unknown = unknown,
             Torn = order.Action == MirrorAction.FailOver ? PlanRules.Torn(aborted.Distinct(), producers) : [],
             NotCopied = StatusView.ShownTo(
@@ -153,7 +162,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
 
     // Topics that have ended and were deleted here. They are copied again only if the order names them, as after a drill.
     private IEnumerable<PlannedTopic> Deleted() =>
-        from each in steward.Ledger.State.Endings
+        from each in coordinator.StateLog.State.Endings
         where each.Value.Mirror == Name && selects(each.Key) && host.Image.Topics.Find(each.Key) is null
         let state = each.Value.SourceEnds is null ? TopicState.FailedOver : TopicState.Promoted
         select new PlannedTopic(
@@ -217,19 +226,19 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
         foreach ((MirrorTopic topic, _) in topics)
             Authorize(topic.Name, TopicStep.Promote);
         DateTimeOffset now = host.Time.GetUtcNow();
-        await steward.Ledger.ChangeAsync(
+        await coordinator.StateLog.ChangeAsync(
             state =>
                 [
                     .. topics
                         .Where(each => state.EndingOf(each.Topic) is null)
-                        .Select(each => LedgerRecord.Of(each.Topic.Name, Ending.Of(each.Topic, now, each.Ends))),
+                        .Select(each => StateRecord.Of(each.Topic.Name, Ending.Of(each.Topic, now, each.Ends))),
                     .. order.Topics.Count == 0 && state.Mirrors.TryGetValue(Name, out Mirror? known)
-                        ? [LedgerRecord.Of(known with { IsEnded = true })]
-                        : Array.Empty<LedgerRecord>(),
+                        ? [StateRecord.Of(known with { IsEnded = true })]
+                        : Array.Empty<StateRecord>(),
                 ],
-            steward.Stopping
+            coordinator.Stopping
         );
-        steward.Wake();
+        coordinator.Wake();
         decided(
             $"has {(order.Action == MirrorAction.Promote ? "promoted" : "failed over")} {Describe(topics.Select(static each => each.Topic.Name))}"
         );
@@ -237,7 +246,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
 
     private async Task<MirrorPlan> ContinueAsync(MirrorPlan plan)
     {
-        await steward.Ledger.ChangeAsync(
+        await coordinator.StateLog.ChangeAsync(
             state =>
                 from topic in plan.Topics
                 where topic.Step == TopicStep.Continue
@@ -247,7 +256,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
                 let position = state.Positions.GetValueOrDefault(key) is { } known && known.Stop == partition.Stop
                     ? known
                     : throw new MirrorException(ErrorCode.CoordinatorLoadInProgress, "a stop has not been recorded yet")
-                select LedgerRecord.Of(
+                select StateRecord.Of(
                     key,
                     position with
                     {
@@ -255,13 +264,13 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
                         Revision = position.Revision + 1,
                     }
                 ),
-            steward.Stopping
+            coordinator.Stopping
         );
-        await steward.Ledger.ChangeAsync(
+        await coordinator.StateLog.ChangeAsync(
             _ =>
                 plan.Topics.Where(static each => each.Status.EndedAt is not null)
-                    .Select(static each => LedgerRecord.Of(each.Status.Name, null)),
-            steward.Stopping
+                    .Select(static each => StateRecord.Of(each.Status.Name, null)),
+            coordinator.Stopping
         );
         // By id, so that a repeated request cannot delete the new copy.
         var request = new DeleteTopicsRequest { TimeoutMs = (int)Limits.RequestTime.TotalMilliseconds / 2 };
@@ -269,8 +278,8 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
             request.Topics.Add().TopicId = Uuid.Parse(topic.Status.Id);
         if (request.Topics.Count > 0)
         {
-            KafkaConnection connection = await host.Here.Cluster.BrokerAsync(host.NodeId, steward.Stopping);
-            DeleteTopicsResponse response = await connection.SendAsync(request, cancellation: steward.Stopping);
+            KafkaConnection connection = await host.Here.Cluster.BrokerAsync(host.NodeId, coordinator.Stopping);
+            DeleteTopicsResponse response = await connection.SendAsync(request, cancellation: coordinator.Stopping);
             if (
                 response.Responses.FirstOrDefault(static each => each.ErrorCode is not (0 or (short)ErrorCode.UnknownTopicId)) is { } failed
             )
@@ -282,7 +291,7 @@ internal sealed class Orders(MirrorHost host, Steward steward, Mirror mirror, Mi
 
         if (plan.Topics.Count > 0)
             decided($"has continued {Describe(plan.Topics.Select(static each => each.Status.Name))}");
-        await new StatusView(host, steward).DescribeAsync(mirror, wakes: true);
+        await new StatusView(host, coordinator).DescribeAsync(mirror, wakes: true);
         return plan with { IsDecided = true };
     }
 
