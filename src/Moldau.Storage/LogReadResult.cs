@@ -35,6 +35,9 @@ public readonly struct LogReadResult
     /// <summary>Gets the start offset of the log at the time of the read.</summary>
     public Offset LogStartOffset { get; }
 
+    /// <summary>Gets the offset after the first batch if that is a <see cref="Integrity.GapBatch"/>; otherwise 0.</summary>
+    public long GapEnd { get; internal init; }
+
     /// <summary>
     /// Gets the segments at the time of the read. Later questions about the result need them even if retention has removed them.
     /// </summary>

@@ -38,6 +38,12 @@ internal static class LocalReads
         if (range.IsValidated)
             log.Distrust((Offset)range.From, (Offset)end);
         LogReadResult found = log.Read((Offset)range.From, range.MaxBytes, (Offset)end, range.AtLeastOneBatch, mayBlock);
+        while (range.SkipsGaps && found.GapEnd > 0 && found.GapEnd < end)
+        {
+            found.Records.Region?.File.Release();
+            found = log.Read((Offset)found.GapEnd, range.MaxBytes, (Offset)end, range.AtLeastOneBatch, mayBlock);
+        }
+
         // Checked after the read, which local retention may have overtaken.
         bool hasMoved = found.Error == ErrorCode.OffsetOutOfRange && log.IsOnlyInTier(range.From);
         read = hasMoved

@@ -39,6 +39,12 @@ internal readonly record struct ReadRange(
 {
     /// <summary>Gets whether the batches are validated even if they are in the page cache, for a reader that builds on them.</summary>
     public bool IsValidated { get; init; }
+
+    /// <summary>
+    /// Gets whether the result begins after the gap batches at its offset, if another batch follows them. A response with only such a
+    /// batch makes kafkajs stall and kafka-python 2.0 fail.
+    /// </summary>
+    public bool SkipsGaps { get; init; }
 }
 
 /// <summary>Represents the result of a read.</summary>

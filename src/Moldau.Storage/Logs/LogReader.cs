@@ -215,7 +215,7 @@ internal static class LogReader
         for (int i = first; i < segments.Length && Math.Max(read.From, segments[i].BaseOffset) < Math.Min(read.UpperBound, end.Offset); i++)
         {
             segment = segments[i];
-            if (!read.TryFind(log, segments, i, end, out FileRegion region))
+            if (!read.TryFind(log, segments, i, end, out FileRegion region, out BatchPlace batch))
                 continue;
             return region.Length == 0
                 ? LogReadResult.Nothing(log)
@@ -225,6 +225,7 @@ internal static class LogReader
                     SegmentIndex = i,
                     UpperBound = read.UpperBound,
                     Position = (int)region.Position,
+                    GapEnd = batch.IsGap ? batch.LastOffset + 1 : 0,
                 };
         }
 

@@ -47,7 +47,7 @@ internal readonly record struct SegmentRead(long From, int BytesMax, long UpperB
     /// </summary>
     /// <exception cref="DamagedRangeException">The first batch is known to be damaged.</exception>
     /// <exception cref="ColdReadException">The read would have to wait.</exception>
-    public bool TryFind(LogState log, LogSegment[] segments, int index, LogMark end, out FileRegion region)
+    public bool TryFind(LogState log, LogSegment[] segments, int index, LogMark end, out FileRegion region, out BatchPlace first)
     {
         region = default;
         LogSegment segment = segments[index];
@@ -60,7 +60,7 @@ internal readonly record struct SegmentRead(long From, int BytesMax, long UpperB
         int limit = Math.Min(EndPosition(log, segments, index, UpperBound, end, MayWait), damage?.Position ?? int.MaxValue);
         OffsetPosition start = segment.Offsets.Lookup(From, MayWait);
         bool isRecent = IsRecent(log, segments, index, start.Position);
-        if (!segment.Find(From, start.Position, limit, out BatchPlace first, MayWait || isRecent))
+        if (!segment.Find(From, start.Position, limit, out first, MayWait || isRecent))
             return EndsHere(log, segment, damage, limit);
         // A partial batch may only follow a complete one: a client that gets nothing else cannot continue, and takes its own limit for too
         // small.

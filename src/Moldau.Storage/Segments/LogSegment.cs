@@ -389,7 +389,7 @@ internal sealed class LogSegment
 }
 
 /// <summary>Represents a batch in a segment by its offsets, position and size.</summary>
-internal readonly record struct BatchPlace(long BaseOffset, long LastOffset, int Position, int Size)
+internal readonly record struct BatchPlace(long BaseOffset, long LastOffset, int Position, int Size, bool IsGap = false)
 {
     /// <summary>Gets the position of the next batch.</summary>
     public int End => Position + Size;

@@ -1,6 +1,7 @@
 using Moldau.Protocol.Batches;
 using Moldau.Storage.Files;
 using Moldau.Storage.Indexes;
+using Moldau.Storage.Integrity;
 using Moldau.Storage.Logs;
 
 namespace Moldau.Storage.Segments;
@@ -98,7 +99,7 @@ internal static class SegmentSearch
         {
             if (walk.Position == fromPosition && fromPosition > 0 && walk.Header.BaseOffset > offset)
                 throw new IndexException(segment.Offsets.File.Path, $"the entry for {offset} points to offset {walk.Header.BaseOffset}");
-            place = new BatchPlace(walk.Header.BaseOffset, walk.Header.LastOffset, walk.Position, walk.Size);
+            place = new BatchPlace(walk.Header.BaseOffset, walk.Header.LastOffset, walk.Position, walk.Size, GapBatch.Is(walk.Header));
             return true;
         }
 

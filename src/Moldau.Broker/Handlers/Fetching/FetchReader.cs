@@ -87,7 +87,10 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             partition.Damage.Fetching(origin.ReplicaId, target.FetchOffset);
         int bytes = Math.Min(maxBytes, target.MaxBytes);
         AbortedLookup aborted = AbortedLookupOf(origin.Isolation);
-        var range = new ReadRange(target.FetchOffset, readableEnd, Math.Max(0, bytes), atLeastOneBatch && bytes >= 0, aborted);
+        var range = new ReadRange(target.FetchOffset, readableEnd, Math.Max(0, bytes), atLeastOneBatch && bytes >= 0, aborted)
+        {
+            SkipsGaps = origin.Isolation != FetchIsolation.LogEnd,
+        };
         var begun = new BegunRead(partition, epoch, readableEnd, HasNegativeSize: bytes < 0);
         ValueTask<PartitionRead> reading = partition.ReadAsync(range);
         if (!reading.IsCompletedSuccessfully)

@@ -103,8 +103,16 @@ internal sealed class BlockLayout
         } while (walk.Header.LastOffset < wanted.Offset);
 
         int first = walk.Position;
-        long limit = (long)first + Math.Max(wanted.MaxBytes, wanted.AtLeastOneBatch ? walk.Size : 0);
-        if (walk.Header.BaseOffset >= wanted.EndOffset || first + walk.Size > limit)
+        // A gap batch counts as a part of the next one, since some clients cannot continue after a response without records.
+        while (GapBatch.Is(walk.Header) && walk.Header.LastOffset + 1 < Math.Min(NextOffset, wanted.EndOffset))
+        {
+            if (!walk.MoveNext())
+                throw new IOException($"the file has no batch at byte {walk.Position}");
+        }
+
+        int least = walk.Position + walk.Size;
+        long limit = Math.Max((long)first + wanted.MaxBytes, wanted.AtLeastOneBatch ? least : 0);
+        if (walk.Header.BaseOffset >= wanted.EndOffset || least > limit)
             return new BatchRange(first, 0, wanted.Offset);
         if (limit >= Length && NextOffset <= wanted.EndOffset)
             return new BatchRange(first, Length - first, NextOffset);
@@ -114,8 +122,8 @@ internal sealed class BlockLayout
                 Sorted.Floor(marks, wanted.EndOffset, static mark => mark.Offset)
             )
         ];
-        if (end <= first)
-            (next, end) = (walk.Header.LastOffset.Value + 1, first + walk.Size);
+        if (end < least)
+            (next, end) = (walk.Header.LastOffset.Value + 1, least);
         walk = new BatchWalker(file, end, Length, window, mayWait);
         while (walk.MoveNext() && walk.Position + walk.Size <= limit && walk.Header.BaseOffset < wanted.EndOffset)
             (next, end) = (walk.Header.LastOffset.Value + 1, walk.Position + walk.Size);
