@@ -85,6 +85,12 @@ internal static class Limits
     /// <summary>The least time between two passes over topics, configs, offsets, ACLs and schemas.</summary>
     public static readonly TimeSpan PassInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long records wait for the schemas of a registry that cannot be read.</summary>
+    public static readonly TimeSpan SchemaWait = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a trim of the source waits for the point of completeness.</summary>
+    public static readonly TimeSpan TrimWait = TimeSpan.FromMinutes(30);
+
     /// <summary>How long the ends of the source must stand still before a promotion.</summary>
     public static readonly TimeSpan Stillness = TimeSpan.FromSeconds(1);
 }

@@ -73,6 +73,9 @@ internal sealed class MirrorHost(BrokerNode node, ClientOptions asNode, MemorySh
     /// <summary>Returns the read-only topics of a mirror, by name.</summary>
     public List<MirrorTopic> TopicsOf(string mirror) => [.. TopicsIn(Image).Where(each => each.Source.Mirror == mirror)];
 
+    /// <summary>Returns the configs that are set for a topic of this cluster.</summary>
+    public IReadOnlyDictionary<string, string> ConfigsOf(string topic) => Image.Configs.Of(ConfigResource.Topic(topic));
+
     /// <summary>Returns the replica of a partition on this node; null if it has none.</summary>
     public IPartition? Find(Uuid topicId, int partition) =>
         node.Part<StoragePart>().Partitions.TryGet(topicId, partition, out HostedPartition? found) ? found : null;

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Moldau.Broker;
 using Moldau.Broker.Configuration;
+using Moldau.Broker.Node.Parts;
 using Moldau.Broker.Partitions;
 using Moldau.Client;
 using Moldau.Client.Admin;
@@ -24,6 +25,7 @@ internal sealed class MirrorService : IAsyncDisposable
 {
     private readonly MirrorHost host;
     private readonly MirrorWorker worker;
+    private readonly ReservedNames reserved;
     private readonly BackgroundLoop watch;
     private volatile MirrorCoordinator? coordinator;
 
@@ -35,6 +37,8 @@ internal sealed class MirrorService : IAsyncDisposable
     {
         host = new MirrorHost(node, asNode, memory);
         worker = new MirrorWorker(host);
+        reserved = new ReservedNames(host.Time);
+        node.Part<TopicsPart>().AutoCreation.IsReserved = reserved.Contains;
         watch = BackgroundLoop.Run(node.Scheduler, "mirrors", WatchAsync, node.Memory);
     }
 
@@ -53,6 +57,8 @@ internal sealed class MirrorService : IAsyncDisposable
         {
             if (!caller.IsNode)
                 throw new MirrorException(ErrorCode.ClusterAuthorizationFailed, "only the brokers of the cluster send this request");
+            if (asked.SchemasOf is { } mirror)
+                return UserRequests.Loaded(coordinator).HurrySchemas(mirror);
             if (asked.Updates is not null)
                 return await UserRequests.Loaded(coordinator).SyncAsync(asked.Updates);
             if (asked.Wakes)
@@ -99,6 +105,7 @@ internal sealed class MirrorService : IAsyncDisposable
         while (true)
         {
             MetadataImage image = host.Image;
+            reserved.Update(host.TopicsIn(image));
             bool isWaiting = await ReplaceCoordinatorAsync(image);
             worker.Wake();
             coordinator?.Wake();

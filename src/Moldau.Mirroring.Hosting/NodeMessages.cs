@@ -42,6 +42,9 @@ internal sealed record NodeRequest(IReadOnlyList<PositionUpdate>? Updates, strin
     private const int UpdateLink = -1,
         ReportLink = -2;
 
+    /// <summary>Gets the mirror whose schemas the sender waits for. The coordinator copies them, and answers without waiting.</summary>
+    public string? SchemasOf { get; init; }
+
     /// <summary>Sends the request to a broker, once.</summary>
     public async Task<NodeAnswer> SendAsync(MirrorHost host, int broker, CancellationToken cancellation)
     {
@@ -72,7 +75,17 @@ internal sealed record NodeAnswer(
     IReadOnlyList<Mirror> Mirrors,
     IReadOnlyList<RecordedPosition> Positions,
     IReadOnlyList<PartitionReport> Reports
-);
+)
+{
+    /// <summary>Gets, from the coordinator, what the workers of each mirror wait for; null from 2dbd0536.</summary>
+    public IReadOnlyDictionary<string, FollowerAges>? Ages { get; init; }
+
+    /// <summary>Gets, from the coordinator, the endings of the topics that are still read-only, by topic id; null from 2dbd0536.</summary>
+    public IReadOnlyDictionary<string, Ending>? Endings { get; init; }
+}
+
+/// <summary>Tells how old the copied schemas and offsets are; null if there are none yet. Ages need no common clock.</summary>
+internal readonly record struct FollowerAges(long? SchemasMs, long? OffsetsMs);
 
 /// <summary>Writes and reads the messages between brokers, and the records of the coordinator.</summary>
 [JsonSourceGenerationOptions(
@@ -82,4 +95,5 @@ internal sealed record NodeAnswer(
 [JsonSerializable(typeof(NodeRequest))]
 [JsonSerializable(typeof(NodeAnswer))]
 [JsonSerializable(typeof(Ending))]
+[JsonSerializable(typeof(RecordedPoint))]
 internal sealed partial class NodeJson : JsonSerializerContext;

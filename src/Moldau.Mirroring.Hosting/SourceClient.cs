@@ -9,7 +9,10 @@ internal sealed class SourceClient(MirrorHost host, Mirror mirror) : IAsyncDispo
 {
     private KafkaClient? client;
     private long? failingSince;
-    private bool isOutdated;
+    private volatile bool isOutdated;
+
+    /// <summary>Gets what the client knows of the source; null without a client.</summary>
+    public ClusterSnapshot? Snapshot => client?.Snapshot;
 
     /// <summary>Returns whether an exception is the source's fault, and so must not stop this node.</summary>
     public static bool IsFailure(Exception failure) => failure is KafkaException or MessageVersionException or WireFormatException;
@@ -35,9 +38,9 @@ internal sealed class SourceClient(MirrorHost host, Mirror mirror) : IAsyncDispo
     /// Has the client replaced if it has known later leader epochs than the source names now. It ignores the earlier ones, and a source
     /// that was restored from a backup has only such.
     /// </summary>
-    public void Compare(ClusterSnapshot before, IEnumerable<TopicMetadata> now) =>
+    public void Compare(ClusterSnapshot? before, IEnumerable<TopicMetadata> now) =>
         isOutdated |= now.Any(topic =>
-            before.Topic(topic.Name) is { } known
+            before?.Topic(topic.Name) is { } known
             && known.Id == topic.Id
             && topic.Partitions.Any(each => each.LeaderEpoch >= 0 && each.LeaderEpoch < known.Partition(each.Number)?.LeaderEpoch)
         );

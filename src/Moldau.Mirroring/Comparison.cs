@@ -35,7 +35,7 @@ internal sealed record Comparison(long Next, long End, long Equal, IReadOnlyList
     /// </summary>
     public long Explained { get; init; }
 
-    /// <summary>Gets the number of records that compaction may have removed, and whose keys were too many to look for.</summary>
+    /// <summary>Gets the number of records whose keys were too many to look for. Only a coordinator of 2dbd0536 leaves any.</summary>
     public long Unchecked { get; init; }
 
     /// <summary>Gets the hashes of the keys that must have a later record, since compaction has removed one; null if there are none.</summary>

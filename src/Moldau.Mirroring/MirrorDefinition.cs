@@ -1,4 +1,6 @@
+using System.Globalization;
 using Moldau.Declarative;
+using Moldau.Protocol;
 
 namespace Moldau.Mirroring;
 
@@ -35,6 +37,25 @@ internal sealed record MirrorDefinition(string Name, string From, IReadOnlyList<
     /// <summary>Gets the replication factor of new topics; null for that of the source, as far as there are brokers.</summary>
     public short? ReplicationFactor { get; init; }
 
+    /// <summary>Gets what the <see cref="MirrorPoint"/> does not wait for: patterns of topics, each with an optional <c>:PARTITION</c>.</summary>
+    public IReadOnlyList<string> ExcludedFromPoint
+    {
+        get => field ?? [];
+        init;
+    }
+
+    /// <summary>Returns the test for <see cref="ExcludedFromPoint"/>.</summary>
+    /// <exception cref="MirrorException">An entry is invalid.</exception>
+    public Predicate<TopicPartition> Exclusions()
+    {
+        (Predicate<string> Topics, int? Number)[] all = [.. ExcludedFromPoint.Select(ExclusionOf)];
+        return at => Array.Exists(all, each => (each.Number ?? at.Partition) == at.Partition && each.Topics(at.Topic));
+    }
+
+    /// <summary>Returns whether this cluster's retention applies to the copies. Otherwise they keep what the source keeps.</summary>
+    public bool HasOwnRetention() =>
+        !FollowsTrims() || Configs.Keys.Any(static key => key is "retention.ms" or "retention.bytes" or "cleanup.policy");
+
     /// <summary>
     /// Returns whether the log start follows that of the source. The source's retention moves it too, so by default a mirror with a
     /// retention of its own does not follow.
@@ -64,6 +85,19 @@ internal sealed record MirrorDefinition(string Name, string From, IReadOnlyList<
     /// <summary>Returns the patterns of subjects.</summary>
     /// <exception cref="MirrorException">A pattern is invalid.</exception>
     public static NamePatterns SelectingSubjects(IReadOnlyList<string> patterns) => new(ScopeOf("schema", patterns), "schema");
+
+    private static (Predicate<string>, int?) ExclusionOf(string entry) =>
+        entry.Split(':', StringSplitOptions.TrimEntries) switch
+        {
+            [[not '!', ..] topics] => (Selecting([topics]), null),
+            [[not '!', ..] topics, var text] when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) => (
+                Selecting([topics]),
+                number
+            ),
+            _ => throw MirrorException.Invalid(
+                $"'{entry}' cannot be excluded: expected a topic, a pattern such as 'logs-*', or TOPIC:PARTITION"
+            ),
+        };
 
     private static Scope ScopeOf(string noun, IReadOnlyList<string> patterns)
     {

@@ -24,6 +24,9 @@ internal sealed record MirrorOrder(MirrorAction Action, IReadOnlyList<string> To
     /// <summary>Gets whether a compacted topic that has lagged is continued instead of copied again.</summary>
     public bool KeepsCopy { get; init; }
 
+    /// <summary>Gets the offsets that a failover leaves unused after the last known end of each source partition.</summary>
+    public int OffsetGap { get; init; }
+
     /// <summary>Gets the code of the plan to carry out; null to plan only.</summary>
     public string? Consent { get; init; }
 }
@@ -55,6 +58,26 @@ internal sealed record MirrorPlan(string Consent, IReadOnlyList<PlannedTopic> To
 {
     /// <summary>Gets whether the order is recorded, so that the cluster completes it by itself.</summary>
     public bool IsDecided { get; init; }
+
+    /// <inheritdoc cref="MirrorStatus.Point"/>
+    public MirrorPoint? Point { get; init; }
+
+    /// <inheritdoc cref="MirrorDefinition.ExcludedFromPoint"/>
+    public IReadOnlyList<string> ExcludedFromPoint
+    {
+        get => field ?? [];
+        init;
+    }
+
+    /// <summary>Gets the <see cref="MirrorOrder.OffsetGap"/> that the coordinator has understood.</summary>
+    public int OffsetGap { get; init; }
+
+    /// <summary>Gets the topics with records older than their <c>retention.ms</c>, which applies once they are writable.</summary>
+    public IReadOnlyList<string> Expiring
+    {
+        get => field ?? [];
+        init;
+    }
 
     /// <summary>Gets what a promotion waits for, as clauses.</summary>
     public IReadOnlyList<string> Waits { get; init; } = [];

@@ -76,7 +76,15 @@ internal sealed record MirrorAnswer
 /// <param name="SourceClusterId">The id of the source.</param>
 /// <param name="Topics">The topics that are copied.</param>
 /// <param name="NotCopied">The topics that match, and are not copied.</param>
-internal sealed record MirrorPreview(string SourceClusterId, IReadOnlyList<string> Topics, IReadOnlyList<NotCopied> NotCopied);
+internal sealed record MirrorPreview(string SourceClusterId, IReadOnlyList<string> Topics, IReadOnlyList<NotCopied> NotCopied)
+{
+    /// <summary>Gets what the source lacks or the definition leaves out, each with what follows from it.</summary>
+    public IReadOnlyList<string> Warnings
+    {
+        get => field ?? [];
+        init;
+    }
+}
 
 /// <summary>Writes and reads the requests and answers.</summary>
 [JsonSourceGenerationOptions(

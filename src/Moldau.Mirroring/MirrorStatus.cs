@@ -23,6 +23,9 @@ internal sealed record MirrorStatus(MirrorDefinition Definition, string Owner, s
     /// <summary>Gets why topics, configs and offsets do not follow; null if they do.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Gets the time up to which the mirror is complete; null if the coordinator's release keeps none.</summary>
+    public MirrorPoint? Point { get; init; }
+
     /// <summary>Gets its topics, by name.</summary>
     public IReadOnlyList<TopicStatus> Topics { get; init; } = [];
 
@@ -102,7 +105,7 @@ internal sealed record PartitionStatus(int Partition, int Leader)
     /// <summary>Gets the offsets that the source deleted before they were copied.</summary>
     public IReadOnlyList<LostRange> Gaps { get; init; } = [];
 
-    /// <summary>Gets the offset below which the operator has accepted that the source may have had other records; 0 if there is none.</summary>
+    /// <summary>Gets the offset below which the source may have had other records; 0 if there is none.</summary>
     public long UnconfirmedTo { get; init; }
 
     /// <summary>Gets the transactions that the mirror has aborted.</summary>
@@ -113,6 +116,22 @@ internal sealed record PartitionStatus(int Partition, int Leader)
 
     /// <summary>Gets the offsets that the source has got since the promotion, or has beyond the copy after a failover.</summary>
     public long LateRecords { get; init; }
+
+    /// <summary>Gets whether the copy has never reached the end of the source.</summary>
+    public bool IsFirstCopy { get; init; }
+
+    /// <summary>Gets whether the topic is compacted, and the copy has begun at a time instead of the log start.</summary>
+    public bool LacksOlderKeys { get; init; }
+
+    /// <summary>Gets the schema ids in records that were copied while the source's registry could not be read.</summary>
+    public IReadOnlyList<int> MissingSchemaIds
+    {
+        get => field ?? [];
+        init;
+    }
+
+    /// <summary>Gets the first offset for clients after a failover with a gap; null without a gap.</summary>
+    public long? ResumesAt { get; init; }
 
     /// <summary>Gets the number of offsets that the source has beyond the copy; null if that is unknown.</summary>
     [JsonIgnore]
@@ -195,6 +214,6 @@ internal sealed record NotCopied(CopiedKind Kind, string Name, string Reason)
 /// <summary>Describes the last pass over offsets, ACLs or schemas.</summary>
 /// <param name="Kind">What was copied.</param>
 /// <param name="Count">The number of groups, ACLs or schemas that follow.</param>
-/// <param name="At">When the last complete pass began; null if there was none on this node.</param>
+/// <param name="At">The time of which the copy has the state; null if this node has copied none.</param>
 /// <param name="Problem">Why the latest pass has failed; null if it has not.</param>
 internal sealed record FollowerStatus(CopiedKind Kind, int Count, DateTimeOffset? At, string? Problem);

@@ -1,5 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Protocol;
+using Moldau.Simulation.Tests.Mirrors;
 using static Moldau.Mirroring.Tests.AclRuleTests;
 
 namespace Moldau.Mirroring.Tests;
@@ -131,6 +132,43 @@ public sealed class AclTests
                 await UntilAsync(sites, "");
                 await sites.WaitAsync(15);
                 Assert.Empty(await sites.Source.Admin.Acls.DescribeAsync(new AclFilter()));
+            },
+            here: Closed,
+            atSource: Closed
+        );
+
+    [Fact]
+    public void Hidden_groups_hold_a_promotion_up_also_if_the_offsets_topic_is_hidden() =>
+        TwoSites.Run(
+            static async sites =>
+            {
+                await sites.Source.CreateAsync("t");
+                await sites.Source.CommitAsync("g", "t", 0);
+                await sites.Source.Admin.Acls.CreateAsync(Parse("deny * Describe cluster:kafka-cluster|deny * All group:*"));
+                Assert.Contains("hides groups", Assert.Single((await sites.CreateAsync()).Warnings));
+                await sites.CopiedAsync("t");
+                Assert.Contains("may hide groups", Assert.Single(await WaitsAsync(sites)));
+            },
+            atSource: Open,
+            emulated: Lacks.OffsetsTopic
+        );
+
+    [Fact]
+    public void A_copy_that_has_become_an_ordinary_topic_as_by_a_restore_keeps_its_ACLs() =>
+        TwoSites.Run(
+            static async sites =>
+            {
+                const string All = "allow a Write topic:t|deny b All topic:t|allow a Read group:g";
+                await sites.Source.CreateAsync("t");
+                await sites.Source.Admin.Acls.CreateAsync(Parse(All));
+                await sites.CreateAsync(sites.Definition with { Acls = true });
+                await UntilAsync(sites, All);
+                await sites.PauseAsync();
+                await sites.Here.Admin.Topics.DeleteAsync(["t"]);
+                await sites.Here.CreateAsync("t");
+                await sites.PauseAsync(false);
+                await sites.WaitAsync(10);
+                await UntilAsync(sites, All);
             },
             here: Closed,
             atSource: Closed

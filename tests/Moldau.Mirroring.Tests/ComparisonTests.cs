@@ -139,6 +139,39 @@ public sealed class ComparisonTests
             );
         });
 
+    [Fact]
+    [Trait("category", "long")]
+    public void A_compacted_partition_with_50000_keys_is_verified() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("t", 1, Eager);
+            await using var producer = new Producer(sites.Source.Client);
+            for (int i = 0; i < 100_000; i++)
+                await producer.EnqueueAsync(Site.Record("t", 0, $"{i % 50_000}=v"));
+            await producer.FlushAsync();
+            await sites.CreateAsync(sites.Definition with { Configs = new Dictionary<string, string> { ["cleanup.policy"] = "compact" } });
+            await sites.CopiedAsync("t");
+            await sites.Source.WriteAsync("t", 0, "roll=1");
+            await sites.WaitAsync(10);
+            Assert.Equal("50001 equal, 50000 explained", await CompareAsync(sites));
+        });
+
+    [Fact]
+    [Trait("category", "long")]
+    public void A_tight_read_quota_only_slows_a_comparison_down() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("t");
+            await sites.Source.WriteAsync("t", 0, Enumerable.Repeat(new string('x', 20_000), 30));
+            await sites.CreateAsync();
+            await sites.CopiedAsync("t");
+            await sites.Source.Admin.Quotas.AlterAsync(
+                [new QuotaEntityPart(QuotaEntityType.ClientId, "moldau-mirror-prod")],
+                new Dictionary<string, double?> { ["consumer_byte_rate"] = 10_000 }
+            );
+            Assert.Equal("30 equal, 0 explained", await CompareAsync(sites));
+        });
+
     // Writes to the source until a side no longer has a text.
     private static async Task CompactAsync(TwoSites sites, Site side, string text)
     {

@@ -100,7 +100,8 @@ public sealed class OffsetTests
                 NotCopied ahead = Assert.Single(plan.NotCopied, static each => each is { Name: "g", IsProblem: true });
                 Assert.Contains("offset 9 for t-0, where the source has 4", ahead.Reason);
             },
-            nodesHere: 3
+            nodesHere: 3,
+            here: [("offsets.topic.replication.factor", "3")]
         );
 
     [Fact]

@@ -95,14 +95,14 @@ public sealed class RecordComparisonTests
     }
 
     [Fact]
-    public void Keys_beyond_the_limit_are_counted_as_unchecked()
+    public void Keys_beyond_the_limit_are_left_for_a_later_round()
     {
         var open = new OpenKeys([]);
         while (!open.IsFull)
             open.Add(BitConverter.GetBytes(open.Count), 0, isOfSource: true);
         var records = new RecordComparison(Compacting, open);
         records.Compare(Cursor("a=1 b=1"), Cursor("- b=1"), 0, 2, isCopied: true);
-        Assert.Equal((1, 0), (records.ToResult(2, 2).Unchecked, records.ToResult(2, 2).Explained));
+        Assert.Equal((0, 0), (new OpenKeys(open.ToBytes()).ResumeAt, records.ToResult(2, 2).Explained));
     }
 
     private static string Describe(Comparison result) =>

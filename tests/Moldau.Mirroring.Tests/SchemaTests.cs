@@ -3,6 +3,7 @@ using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Protocol;
 using Moldau.Registry;
+using Moldau.Simulation.Tests.Mirrors;
 
 namespace Moldau.Mirroring.Tests;
 
@@ -79,6 +80,37 @@ public sealed class SchemaTests
             Assert.True((await sites.OrderAsync(MirrorAction.Promote)).IsComplete);
             Assert.Equal(source.Dump(), (await ReadAsync(sites.Here)).Dump());
         });
+
+    [Fact]
+    public void Records_wait_for_their_schema_for_a_bounded_time_after_which_it_is_named() =>
+        TwoSites.Run(
+            static async sites =>
+            {
+                var source = new MemoryRegistry();
+                source.Register("t-value", "t");
+                await WriteAsync(sites.Source, source);
+                await sites.Source.CreateAsync("t");
+                await sites.Source.WriteAsync("t", 0, "\0\0\0\0\u0001");
+                await sites.CreateAsync(sites.Definition with { Schemas = new SchemaSource(null) });
+                await sites.CopiedAsync("t");
+                sites.Here.Link!.Failing.Add(ServiceTopics.Schemas);
+                source.Register("t-value", "t", 1);
+                await WriteAsync(sites.Source, source);
+                await sites.Source.WriteAsync("t", 0, "\0\0\0\0\u0002", "\0\0\0\0\u0001");
+                await sites.WaitAsync(20);
+                Assert.Single(await sites.Here.ReadAsync("t"));
+
+                await sites.CopiedAsync("t");
+                Assert.Equal(
+                    [2],
+                    (await sites.PlanAsync(new MirrorOrder(MirrorAction.FailOver, []))).Topics[0].Status.Partitions[0].MissingSchemaIds
+                );
+                sites.Here.Link.Failing.Clear();
+                await sites.UntilAsync("t", 0, static each => each.MissingSchemaIds is []);
+                Assert.Equal(source.Dump(), (await ReadAsync(sites.Here)).Dump());
+            },
+            emulated: Lacks.Nothing
+        );
 
     private static async Task<IReadOnlyList<string>> WaitsAsync(TwoSites sites) =>
         (await sites.OrderAsync(new MirrorOrder(MirrorAction.Promote, []), seconds: 6)).Waits;

@@ -4,6 +4,7 @@ using Moldau.Broker;
 using Moldau.Broker.Peers;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Client.Connections;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
 using Moldau.Client.Security;
@@ -11,6 +12,7 @@ using Moldau.Insight;
 using Moldau.Mirroring.Hosting;
 using Moldau.Protocol;
 using Moldau.Simulation;
+using Moldau.Simulation.Tests.Mirrors;
 
 namespace Moldau.Mirroring.Tests;
 
@@ -29,6 +31,9 @@ internal sealed class Site
 
     public IReadOnlyList<SimulatedHost> Hosts { get; }
 
+    /// <summary>Gets how its nodes see the source; null for as it is.</summary>
+    public EmulatedSource? Link { get; init; }
+
     public string Servers => string.Join(',', Hosts.Select(static each => $"{each.Name}:9092"));
 
     /// <summary>Gets an anonymous client.</summary>
@@ -43,6 +48,10 @@ internal sealed class Site
 
     public KafkaClient Connect(ClientSecurity security) =>
         new(ClientOptions.For(Servers) with { Security = security, MetricsPush = false }, world.Driver.Transport, world.Driver.Scheduler);
+
+    /// <summary>Opens a connection to the first node, for plain requests.</summary>
+    public Task<KafkaConnection> OpenAsync() =>
+        KafkaConnection.OpenAsync(world.Driver.Transport, world.Driver.Scheduler, Hosts[0].Name, 9092, ClientOptions.For(Servers));
 
     /// <summary>Starts the nodes that do not run, or all but one of them.</summary>
     public async Task StartAsync(int except = 0)
@@ -94,6 +103,12 @@ internal sealed class Site
         OffsetSpec spec,
         IsolationLevel isolation = IsolationLevel.ReadUncommitted
     ) => (await Admin.Partitions.ListOffsetsAsync([new TopicPartition(topic, partition)], spec, isolation))[0].Offset;
+
+    public async Task CommitAsync(string group, string topic, long offset) =>
+        (await Admin.Groups.AlterOffsetsAsync(group, [new(new(topic, 0), offset)]))[0].ThrowIfFailed();
+
+    public async Task<long> CommittedAsync(string group, string topic) =>
+        (await Admin.Groups.OffsetsAsync(group, [new(topic, 0)]))[0].Offset;
 
     public Task TrimAsync(string topic, int partition, long before) =>
         Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new(topic, partition)] = before });
@@ -149,7 +164,7 @@ internal sealed class Site
         SimulatedProcess process = Hosts[id - 1].Start();
         BrokerNode node = nodes[id - 1] = new BrokerNode(
             options,
-            process.Transport,
+            Link?.Wrap(process.Transport) ?? process.Transport,
             process.Files,
             process.Scheduler,
             NullLoggerFactory.Instance

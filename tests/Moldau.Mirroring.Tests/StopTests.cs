@@ -3,6 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Client.Security;
 using Moldau.Insight;
+using Moldau.Protocol.Messages;
 using Moldau.Simulation;
 using Moldau.Simulation.Disk;
 using Moldau.Storage.Checkpoints;
@@ -281,6 +282,78 @@ public sealed class StopTests
                 [.. keepsCopy ? ["0:gone=1"] : Array.Empty<string>(), .. await sites.Source.ReadAsync("t")],
                 await sites.Here.ReadAsync("t")
             );
+        });
+
+    [Fact]
+    public void A_purge_needs_no_consent_if_all_groups_are_past_it() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("app-repartition");
+            await sites.Source.WriteAsync("app-repartition", 0, "a");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("app-repartition");
+            sites.Here.Hosts[0].Kill();
+            await sites.Source.WriteAsync("app-repartition", 0, "b", "c", "d");
+            await sites.Source.CommitAsync("app", "app-repartition", 3);
+            await sites.Source.CommitAsync("slow", "app-repartition", 2);
+            await sites.Source.TrimAsync("app-repartition", 0, 3);
+            await sites.Here.StartAsync();
+            await sites.WaitAsync(10);
+            await sites.UntilAsync(static status => status.Point!.Holds is [{ Reason: "the copy has stopped" }]);
+
+            await sites.Source.CommitAsync("slow", "app-repartition", 3);
+            Assert.Equal([new LostRange(1, 3)], (await sites.CopiedAsync("app-repartition")).Gaps);
+        });
+
+    [Fact]
+    public void A_client_does_not_create_the_topic_that_is_copied_again() =>
+        TwoSites.Run(
+            static async sites =>
+            {
+                await sites.Source.CreateAsync("t");
+                await sites.CreateAsync();
+                await sites.CopiedAsync("t");
+                await sites.Source.Admin.Topics.DeleteAsync(["t"]);
+                await sites.Source.CreateAsync("t");
+                await sites.Source.WriteAsync("t", 0, "new");
+                await sites.UntilAsync("t", 0, static each => each.Stop is not null);
+                await sites.PauseAsync();
+                await using var connection = await sites.Here.OpenAsync();
+
+                Task order = sites.OrderAsync(MirrorAction.Continue);
+                while (!order.IsCompleted)
+                    await connection.SendAsync(new MetadataRequest { AllowAutoTopicCreation = true, Topics = [new() { Name = "t" }] });
+                await order;
+                await sites.WaitAsync(1);
+
+                Assert.Equal("mirror", await sites.Here.ConfigAsync("t", "moldau.write.mode"));
+                await sites.PauseAsync(false);
+                await sites.CopiedAsync("t");
+            },
+            here: [("auto.create.topics.enable", "true")]
+        );
+
+    [Fact]
+    public void A_first_copy_that_outlasts_the_tombstones_is_continued_and_ends() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync(
+                "t",
+                1,
+                ("cleanup.policy", "compact"),
+                ("segment.ms", "100"),
+                ("min.cleanable.dirty.ratio", "0"),
+                ("delete.retention.ms", "1000")
+            );
+            await sites.Source.WriteAsync("t", 0, Enumerable.Range(0, 20).Select(static i => $"k{i / 2}={new string('x', 1000)}"));
+            await sites.WaitAsync(1);
+            await sites.Source.WriteAsync("t", 0, "last=1");
+            await sites.WaitAsync(5);
+            await sites.CreateAsync(sites.Definition with { BytesPerSecond = 1024 });
+            await sites.UntilAsync("t", 0, static each => each.Stop?.Kind == StopKind.Compacted);
+
+            Assert.Equal(TopicStep.Continue, (await sites.OrderAsync(MirrorAction.Continue)).Topics[0].Step);
+            Assert.True((await sites.CopiedAsync("t")).MayHaveDeletedKeys);
         });
 
     private static void Restore(SimulatedDisk backup, SimulatedDisk disk, string directory)

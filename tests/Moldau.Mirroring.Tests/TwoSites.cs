@@ -1,4 +1,5 @@
 using Moldau.Simulation;
+using Moldau.Simulation.Tests.Mirrors;
 
 namespace Moldau.Mirroring.Tests;
 
@@ -21,14 +22,15 @@ internal sealed class TwoSites(SimulatedWorld world, Site source, Site here)
         int nodesHere = 1,
         int nodesAtSource = 1,
         (string, string)[]? here = null,
-        (string, string)[]? atSource = null
+        (string, string)[]? atSource = null,
+        Lacks? emulated = null
     )
     {
         using var world = new SimulatedWorld(seed: 1);
         var sites = new TwoSites(
             world,
             new Site(world, "old", nodesAtSource, atSource ?? []),
-            new Site(world, "new", nodesHere, here ?? [])
+            new Site(world, "new", nodesHere, here ?? []) { Link = emulated is { } lacks ? new EmulatedSource(lacks) : null }
         );
         world.Run(
             async () =>
@@ -75,6 +77,13 @@ internal sealed class TwoSites(SimulatedWorld world, Site source, Site here)
     {
         long end = await source.OffsetAsync(topic, partition, Client.Admin.OffsetSpec.Latest);
         return await UntilAsync(topic, partition, each => each is { Stop: null, LagMs: not null } && each.CopiedEnd == end);
+    }
+
+    /// <summary>Waits until the mirror is complete up to the present moment.</summary>
+    public Task<MirrorStatus> CompleteAsync()
+    {
+        DateTimeOffset now = world.Driver.Scheduler.Time.GetUtcNow();
+        return UntilAsync(status => status.Point!.At > now);
     }
 
     public Task<MirrorPlan> PlanAsync(MirrorOrder order) => here.Mirrors.OrderAsync(Name, order, default);

@@ -69,6 +69,9 @@ internal sealed class TopicSettings(DynamicConfig config)
     private (LogConfig Log, int MinInSyncReplicas) Read(ConfigValues values)
     {
         LogConfig log = WithTier(ToLog(values), values);
+        // A mirror follows the log start of its source, which may count retention otherwise: by arrival time, or in other bytes.
+        if (log.WriteMode != WriteMode.Clients && !values.Get(TopicKeys.MirrorRetention))
+            log = log with { RetentionMs = -1, RetentionBytes = -1 };
         if (HasReadOnlyTier)
             log = log with { IsCopyDisabled = true };
         if (values.Unreadable.Any(static value => DeletionKeys.Contains(value.Name)))

@@ -36,6 +36,9 @@ internal sealed class TopicAutoCreation(
     /// <summary>Gets or sets the topics that are created as their coordinators describe them.</summary>
     public IReadOnlyList<InternalTopic> InternalTopics { get; set; } = [];
 
+    /// <summary>Gets or sets the test for names under which a built-in service is about to create a topic.</summary>
+    public Predicate<string> IsReserved { get; set; } = static _ => false;
+
     /// <summary>Gets the quota for creating partitions, which the topics count towards; null: none.</summary>
     public MutationQuotaLimiter? Quotas { get; init; }
 
@@ -48,7 +51,7 @@ internal sealed class TopicAutoCreation(
     /// </summary>
     public ErrorCode Begin(string topic, Access access)
     {
-        if (!options.Values.Get(TopicDefaultKeys.AutoCreateTopicsEnable) || topic == TopicNames.Mirrors)
+        if (!options.Values.Get(TopicDefaultKeys.AutoCreateTopicsEnable) || topic == TopicNames.Mirrors || IsReserved(topic))
             return ErrorCode.UnknownTopicOrPartition;
         // Quietly: the controller checks and records the permission when it creates the topic. A refusal ends here, and is recorded by the
         // second check.

@@ -136,6 +136,7 @@ internal sealed record SettingList(Place Place, ConfigCatalog Catalog, IReadOnly
         || key == MoldauKeys.MetadataRewound.Name
         || key == TopicKeys.WriteMode.Name
         || key == TopicKeys.MirrorSource.Name
+        || key == TopicKeys.MirrorRetention.Name
         || key == "moldau.auto.balance.claim"
         || key.Contains(".replication.throttled.", StringComparison.Ordinal);
 

@@ -14,8 +14,8 @@ public static class MirrorRules
     private static readonly string ModeKey = TopicKeys.WriteMode.Name,
         SourceKey = TopicKeys.MirrorSource.Name;
 
-    /// <summary>Returns whether a key of topics is one of the two that only the nodes set.</summary>
-    public static bool IsKey(string name) => name == ModeKey || name == SourceKey;
+    /// <summary>Returns whether a key of topics is one that mirrors set.</summary>
+    public static bool IsKey(string name) => name == ModeKey || name == SourceKey || name == TopicKeys.MirrorRetention.Name;
 
     /// <summary>Returns whether clients cannot write to a topic.</summary>
     public static bool IsReadOnly(MetadataImage image, string topic) => HasMode(image.Configs.Of(ConfigResource.Topic(topic)));

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Moldau.Mirroring.Hosting.Copying;
 
@@ -13,8 +15,31 @@ namespace Moldau.Mirroring.Hosting.Coordinating;
 /// <param name="SourceEnds">The ends of the source's partitions at a promotion; null for a failover.</param>
 internal sealed record Ending(string Mirror, string TopicId, string SourceId, DateTimeOffset At, IReadOnlyList<long>? SourceEnds)
 {
+    /// <summary>Gets the last known ends of the source's partitions at a failover.</summary>
+    public IReadOnlyList<long>? KnownEnds { get; init; }
+
+    /// <inheritdoc cref="MirrorOrder.OffsetGap"/>
+    public int OffsetGap { get; init; }
+
+    /// <summary>Returns the first offset for clients in a partition; null without a gap.</summary>
+    public long? ResumesAt(int partition, long copiedEnd) =>
+        OffsetGap == 0 ? null : Math.Max(copiedEnd, KnownEnds?.ElementAtOrDefault(partition) ?? 0) + OffsetGap;
+
     public static Ending Of(MirrorTopic topic, DateTimeOffset at, IReadOnlyList<long>? sourceEnds) =>
         new(topic.Source.Mirror, topic.Id.ToString(), topic.Source.TopicId.ToString(), at, sourceEnds);
+}
+
+/// <summary>Represents the <see cref="MirrorPoint"/> of a mirror.</summary>
+/// <param name="AtMs">The time.</param>
+/// <param name="Scope">Stands for what the definition selected. The point says nothing about another selection.</param>
+internal sealed record RecordedPoint(long AtMs, string Scope)
+{
+    public static string ScopeOf(Mirror mirror)
+    {
+        MirrorDefinition definition = mirror.Definition;
+        string text = string.Join('\n', [mirror.Id, .. definition.Topics, "", .. definition.Groups, "", .. definition.ExcludedFromPoint]);
+        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 8));
+    }
 }
 
 /// <summary>Represents a record of the coordinator's topic. The key is <c>KIND/NAME</c>, and the value JSON or a tombstone.</summary>
@@ -31,6 +56,9 @@ internal readonly record struct StateRecord(string Key, byte[]? Value)
 
     public static StateRecord Of(string topic, Ending? ending) =>
         new($"ending/{topic}", ending is null ? null : JsonSerializer.SerializeToUtf8Bytes(ending, NodeJson.Default.Ending));
+
+    public static StateRecord Point(string mirror, RecordedPoint? point) =>
+        new($"point/{mirror}", point is null ? null : JsonSerializer.SerializeToUtf8Bytes(point, NodeJson.Default.RecordedPoint));
 
     public static StateRecord WithoutMirror(string name) => new($"mirror/{name}", null);
 
@@ -58,6 +86,12 @@ internal sealed record CoordinatorState
 
     private ImmutableSortedDictionary<string, byte[]> Notes { get; init; } = Sorted<byte[]>();
 
+    private ImmutableSortedDictionary<string, RecordedPoint> Points { get; init; } = Sorted<RecordedPoint>();
+
+    /// <summary>Returns the time up to which a mirror is complete; null if there is none.</summary>
+    public long? PointOf(Mirror mirror) =>
+        Points.GetValueOrDefault(mirror.Definition.Name) is { } point && point.Scope == RecordedPoint.ScopeOf(mirror) ? point.AtMs : null;
+
     /// <summary>Returns a note of a mirror; null if there is none.</summary>
     public byte[]? Note(string mirror, string name) => Notes.GetValueOrDefault($"{mirror}/{name}");
 
@@ -75,6 +109,7 @@ internal sealed record CoordinatorState
         {
             ["mirror", var name] => this with { Mirrors = Set(Mirrors, name, record, NodeJson.Default.Mirror) },
             ["ending", var topic] => this with { Endings = Set(Endings, topic, record, NodeJson.Default.Ending) },
+            ["point", var name] => this with { Points = Set(Points, name, record, NodeJson.Default.RecordedPoint) },
             ["note", var name] => this with { Notes = record.Value is null ? Notes.Remove(name) : Notes.SetItem(name, record.Value) },
             ["position", var name] when name.Split('/') is [var id, var number] => this with
             {

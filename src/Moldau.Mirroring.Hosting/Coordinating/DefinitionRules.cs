@@ -40,6 +40,7 @@ internal static class DefinitionRules
             throw MirrorException.Invalid(objection);
         MirrorDefinition.Selecting(definition.Topics);
         MirrorDefinition.SelectingGroups(definition.Groups);
+        definition.Exclusions();
         if (definition.Schemas is { } schemas && MirrorDefinition.SelectingSubjects(schemas.Subjects).IsEmpty)
             throw MirrorException.Invalid("a mirror that copies schemas needs subjects: names, or patterns such as 'orders-*'");
         SourceProperties.Check(definition);

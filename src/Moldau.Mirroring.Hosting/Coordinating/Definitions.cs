@@ -1,5 +1,6 @@
 using Moldau.Broker;
 using Moldau.Mirroring.Hosting.Following;
+using Moldau.Mirroring.Hosting.Sources;
 using Moldau.Protocol;
 using Moldau.Security;
 
@@ -29,10 +30,12 @@ internal static class Definitions
             );
         Mirror mirror = Next(host, state, caller, definition, request.Verb == MirrorVerb.Create);
         TopicSurvey survey;
+        List<string> warnings;
         try
         {
             await using var source = new SourceClient(host, mirror);
             survey = await TopicSurvey.TakeAsync(host, mirror, state, await source.GetAsync(cancellation), cancellation);
+            warnings = await SourceProbe.RunAsync(await source.GetAsync(cancellation), definition, survey, cancellation);
         }
         catch (Exception failure) when (SourceClient.IsFailure(failure) && failure is not MirrorException)
         {
@@ -57,7 +60,13 @@ internal static class Definitions
         foreach (SurveyedTopic topic in survey.Copied)
             TopicConfigs.Of(topic.Source.Name, topic.Configs, definition.Configs, survey.NotCopied);
         // The caller becomes the owner, and has to learn which ACLs it lacks. The source's credentials show it these names anyway.
-        return (mirror with { SourceClusterId = survey.ClusterId }, new MirrorPreview(survey.ClusterId, topics, survey.NotCopied));
+        return (
+            mirror with
+            {
+                SourceClusterId = survey.ClusterId,
+            },
+            new MirrorPreview(survey.ClusterId, topics, survey.NotCopied) { Warnings = warnings }
+        );
     }
 
     /// <summary>Returns the record of a previewed mirror, unless another change has come between.</summary>
@@ -80,6 +89,7 @@ internal static class Definitions
         return
         [
             StateRecord.WithoutMirror(name),
+            StateRecord.Point(name, null),
             .. state.Endings.Where(each => each.Value.Mirror == name).Select(static each => StateRecord.Of(each.Key, null)),
             .. state.NotesOf(name).Select(note => StateRecord.Note(name, note, null)),
         ];

@@ -60,8 +60,27 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
             await StateLog.ChangeAsync(state => Accept(state, updates, accepted), Stopping);
         if (accepted.Exists(static each => each.Position.IsSealed))
             Wake();
-        return new NodeAnswer([.. StateLog.State.Mirrors.Values], accepted, []);
+        CoordinatorState now = StateLog.State;
+        return new NodeAnswer([.. now.Mirrors.Values], accepted, [])
+        {
+            Ages = upkeeps.ToDictionary(static each => each.Key, static each => each.Value.Ages),
+            Endings = host.TopicsIn(host.Image).Select(now.EndingOf).OfType<Ending>().ToDictionary(static each => each.TopicId),
+        };
     }
+
+    /// <summary>Has the schemas of a mirror copied now, and tells how old the copied ones are.</summary>
+    public NodeAnswer HurrySchemas(string mirror)
+    {
+        MirrorUpkeep? upkeep = upkeeps.GetValueOrDefault(mirror);
+        upkeep?.Schemas?.Wake();
+        return new NodeAnswer([], [], []) { Ages = new Dictionary<string, FollowerAges> { [mirror] = upkeep?.Ages ?? default } };
+    }
+
+    /// <summary>Reads the ends of a paused mirror's source, which no worker fetches from.</summary>
+    public Task RefreshEndsAsync(Mirror mirror) =>
+        mirror is { IsPaused: true, IsEnded: false } && upkeeps.GetValueOrDefault(mirror.Definition.Name) is { View.Problem: null } upkeep
+            ? upkeep.Ends.RefreshAsync()
+            : Task.CompletedTask;
 
     /// <inheritdoc/>
     public override async Task StopAsync()
@@ -113,11 +132,18 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
 
             // Whatever the source has deleted of a partition that was added later is a loss.
             CopyPosition first =
-                key.Partition < topic.Source.Partitions ? new(leaderEpoch) : new(leaderEpoch) { Start = 0, IsBegun = true };
+                key.Partition < topic.Source.Partitions
+                    ? new(leaderEpoch)
+                    : new(leaderEpoch)
+                    {
+                        Start = 0,
+                        IsBegun = true,
+                        StartsAtTime = false,
+                    };
             CopyPosition next = sent
                 ?? (known?.LeaderEpoch == leaderEpoch ? known : (known ?? first) with { LeaderEpoch = leaderEpoch, IsSealed = false });
             if (!ReferenceEquals(next, known))
-                records.Add(StateRecord.Of(key, next));
+                records.Add(StateRecord.Of(key, next with { Mirror = topic.Source.Mirror }));
             accepted.Add(new RecordedPosition(key, next));
         }
 
@@ -134,7 +160,13 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
             .. state.Endings.Values.Select(static each => each.TopicId),
         ];
         foreach (PartitionKey key in state.Positions.Keys.Where(key => !needed.Contains(key.TopicId)))
+        {
             yield return StateRecord.Of(key, null);
+            // The records of a deleted copy were a part of the point.
+            if (state.Positions[key] is { Mirror: { } mirror, FinalEnd: null })
+                yield return StateRecord.Point(mirror, null);
+        }
+
         // A failover does not wait for the pass in progress, which may still create a topic.
         foreach (MirrorTopic late in topics.Where(each => state.EndingOf(each) is null))
         {
@@ -182,7 +214,13 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
                 if (topic.Mode == WriteMode.Mirror)
                     changes.Add(host.AlterTopicAsync(topic.Name, [new(TopicKeys.WriteMode.Name, ConfigOperation.Set, "sealed")], stopped));
                 else if (topic.Image.Partitions.All(each => IsSealed(state, topic, each.Key, each.Value)))
-                    changes.Add(host.AlterTopicAsync(topic.Name, [Without(TopicKeys.WriteMode), Without(TopicKeys.MirrorSource)], stopped));
+                    changes.Add(
+                        host.AlterTopicAsync(
+                            topic.Name,
+                            [.. host.ConfigsOf(topic.Name).Keys.Where(Metadata.Control.MirrorRules.IsKey).Select(Without)],
+                            stopped
+                        )
+                    );
             }
 
             foreach (Task change in changes)
@@ -191,7 +229,7 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
 
         return ending.Length > 0;
 
-        static ConfigChange Without(ConfigKey key) => new(key.Name, ConfigOperation.Delete, null);
+        static ConfigChange Without(string key) => new(key, ConfigOperation.Delete, null);
     }
 
     // By its present leader, which after an unclean election may have another log than the one that was sealed.

@@ -1,9 +1,8 @@
 using Moldau.Client;
-using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Insight;
-using Moldau.Mirroring.Hosting.Copying;
 using Moldau.Mirroring.Hosting.Following;
+using Moldau.Mirroring.Hosting.Following.Schemas;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
@@ -26,80 +25,104 @@ internal sealed record SourceView
     public IReadOnlyDictionary<string, long?> KeepsMs { get; init; } = new Dictionary<string, long?>();
 
     /// <summary>Gets the last pass of each follower.</summary>
-    public IReadOnlyList<(FollowerStatus Status, IReadOnlyList<NotCopied> NotCopied)> Followers { get; init; } = [];
+    public IReadOnlyList<FollowerView> Followers { get; init; } = [];
 
-    /// <summary>Gets the ends that the source has for the partitions of topics with an ending.</summary>
-    public IReadOnlyDictionary<TopicPartition, long> LaterEnds { get; init; } = new Dictionary<TopicPartition, long>();
+    /// <inheritdoc cref="EndWatch.Ends"/>
+    public IReadOnlyDictionary<PartitionKey, long> Ends { get; init; } = new Dictionary<PartitionKey, long>();
+
+    /// <summary>Gets the test for the ids that this cluster's registry is known to have.</summary>
+    public Predicate<int> HasSchema { get; init; } = static _ => false;
 }
 
 /// <summary>
-/// Makes everything but the records follow the source of one mirror, on the coordinator, for one revision of its definition: topics, configs,
-/// and the <see cref="Followers"/>. It also watches the source for writes to topics that have ended.
+/// Makes everything but the records follow the source of one mirror, on the coordinator, for one revision of its definition. Its own loop
+/// copies topics and configs. It owns a <see cref="FollowerLoop"/> each for ACLs, schemas and offsets, and the <see cref="EndWatch"/>.
 /// </summary>
-#pragma warning disable CA1001 // The semaphore has no wait handle.
-internal sealed class MirrorUpkeep(MirrorHost host, StateLog stateLog, Mirror mirror, SourceView earlier)
-    : BackgroundLoop(host.Scheduler, "mirror maintenance", host.Node.Memory)
-#pragma warning restore CA1001
+internal sealed class MirrorUpkeep : BackgroundLoop
 {
-    private static readonly HashSet<string> NoTopics = [];
-
-    private readonly SemaphoreSlim turn = new(1);
-    private readonly IFollower[] followers = [.. Followers.Of(mirror.Definition)];
+    private readonly MirrorHost host;
+    private readonly StateLog stateLog;
+    private readonly Mirror mirror;
     private readonly HashSet<string> reported = [];
-    private readonly SourceClient source = new(host, mirror);
-    private volatile SourceView view = earlier;
+    private volatile SourceView view;
+    private volatile TopicSurvey? latest;
+
+    public MirrorUpkeep(MirrorHost host, StateLog stateLog, Mirror mirror, SourceView earlier)
+        : base(host.Scheduler, "mirror maintenance", host.Node.Memory)
+    {
+        (this.host, this.stateLog, this.mirror, view) = (host, stateLog, mirror, earlier);
+        (Source, Comparisons) = (new SharedSource(host, mirror, Stopping), new SharedSource(host, mirror, Stopping));
+        Ends = new EndWatch(host, stateLog, this, earlier.Ends);
+        Loops =
+        [
+            .. from each in Followers.Of(mirror.Definition)
+            select new FollowerLoop(host, this, each, earlier.Followers.FirstOrDefault(known => known.Status.Kind == each.Kind)),
+        ];
+    }
 
     public int Revision => mirror.Revision;
 
     public string MirrorId => mirror.Id;
 
-    public SourceView View => view;
+    /// <summary>Gets the client of the passes over topics. No such pass runs while somebody else uses it.</summary>
+    public SharedSource Source { get; }
 
-    // Pausing and ending change no revision.
-    private Mirror Current =>
+    /// <summary>Gets the client of comparisons.</summary>
+    public SharedSource Comparisons { get; }
+
+    public EndWatch Ends { get; }
+
+    public IReadOnlyList<FollowerLoop> Loops { get; }
+
+    public FollowerLoop Offsets => Loops[^1];
+
+    public FollowerLoop? Schemas => Loops.FirstOrDefault(static each => each.Follower is SchemaFollower);
+
+    /// <summary>Gets the latest survey; null before the first.</summary>
+    public TopicSurvey? Survey => latest;
+
+    /// <summary>Gets whether the followers make their ordinary passes.</summary>
+    public bool IsFollowing => latest is not null && Current is { IsPaused: false, IsEnded: false };
+
+    public SourceView View =>
+        view with
+        {
+            Followers = [.. Loops.Select(static each => each.View)],
+            Ends = Ends.Ends,
+            HasSchema = id => Schemas?.Follower is SchemaFollower schemas && schemas.Has(id),
+        };
+
+    /// <summary>Gets the mirror as it is now. Pausing and ending change no revision.</summary>
+    public Mirror Current =>
         stateLog.State.Mirrors.GetValueOrDefault(mirror.Definition.Name) is { } now && now.Id == mirror.Id ? now : mirror;
 
-    /// <summary>Runs work with the source, while no pass runs. The token is cancelled when the definition changes.</summary>
-    /// <exception cref="KafkaException">The source cannot be used, or the work has failed.</exception>
-    public async Task<T> WithSourceAsync<T>(Func<KafkaClient, CancellationToken, Task<T>> work)
-    {
-        await turn.WaitAsync(CancellationToken.None);
-        try
-        {
-            Stopping.ThrowIfCancellationRequested();
-            T result = await work(await source.GetAsync(Stopping), Stopping);
-            source.Worked();
-            return result;
-        }
-        catch (Exception failure) when (SourceClient.IsFailure(failure))
-        {
-            if (source.IsSpentBy(failure))
-                await source.DisposeAsync();
-            if (failure is KafkaException)
-                throw;
-            throw MirrorException.Invalid($"the source is not understood: {failure.Message}");
-        }
-        finally
-        {
-            turn.Release();
-        }
-    }
+    /// <summary>Gets what the workers wait for. Without groups, no trim waits for offsets.</summary>
+    public FollowerAges Ages =>
+        new(host.NowMs - Schemas?.CopiedAtMs, Offsets.View.Result is { Count: 0 } ? 0 : host.NowMs - Offsets.CopiedAtMs);
 
-    /// <summary>Waits for the pass in progress, so that none begun before a pause creates a topic after it. Then starts the next one.</summary>
+    /// <summary>Waits for the passes in progress, so that none begun before a pause changes anything after it. Then starts the next.</summary>
     public async Task SettleAsync()
     {
-        await turn.WaitAsync(CancellationToken.None);
-        turn.Release();
+        foreach (SharedSource source in Loops.Select(static each => each.Source).Prepend(Source))
+            await source.SettleAsync();
         Wake();
+        WakeFollowers();
     }
 
-    /// <summary>Makes the topics follow. Called within <see cref="WithSourceAsync"/>. Returns the survey, and the topics that it found to differ.</summary>
+    /// <summary>Makes the topics follow, with a client of <see cref="Source"/>. Returns the survey, and the topics that have differed.</summary>
     public async Task<(TopicSurvey Survey, HashSet<string> Changed)> FollowTopicsAsync(KafkaClient client, CancellationToken cancellation)
     {
-        ClusterSnapshot before = client.Snapshot;
+        SourceClient[] clients = [Source.Client, Comparisons.Client, Ends.Source.Client, Offsets.Source.Client];
+        ClusterSnapshot?[] before = Array.ConvertAll(clients, static each => each.Snapshot);
         TopicSurvey survey = await TopicSurvey.TakeAsync(host, Current, stateLog.State, client, cancellation);
-        source.Compare(before, survey.AtSource.Values);
+        foreach ((SourceClient each, ClusterSnapshot? known) in clients.Zip(before))
+            each.Compare(known, survey.AtSource.Values);
         HashSet<string> changed = Current.IsPaused ? [] : await TopicFollower.PassAsync(host, Current, survey, cancellation);
+        bool isFirst = latest is null;
+        latest = survey;
+        Ends.Wake();
+        if (isFirst || changed.Count > 0)
+            WakeFollowers();
         view = view with
         {
             Problem = null,
@@ -111,54 +134,27 @@ internal sealed class MirrorUpkeep(MirrorHost host, StateLog stateLog, Mirror mi
         return (survey, changed);
     }
 
-    /// <summary>Runs the followers. Called within <see cref="WithSourceAsync"/>. Returns why the final topics cannot be promoted.</summary>
-    public async Task<List<string>> FollowAsync(
-        KafkaClient client,
-        TopicSurvey survey,
-        IReadOnlySet<string> final,
-        IReadOnlyList<(TopicPartition, long)> finalEnds,
-        CancellationToken cancellation
-    )
+    /// <summary>Returns what an ordinary pass of a follower works with, once there is a survey.</summary>
+    public FollowerPass PassWith(KafkaClient client)
     {
-        MirrorTopic[] topics =
-        [
-            .. survey.Copied.Select(static each => each.Here).OfType<MirrorTopic>().Where(each => stateLog.State.EndingOf(each) is null),
-        ];
-        var pass = new FollowerPass(host, Current, client, stateLog, topics, final) { FinalEnds = finalEnds };
-        List<(FollowerStatus Status, IReadOnlyList<NotCopied> NotCopied)> results = [];
-        List<string> waits = [];
-        foreach (IFollower follower in followers)
+        TopicSurvey survey = latest!;
+        HashSet<string> copied = [.. survey.Copied.Select(static each => each.Source.Name)];
+        List<MirrorTopic> topics = host.TopicsOf(mirror.Definition.Name)
+            .FindAll(each => copied.Contains(each.Name) && stateLog.State.EndingOf(each) is null);
+        return new FollowerPass(host, Current, client, stateLog, topics, survey)
         {
-            DateTimeOffset began = host.Time.GetUtcNow();
-            try
-            {
-                FollowerResult result = await follower.PassAsync(pass, cancellation);
-                results.Add((new FollowerStatus(follower.Kind, result.Count, began, null), result.NotCopied));
-                waits.AddRange(result.Waits);
-            }
-            catch (KafkaException failure)
-            {
-                (FollowerStatus? last, IReadOnlyList<NotCopied>? left) = view.Followers.FirstOrDefault(each =>
-                    each.Status.Kind == follower.Kind
-                );
-                results.Add((new FollowerStatus(follower.Kind, last?.Count ?? 0, last?.At, failure.Message), left ?? []));
-                waits.Add($"{PluralOf(follower.Kind)} cannot be copied: {failure.Message}");
-            }
-        }
-
-        view = view with { Followers = results };
-        return waits;
+            SchemasAtMs = Schemas is { } schemas ? schemas.CopiedAtMs : long.MaxValue,
+        };
     }
 
     /// <inheritdoc/>
     public override async Task StopAsync()
     {
-        await base.StopAsync();
-        await turn.WaitAsync(CancellationToken.None);
-        foreach (IFollower follower in followers)
-            await follower.DisposeAsync();
-        await source.DisposeAsync();
-        turn.Release();
+        // All are cancelled first, because a promotion holds two of the clients.
+        foreach (Task stopped in (Task[])[base.StopAsync(), Ends.StopAsync(), .. Loops.Select(static each => each.StopAsync())])
+            await stopped;
+        await Source.CloseAsync();
+        await Comparisons.CloseAsync();
     }
 
     /// <inheritdoc/>
@@ -167,7 +163,7 @@ internal sealed class MirrorUpkeep(MirrorHost host, StateLog stateLog, Mirror mi
         long began = host.Time.GetTimestamp();
         try
         {
-            await WithSourceAsync(PassAsync);
+            await Source.UseAsync(FollowTopicsAsync);
         }
         catch (KafkaException failure)
         {
@@ -180,63 +176,29 @@ internal sealed class MirrorUpkeep(MirrorHost host, StateLog stateLog, Mirror mi
         return NextTurn.Within(TimeSpan.FromTicks(Math.Clamp(pause.Ticks, Limits.PassInterval.Ticks, Limits.PassInterval.Ticks * 15)));
     }
 
-    private static string PluralOf(CopiedKind kind) =>
-        kind == CopiedKind.Group ? "committed offsets"
-        : kind == CopiedKind.Acl ? "ACLs"
-        : "schemas";
-
-    private async Task<bool> PassAsync(KafkaClient client, CancellationToken cancellation)
+    private void WakeFollowers()
     {
-        (TopicSurvey survey, _) = await FollowTopicsAsync(client, cancellation);
-        if (Current is { IsPaused: false, IsEnded: false })
-            await FollowAsync(client, survey, NoTopics, [], cancellation);
-        TopicPartition[] ended =
-        [
-            .. from each in stateLog.State.Endings
-            where each.Value.Mirror == mirror.Definition.Name
-            let topic = survey.AtSource.GetValueOrDefault(each.Key)
-            where topic is not null && topic.Id.ToString() == each.Value.SourceId
-            from partition in topic.Partitions
-            select new TopicPartition(each.Key, partition.Number),
-        ];
-        if (ended.Length == 0)
-            return true;
-        Dictionary<TopicPartition, long> ends = new(view.LaterEnds);
-        foreach (ListedOffset end in await client.Admin.Partitions.ListOffsetsAsync(ended, OffsetSpec.Latest, cancellation: cancellation))
-        {
-            if (end.Error == ErrorCode.None)
-                ends[end.Partition] = end.Offset;
-        }
-
-        view = view with { LaterEnds = ends };
-        return true;
+        foreach (FollowerLoop loop in Loops)
+            loop.Wake();
     }
 
     // Each problem is an event once, and again after it was gone.
     private void ReportProblems()
     {
         string name = mirror.Definition.Name;
-        SourceView seen = view;
-        CoordinatorState state = stateLog.State;
+        SourceView seen = View;
+
         List<(string Key, Occurrence Event)> problems = [];
         if (seen.Problem is { } problem && !Current.IsEnded)
             problems.Add(("source", Failing(problem)));
-        foreach ((FollowerStatus status, _) in seen.Followers.Where(static each => each.Status.Problem is not null))
-            problems.Add((PluralOf(status.Kind), Failing($"{PluralOf(status.Kind)}: {status.Problem}")));
+        foreach ((FollowerStatus status, _) in seen.Followers.Where(each => each.Status.Problem is not null && seen.Problem is null))
+            problems.Add((FollowerLoop.PluralOf(status.Kind), Failing($"{FollowerLoop.PluralOf(status.Kind)}: {status.Problem}")));
         foreach (NotCopied topic in seen.NotCopied.Where(static each => each.IsProblem))
             problems.Add(($"topic {topic.Name}", Of(EventCatalog.MirrorWaiting, topic.Name).With(EventField.Reason, topic.Reason)));
         foreach (MirrorTopic topic in host.TopicsOf(name).Where(each => seen.Recreated.ContainsKey(each.Id)))
             problems.Add(
                 ($"id {topic.Id}", Of(EventCatalog.MirrorStopped, topic.Name).With(EventField.Reason, seen.Recreated[topic.Id].Reason))
             );
-        foreach (IGrouping<string, KeyValuePair<TopicPartition, long>> topic in seen.LaterEnds.GroupBy(static each => each.Key.Topic))
-        {
-            if (
-                state.Endings.TryGetValue(topic.Key, out Ending? ending)
-                && topic.Sum(each => LateIn(state, ending, each.Key.Partition, each.Value)) is > 0 and var late
-            )
-                problems.Add(($"late {topic.Key}", Of(EventCatalog.MirrorLateWrites, topic.Key).With(EventField.Records, late)));
-        }
 
         foreach ((_, Occurrence occurrence) in problems.Where(each => !reported.Contains(each.Key)))
             host.Report(occurrence);
@@ -245,16 +207,5 @@ internal sealed class MirrorUpkeep(MirrorHost host, StateLog stateLog, Mirror mi
 
         Occurrence Failing(string reason) => EventCatalog.MirrorFailing.Of(name).With(EventField.Reason, reason);
         Occurrence Of(EventKind kind, string topic) => kind.Of(topic).With(EventField.Mirror, name);
-    }
-
-    /// <summary>Returns the offsets that the source has beyond the end of a promoted or failed-over partition.</summary>
-    public static long LateIn(CoordinatorState state, Ending ending, int partition, long sourceEnd)
-    {
-        CopyPosition? position = state.Positions.GetValueOrDefault(new PartitionKey(ending.TopicId, partition));
-        long end =
-            ending.SourceEnds is { } promoted ? promoted.ElementAtOrDefault(partition)
-            : position is null ? 0
-            : Math.Max(position.Start, position.FinalEnd ?? long.MaxValue);
-        return Math.Max(0, sourceEnd - end);
     }
 }

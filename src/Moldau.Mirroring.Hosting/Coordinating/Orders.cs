@@ -34,11 +34,13 @@ internal sealed class Orders(
 
     public async Task<MirrorPlan> RunAsync()
     {
+        if (order.OffsetGap < 0 || (order.OffsetGap > 0 && order.Action != MirrorAction.FailOver))
+            throw MirrorException.Invalid("only a failover can leave a gap in the offsets, and it cannot be negative");
         MirrorPlan plan = await PlanAsync();
         foreach (PlannedTopic topic in plan.Topics)
             Authorize(topic.Status.Name, topic.Step);
         CheckPatterns(plan);
-        await CheckSourceAsync([
+        TopicSurvey? survey = await CheckSourceAsync([
             .. from each in plan.Topics where each is { Step: TopicStep.CopyAgain, Status.EndedAt: null } select each.Status,
         ]);
         if (order.Consent is not null && order.Consent != plan.Consent)
@@ -48,14 +50,14 @@ internal sealed class Orders(
         List<string> waits = [];
         if (order.Action == MirrorAction.Promote)
             waits = await new Promotion(host, coordinator, mirror, selects, MayDescribe).AttemptAsync(
-                order.Consent is null ? null : ends => EndAsync(ends!)
+                order.Consent is null ? null : ends => EndAsync(plan, ends!)
             );
         else if (order.Consent is null)
             return plan;
         else if (order.Action == MirrorAction.FailOver)
-            await EndAsync([.. host.TopicsOf(Name).Where(each => selects(each.Name)).Select(static each => (each, (long[]?)null))]);
+            await EndAsync(plan, [.. host.TopicsOf(Name).Where(each => selects(each.Name)).Select(static each => (each, (long[]?)null))]);
         else
-            return await ContinueAsync(plan);
+            return await ContinueAsync(plan, survey);
         return await PlanAsync() with
         {
             Waits = waits.Count > WaitsShown ? [.. waits.Take(WaitsShown), $"{waits.Count - WaitsShown} more"] : waits,
@@ -73,16 +75,24 @@ internal sealed class Orders(
     }
 
     // The copy may be all that is left of a topic.
-    private async Task CheckSourceAsync(TopicStatus[] deleted)
+    private async Task<TopicSurvey?> CheckSourceAsync(TopicStatus[] deleted)
     {
         if (deleted.Length == 0)
-            return;
+            return null;
         MirrorUpkeep upkeep = coordinator.UpkeepOf(mirror);
         TopicSurvey survey;
         try
         {
-            survey = await upkeep.WithSourceAsync(
-                (source, token) => TopicSurvey.TakeAsync(host, mirror, coordinator.StateLog.State, source, token)
+            survey = await upkeep.Source.UseAsync(
+                (source, token) =>
+                    TopicSurvey.TakeAsync(
+                        host,
+                        mirror,
+                        coordinator.StateLog.State,
+                        source,
+                        token,
+                        replaced: [.. deleted.Select(static each => each.Name)]
+                    )
             );
         }
         catch (KafkaException failure)
@@ -95,6 +105,9 @@ internal sealed class Orders(
             if (survey.NotCopied.Find(each => each.Kind == CopiedKind.Topic && each.Name == topic.Name) is { } refused)
                 throw Refusal(topic, refused.Reason);
         }
+
+        survey.Copied.RemoveAll(each => !Array.Exists(deleted, topic => topic.Name == each.Source.Name));
+        return survey;
 
         MirrorException Refusal(TopicStatus topic, string reason) =>
             MirrorException.Invalid(
@@ -151,6 +164,11 @@ internal sealed class Orders(
                     order.Action == MirrorAction.Promote && !now.IsEnded && coordinator.ViewOf(now).Lacking.Any(each => selects(each.Name))
                 ),
             Unknown = unknown,
+            Point = StatusView.ShownTo(caller, status.Point!),
+            ExcludedFromPoint = now.Definition.ExcludedFromPoint,
+            OffsetGap = order.OffsetGap,
+            Expiring =
+                order.Consent is null && !now.Definition.HasOwnRetention() ? await ExpiredRecords.FindAsync(host, topics, unknown) : [],
             Torn = order.Action == MirrorAction.FailOver ? PlanRules.Torn(aborted.Distinct(), producers) : [],
             NotCopied = StatusView.ShownTo(
                 caller,
@@ -221,17 +239,32 @@ internal sealed class Orders(
         return all;
     }
 
-    private async Task EndAsync(IReadOnlyList<(MirrorTopic Topic, long[]? Ends)> topics)
+    private async Task EndAsync(MirrorPlan plan, IReadOnlyList<(MirrorTopic Topic, long[]? Ends)> topics)
     {
         foreach ((MirrorTopic topic, _) in topics)
             Authorize(topic.Name, TopicStep.Promote);
         DateTimeOffset now = host.Time.GetUtcNow();
+        Dictionary<string, long[]> knownEnds = plan
+            .Topics.Where(static each => each.Step == TopicStep.FailOver)
+            .ToDictionary(
+                static each => each.Status.Id,
+                static topic => topic.Status.Partitions.Select(static each => each.SourceEnd).ToArray()
+            );
         await coordinator.StateLog.ChangeAsync(
             state =>
                 [
                     .. topics
                         .Where(each => state.EndingOf(each.Topic) is null)
-                        .Select(each => StateRecord.Of(each.Topic.Name, Ending.Of(each.Topic, now, each.Ends))),
+                        .Select(each =>
+                            StateRecord.Of(
+                                each.Topic.Name,
+                                Ending.Of(each.Topic, now, each.Ends) with
+                                {
+                                    KnownEnds = knownEnds.GetValueOrDefault($"{each.Topic.Id}"),
+                                    OffsetGap = order.OffsetGap,
+                                }
+                            )
+                        ),
                     .. order.Topics.Count == 0 && state.Mirrors.TryGetValue(Name, out Mirror? known)
                         ? [StateRecord.Of(known with { IsEnded = true })]
                         : Array.Empty<StateRecord>(),
@@ -244,7 +277,7 @@ internal sealed class Orders(
         );
     }
 
-    private async Task<MirrorPlan> ContinueAsync(MirrorPlan plan)
+    private async Task<MirrorPlan> ContinueAsync(MirrorPlan plan, TopicSurvey? replacements)
     {
         await coordinator.StateLog.ChangeAsync(
             state =>
@@ -256,14 +289,7 @@ internal sealed class Orders(
                 let position = state.Positions.GetValueOrDefault(key) is { } known && known.Stop == partition.Stop
                     ? known
                     : throw new MirrorException(ErrorCode.CoordinatorLoadInProgress, "a stop has not been recorded yet")
-                select StateRecord.Of(
-                    key,
-                    position with
-                    {
-                        Stop = partition.Stop! with { IsAccepted = true },
-                        Revision = position.Revision + 1,
-                    }
-                ),
+                select StateRecord.Of(key, position.WithConsent()),
             coordinator.Stopping
         );
         await coordinator.StateLog.ChangeAsync(
@@ -289,6 +315,9 @@ internal sealed class Orders(
                 );
         }
 
+        // At once, also in a paused mirror, because the names are reserved only for a while.
+        if (replacements is not null)
+            await TopicFollower.PassAsync(host, mirror, replacements, coordinator.Stopping);
         if (plan.Topics.Count > 0)
             decided($"has continued {Describe(plan.Topics.Select(static each => each.Status.Name))}");
         await new StatusView(host, coordinator).DescribeAsync(mirror, wakes: true);

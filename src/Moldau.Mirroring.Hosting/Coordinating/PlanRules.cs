@@ -16,10 +16,12 @@ internal static class PlanRules
             return topic.EndedAt is not null ? TopicStep.None
                 : order.Action == MirrorAction.Promote ? TopicStep.Promote
                 : TopicStep.FailOver;
-        // A partition cannot be emptied, so one that cannot go on takes its topic with it.
+        // A partition cannot be emptied, so one that cannot go on takes its topic with it. A first copy that has outlasted the
+        // tombstones would do so again, and is therefore kept.
         return topic.State != TopicState.Stopped ? null
             : topic.Partitions.All(each =>
-                each.Stop is null or { Kind: StopKind.Overtaken } || (each.Stop.Kind == StopKind.Compacted && order.KeepsCopy)
+                each.Stop is null or { Kind: StopKind.Overtaken }
+                || (each.Stop.Kind == StopKind.Compacted && (order.KeepsCopy || each.IsFirstCopy))
             )
                 ? TopicStep.Continue
             : TopicStep.CopyAgain;
@@ -38,6 +40,8 @@ internal static class PlanRules
                 where partition.Stop is not null
                 let offset = partition.Stop!.Kind == StopKind.Recreated ? 0 : partition.Stop.Offset
                 select FormattableString.Invariant($"{topic.Status.Id} {topic.Step} {partition.Partition} {partition.Stop!.Kind} {offset}");
+        if (order.OffsetGap > 0)
+            parts = parts.Append(FormattableString.Invariant($"gap {order.OffsetGap}"));
         string text = string.Join('\n', [clusterId, mirror.Id, order.Action.ToString(), .. parts]);
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 6));
     }

@@ -31,7 +31,7 @@ internal sealed class Promotion(
         MirrorUpkeep upkeep = coordinator.UpkeepOf(mirror);
         try
         {
-            return await upkeep.WithSourceAsync((source, cancellation) => AttemptAsync(upkeep, source, decide, cancellation));
+            return await upkeep.Source.UseAsync((source, cancellation) => AttemptAsync(upkeep, source, decide, cancellation));
         }
         catch (KafkaException failure)
             when (failure.Code is not (ErrorCode.CoordinatorNotAvailable or ErrorCode.TopicAuthorizationFailed)
@@ -59,40 +59,65 @@ internal sealed class Promotion(
         if (waits.Count > 0)
             return waits;
         TopicPartition[] partitions = [.. topics.SelectMany(static topic => topic.Partitions)];
-        Dictionary<TopicPartition, ListedOffset> before = await EndsAsync(IsolationLevel.ReadUncommitted);
-        await host.Scheduler.Delay(Limits.Stillness, cancellation);
-        List<string> ofFollowers = await upkeep.FollowAsync(
+        var attempt = new Attempt(
+            upkeep,
             source,
-            survey,
-            topics.Select(static each => each.Name).ToHashSet(),
-            [.. partitions.Select(each => (each, before[each].Offset))],
-            cancellation
+            topics,
+            await EndsAsync(source, partitions, IsolationLevel.ReadUncommitted, cancellation),
+            began
         );
-        Dictionary<TopicPartition, ListedOffset> stable = await EndsAsync(IsolationLevel.ReadCommitted),
-            after = await EndsAsync(IsolationLevel.ReadUncommitted);
-        TimeSpan elapsed = host.Time.GetElapsedTime(began);
-        Dictionary<string, TopicStatus> copies = (
-            await new StatusView(host, coordinator).DescribeAsync(mirror, wakes: true)
-        ).Topics.ToDictionary(static each => each.Name);
-        foreach (TopicPartition each in partitions)
+        await host.Scheduler.Delay(Limits.Stillness, cancellation);
+        foreach (FollowerLoop loop in upkeep.Loops.Where(each => each != upkeep.Offsets))
+            waits.AddRange(await loop.Source.UseAsync((client, token) => loop.PassAsync(attempt.PassWith(client), token)));
+        // No ordinary pass may put the offsets of the point back between the final offsets and the decision.
+        return await upkeep.Offsets.Source.UseAsync(
+            async (client, token) =>
+            {
+                waits = await CheckAsync(attempt, attempt.PassWith(client), waits, token);
+                if (waits.Count > 0 || decide is null)
+                    return waits;
+                waits = await CheckAsync(attempt, attempt.PassWith(client) with { IsDecisive = true }, [], token);
+                if (waits.Count == 0)
+                    await decide([
+                        .. topics.Select(topic => (topic, topic.Partitions.Select(each => attempt.Ends[each].Offset).ToArray())),
+                    ]);
+                return waits;
+            }
+        );
+    }
+
+    // Makes a pass over the offsets, and then checks that the source has not changed and is copied.
+    private async Task<List<string>> CheckAsync(Attempt attempt, FollowerPass pass, List<string> ofOthers, CancellationToken cancellation)
+    {
+        IReadOnlyList<string> ofOffsets = await attempt.Upkeep.Offsets.PassAsync(pass, cancellation);
+        Dictionary<TopicPartition, ListedOffset> stable =
+                await EndsAsync(attempt.Source, attempt.Ends.Keys, IsolationLevel.ReadCommitted, cancellation),
+            after = await EndsAsync(attempt.Source, attempt.Ends.Keys, IsolationLevel.ReadUncommitted, cancellation);
+        TimeSpan elapsed = host.Time.GetElapsedTime(attempt.Began);
+        MirrorStatus status = await new StatusView(host, coordinator).DescribeAsync(mirror, wakes: true);
+        Dictionary<string, TopicStatus> copies = status.Topics.ToDictionary(static each => each.Name);
+        List<string> waits = [];
+        foreach ((TopicPartition each, ListedOffset before) in attempt.Ends)
         {
             PartitionStatus? copy = copies.GetValueOrDefault(each.Topic)?.Partitions.ElementAtOrDefault(each.Partition);
-            if ((copy is null ? "was deleted here" : PlanRules.WaitOf(copy, before[each], stable[each], after[each], elapsed)) is { } wait)
+            if ((copy is null ? "was deleted here" : PlanRules.WaitOf(copy, before, stable[each], after[each], elapsed)) is { } wait)
                 waits.Add($"{each} {wait}");
         }
 
         // Topics and partitions that the source has got meanwhile belong to the promotion.
-        (survey, changed) = await upkeep.FollowTopicsAsync(source, cancellation);
-        waits.AddRange([.. WaitsOf(topics, survey, changed), .. ofFollowers]);
-        if (waits.Count == 0 && decide is not null)
-            await decide([.. topics.Select(topic => (topic, topic.Partitions.Select(each => after[each].Offset).ToArray()))]);
-        return waits;
-
-        async Task<Dictionary<TopicPartition, ListedOffset>> EndsAsync(IsolationLevel isolation) =>
-            (await source.Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Latest, isolation, cancellation)).ToDictionary(
-                static each => each.Partition
-            );
+        (TopicSurvey survey, HashSet<string> changed) = await attempt.Upkeep.FollowTopicsAsync(attempt.Source, cancellation);
+        return [.. waits, .. WaitsOf(attempt.Topics, survey, changed), .. ofOthers, .. ofOffsets];
     }
+
+    private static async Task<Dictionary<TopicPartition, ListedOffset>> EndsAsync(
+        KafkaClient source,
+        IEnumerable<TopicPartition> partitions,
+        IsolationLevel isolation,
+        CancellationToken cancellation
+    ) =>
+        (await source.Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Latest, isolation, cancellation)).ToDictionary(static each =>
+            each.Partition
+        );
 
     private IEnumerable<string> WaitsOf(MirrorTopic[] topics, TopicSurvey survey, HashSet<string> changed)
     {
@@ -107,5 +132,22 @@ internal sealed class Promotion(
             yield return isShown(name) ? $"{name} is being created or changed here" : Hidden;
         foreach (MirrorTopic topic in topics.Where(each => survey.Recreated.ContainsKey(each.Id)))
             yield return $"{topic.Name} has stopped: {survey.Recreated[topic.Id].Reason}";
+    }
+
+    // The topics of an attempt, with the ends that the source had when it began.
+    private sealed record Attempt(
+        MirrorUpkeep Upkeep,
+        KafkaClient Source,
+        MirrorTopic[] Topics,
+        Dictionary<TopicPartition, ListedOffset> Ends,
+        long Began
+    )
+    {
+        public FollowerPass PassWith(KafkaClient client) =>
+            Upkeep.PassWith(client) with
+            {
+                Final = Topics.Select(static each => each.Name).ToHashSet(),
+                FinalEnds = [.. Topics.SelectMany(static topic => topic.Partitions).Select(each => (each, Ends[each].Offset))],
+            };
     }
 }

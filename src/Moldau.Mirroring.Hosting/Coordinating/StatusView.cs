@@ -1,6 +1,6 @@
-using Moldau.Client;
 using Moldau.Metadata.Image;
 using Moldau.Mirroring.Hosting.Copying;
+using Moldau.Mirroring.Hosting.Following.Offsets;
 using Moldau.Protocol;
 using Moldau.Security;
 
@@ -9,15 +9,14 @@ namespace Moldau.Mirroring.Hosting.Coordinating;
 /// <summary>Describes mirrors from the state log, the metadata and the reports of the workers.</summary>
 internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
 {
-    private static readonly TimeSpan ReportTime = TimeSpan.FromSeconds(3);
-
     /// <summary>Returns the status of a mirror.</summary>
     /// <param name="mirror">The mirror.</param>
     /// <param name="wakes">Whether the workers read the definitions and their positions first.</param>
     public async Task<MirrorStatus> DescribeAsync(Mirror mirror, bool wakes = false)
     {
         string name = mirror.Definition.Name;
-        Dictionary<PartitionKey, PartitionStatus> reports = await AskLeadersAsync(name, wakes);
+        await coordinator.RefreshEndsAsync(mirror);
+        Dictionary<PartitionKey, PartitionStatus> reports = await LeaderReports.AskAsync(host, name, wakes);
         (CoordinatorState state, MetadataImage image, SourceView view) = (
             coordinator.StateLog.State,
             host.Image,
@@ -39,9 +38,11 @@ internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
                 let key = new PartitionKey(here.Id.ToString(), each.Key)
                 where copy is not null || state.Positions.ContainsKey(key)
                 let status = copy is null ? Ended(state, key, each.Value.Leader, ending!) : Copied(state, key, each.Value.Leader, reports)
+                let known = WithOmissions(status, mirror, topic, state.Positions.GetValueOrDefault(key), view)
+                let end = view.Ends.GetValueOrDefault(key, -1)
                 select ending is null
-                    ? WithStop(status, view.Recreated.GetValueOrDefault(here.Id))
-                    : WithLate(status, topic, state, ending, view),
+                    ? WithStop(WithEnd(known, mirror, end), view.Recreated.GetValueOrDefault(here.Id))
+                    : WithLate(known, state, ending, end),
             ];
             topics.Add(
                 new TopicStatus(topic, here.Id.ToString(), StateOf(mirror, copy, ending, partitions), partitions)
@@ -59,8 +60,9 @@ internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
             IsEnded = mirror.IsEnded,
             Problem = view.Problem,
             Topics = [.. topics.OrderBy(static each => each.Name, StringComparer.Ordinal)],
-            Followers = [.. view.Followers.Select(static each => each.Status)],
-            NotCopied = [.. view.NotCopied, .. view.Followers.SelectMany(static each => each.NotCopied)],
+            Point = PointOf(mirror, state.PointOf(mirror), topics, view),
+            Followers = [.. view.Followers.Select(each => view.Problem is null ? each.Status : each.Status with { Problem = null })],
+            NotCopied = [.. view.NotCopied, .. view.Followers.SelectMany(static each => each.Result?.NotCopied ?? [])],
         };
     }
 
@@ -80,9 +82,17 @@ internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
             Definition = isConfigHidden ? status.Definition with { SourceConfig = new Dictionary<string, string>() } : status.Definition,
             IsConfigHidden = isConfigHidden,
             Topics = topics,
+            Point = ShownTo(reader, status.Point!),
             HiddenTopics = status.Topics.Count - topics.Length,
             NotCopied = ShownTo(reader, status.NotCopied),
         };
+    }
+
+    /// <summary>Returns a point with the partitions that a reader may see.</summary>
+    public static MirrorPoint ShownTo(Access reader, MirrorPoint point)
+    {
+        reader = reader with { IsQuiet = true };
+        return point with { Holds = [.. point.Holds.Where(each => reader.Allows(AclOperation.Describe, ResourceType.Topic, each.Topic))] };
     }
 
     /// <summary>Returns the entries that a reader may see.</summary>
@@ -114,13 +124,52 @@ internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
     private static PartitionStatus WithStop(PartitionStatus status, CopyStop? recreated) =>
         recreated is null ? status : status with { Stop = recreated with { Offset = status.CopiedEnd }, Problem = null };
 
-    private static PartitionStatus WithLate(PartitionStatus status, string topic, CoordinatorState state, Ending ending, SourceView view) =>
-        view.LaterEnds.TryGetValue(new TopicPartition(topic, status.Partition), out long end)
+    private static PartitionStatus WithEnd(PartitionStatus status, Mirror mirror, long sourceEnd) =>
+        mirror.IsPaused || status is not { Stop: null, Problem: null }
             ? status with
             {
-                LateRecords = MirrorUpkeep.LateIn(state, ending, status.Partition, end),
+                SourceEnd = Math.Max(status.SourceEnd, sourceEnd),
             }
             : status;
+
+    private static PartitionStatus WithLate(PartitionStatus status, CoordinatorState state, Ending ending, long sourceEnd) =>
+        status with
+        {
+            SourceEnd = Math.Max(status.SourceEnd, ending.KnownEnds?.ElementAtOrDefault(status.Partition) ?? -1),
+            LateRecords = sourceEnd < 0 ? 0 : EndWatch.LateIn(state, ending, status.Partition, sourceEnd),
+        };
+
+    private PartitionStatus WithOmissions(PartitionStatus status, Mirror mirror, string topic, CopyPosition? position, SourceView view) =>
+        status with
+        {
+            MissingSchemaIds = [.. status.MissingSchemaIds.Where(id => !view.HasSchema(id))],
+            LacksOlderKeys =
+                status.Start > 0
+                && (position?.StartsAtTime ?? mirror.Definition.Since is not null)
+                && host.ConfigsOf(topic).GetValueOrDefault("cleanup.policy", "").Contains("compact", StringComparison.Ordinal),
+        };
+
+    // Stops and first copies are known now. What else holds the point back is known from the last pass over the offsets.
+    private MirrorPoint PointOf(Mirror mirror, long? atMs, List<TopicStatus> topics, SourceView view)
+    {
+        Predicate<TopicPartition> isExcluded = mirror.Definition.Exclusions();
+        IEnumerable<PointHold> lasting =
+            from topic in topics
+            where topic.EndedAt is null
+            from each in topic.Partitions
+            where each.Stop is not null || each.IsFirstCopy
+            select new PointHold(topic.Name, each.Partition, each.Stop is null ? PointRules.FirstCopy : PointRules.Stopped);
+        return new MirrorPoint(
+            atMs is { } ms ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null,
+            host.NowMs - atMs,
+            [
+                .. lasting
+                    .Concat(view.Followers.SelectMany(static each => each.Result?.Holds ?? []))
+                    .Where(each => !mirror.IsEnded && !isExcluded(new TopicPartition(each.Topic, each.Partition)))
+                    .DistinctBy(static each => (each.Topic, each.Partition)),
+            ]
+        );
+    }
 
     private static PartitionStatus Ended(CoordinatorState state, PartitionKey key, int leader, Ending ending)
     {
@@ -140,40 +189,4 @@ internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
             {
                 Problem = leader < 0 ? "it has no leader here" : $"broker {leader} has not reported on it",
             };
-
-    private async Task<Dictionary<PartitionKey, PartitionStatus>> AskLeadersAsync(string mirror, bool wakes)
-    {
-        Dictionary<PartitionKey, int> leaders = (
-            from topic in host.TopicsOf(mirror)
-            from each in topic.Image.Partitions
-            select KeyValuePair.Create(new PartitionKey(topic.Id.ToString(), each.Key), each.Value.Leader)
-        ).ToDictionary();
-        using var limit = new CancellationTokenSource(ReportTime, host.Time);
-        Task<NodeAnswer>[] answers =
-        [
-            .. leaders
-                .Values.Where(static id => id >= 0)
-                .Distinct()
-                .Select(id => new NodeRequest(null, mirror, wakes).SendAsync(host, id, limit.Token)),
-        ];
-        Dictionary<PartitionKey, PartitionStatus> reports = [];
-        foreach (Task<NodeAnswer> answer in answers)
-        {
-            try
-            {
-                foreach (
-                    PartitionReport report in (await answer).Reports.Where(each =>
-                        leaders.GetValueOrDefault(each.Key, -1) == each.Status.Leader
-                    )
-                )
-                    reports[report.Key] = report.Status;
-            }
-            catch (Exception silent) when (silent is KafkaException or OperationCanceledException)
-            {
-                // The status names the broker.
-            }
-        }
-
-        return reports;
-    }
 }

@@ -3,6 +3,7 @@ using Moldau.Mirroring.Hosting.Sources;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage;
+using Moldau.Storage.Integrity;
 using TransactionAdmin = Moldau.Client.Admin.TransactionAdmin;
 
 namespace Moldau.Mirroring.Hosting.Copying;
@@ -35,17 +36,19 @@ internal static class CopiedBatch
             epoch
         );
 
-    /// <summary>Returns whether the first batches of two logs both have a record at an offset, and not the same one.</summary>
+    /// <summary>Returns whether the first batches of two logs have different records at an offset; null if one has none there.</summary>
     /// <exception cref="RecordFormatException">The records are damaged.</exception>
-    public static bool Differ(ReadOnlyMemory<byte> source, ReadOnlyMemory<byte> copy, long offset)
+    public static bool? Differ(ReadOnlyMemory<byte> source, ReadOnlyMemory<byte> copy, long offset)
     {
         RecordBatchEnumerator there = new(source.Span),
             here = new(copy.Span);
-        if (!there.MoveNext() || !here.MoveNext())
-            return false;
+        if (!there.MoveNext() || !here.MoveNext() || there.Current.BaseOffset > offset || here.Current.BaseOffset > offset)
+            return null;
         // Only a batch that a cleaner has rewritten, or another one, has to be decompressed.
         if (
-            there.Current.MaxTimestamp == here.Current.MaxTimestamp
+            there.Current.Count > 0
+            && there.Current.BaseOffset == here.Current.BaseOffset
+            && there.Current.MaxTimestamp == here.Current.MaxTimestamp
             && there.CurrentBytes[RecordBatchLayout.Count..].SequenceEqual(here.CurrentBytes[RecordBatchLayout.Count..])
         )
             return false;
@@ -60,7 +63,35 @@ internal static class CopiedBatch
             }
         }
 
-        return false;
+        return null;
+    }
+
+    /// <summary>Returns batches without the records below an offset, which lies within the first of them.</summary>
+    /// <exception cref="RecordFormatException">The records are damaged.</exception>
+    public static byte[] Cut(ReadOnlyMemory<byte> batches, long from)
+    {
+        var header = new RecordBatchHeader(batches.Span);
+        Invariant.That(header.BaseOffset < from && from <= header.LastOffset);
+        int dropped = (int)(from - header.BaseOffset.Value);
+        using var rest = new RecordBatchBuilder(
+            RecordBatchOptions.Of(header) with
+            {
+                BaseOffset = (Offset)from,
+                BaseSequence = RecordBatch.Sequence(header.BaseSequence, dropped),
+                LastOffsetDelta = header.LastOffsetDelta - dropped,
+            }
+        );
+        foreach (Record record in RecordReader.Open(batches[..header.SizeInBytes]))
+        {
+            if (record.Offset < from)
+                continue;
+            if (record.Offset < rest.NextOffset || record.Offset > header.LastOffset)
+                throw new RecordFormatException(RecordFormatError.Record, $"the source's record at offset {record.Offset} is out of order");
+            rest.AppendAt(record.Offset, record.TimestampMs, record.Key, record.Value, record.Headers.ToArray());
+        }
+
+        ReadOnlySpan<byte> first = rest.Count > 0 ? rest.Build().Span : GapBatch.Create(from, header.LastOffset + 1, header.LeaderEpoch);
+        return [.. first, .. batches.Span[header.SizeInBytes..]];
     }
 
     /// <summary>Changes a batch whose checksum was verified.</summary>

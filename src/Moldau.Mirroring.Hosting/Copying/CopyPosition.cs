@@ -30,6 +30,21 @@ internal sealed record CopyPosition(int LeaderEpoch)
     /// <summary>Gets whether the source has served <see cref="Start"/>. From then on, whatever it deletes first is a loss.</summary>
     public bool IsBegun { get; init; }
 
+    /// <summary>Gets whether the copy has not reached the end of the source since it began.</summary>
+    public bool IsCatchingUp { get; init; }
+
+    /// <summary>Gets whether the start was looked up by a time; null if that is not recorded.</summary>
+    public bool? StartsAtTime { get; init; }
+
+    /// <summary>Gets the name of the mirror, which the coordinator adds.</summary>
+    public string? Mirror { get; init; }
+
+    /// <inheritdoc cref="PartitionStatus.MissingSchemaIds"/>
+    public IReadOnlyList<int>? MissingSchemaIds { get; init; }
+
+    /// <inheritdoc cref="PartitionStatus.ResumesAt"/>
+    public long? ResumesAt { get; init; }
+
     /// <summary>Gets the offset below which nothing is fetched: the start, or the end of an accepted gap.</summary>
     public long SkipTo { get; init; }
 
@@ -81,6 +96,9 @@ internal sealed record CopyPosition(int LeaderEpoch)
             }
             : this;
 
+    /// <summary>Returns this position with its stop accepted.</summary>
+    public CopyPosition WithConsent() => this with { Stop = Stop! with { IsAccepted = true }, Revision = Revision + 1 };
+
     /// <summary>Describes the partition by the recorded facts alone.</summary>
     public PartitionStatus ToStatus(int partition, int leader, long nowMs) =>
         new(partition, leader)
@@ -94,5 +112,9 @@ internal sealed record CopyPosition(int LeaderEpoch)
             UnconfirmedTo = UnconfirmedTo,
             Aborts = Aborts,
             MayHaveDeletedKeys = UncheckedTo > 0,
+            IsFirstCopy =
+                !IsBegun || IsCatchingUp || (StartsAtTime is null && Progress is { CompleteTo: 0, CompleteAtMs: > 0, SourceEnd: > 0 }),
+            MissingSchemaIds = MissingSchemaIds ?? [],
+            ResumesAt = ResumesAt,
         };
 }

@@ -22,6 +22,12 @@ internal sealed record CopyFacts(long LogEnd, FetchedRun Run, long SourceEnd, IR
     /// that long after the records are gone.
     /// </summary>
     public bool HasRecentOpen { get; init; }
+
+    /// <summary>Gets whether nothing has shown, since the last interruption, that the source continues the copy.</summary>
+    public bool IsUnconfirmed { get; init; }
+
+    /// <summary>Gets the schema ids in the batches if the registry could not be read before them; otherwise null.</summary>
+    public IReadOnlyList<int>? MissingSchemaIds { get; init; }
 }
 
 /// <summary>Decides what follows from the answers of the source. Pure.</summary>
@@ -31,17 +37,8 @@ internal static class CopyRules
     public static CopyPosition Fetched(CopyPosition position, CopyFacts facts)
     {
         (long logEnd, FetchedRun run) = (facts.LogEnd, facts.Run);
-        if (run.From < logEnd)
-            return Stop(
-                position,
-                StopKind.Truncated,
-                logEnd,
-                $"the source now has a batch from offset {run.From} across the end of the copy"
-            );
-        if (!position.IsBegun)
-            position = position with { IsBegun = true };
-        if (facts.SourceStart == logEnd && logEnd > Math.Max(position.Start, position.DeletedTo))
-            position = position with { DeletedTo = logEnd };
+        Invariant.That(position.Stop is null && run.From >= logEnd && run.To >= run.From);
+        position = Observed(position, facts);
         long free = FillTo(position, facts) - logEnd;
         if (free == 0 && run.Bytes.IsEmpty)
             return position;
@@ -69,6 +66,7 @@ internal static class CopyRules
         var lost = new LostRange(Math.Max(logEnd, position.Start), position.SkipTo);
         if (lost.From < lost.To && !position.Gaps.Any(each => each.From <= lost.From && each.To >= lost.To))
             position = position with { Gaps = [.. position.Gaps, lost] };
+        position = WithSchemaIds(position, facts.MissingSchemaIds);
         return WithEpochs(abortsOpen ? position.WithAborts(facts.Open.Select(static each => CopiedBatch.Describe(each))) : position, facts);
     }
 
@@ -94,7 +92,7 @@ internal static class CopyRules
     /// names its start as their end, also if it has had other records there.
     /// </summary>
     public static CopyPosition Forgotten(CopyPosition position, long logEnd, long sourceStart) =>
-        logEnd <= Math.Max(position.Start, position.UnconfirmedTo) || (sourceStart == logEnd && position.DeletedTo >= logEnd) ? position
+        !NeedsEvidence(position, logEnd, sourceStart) ? position
         : position.Stop is { IsAccepted: true, Kind: StopKind.Overtaken } || logEnd < position.SkipTo
             ? position with
             {
@@ -109,26 +107,30 @@ internal static class CopyRules
         );
 
     /// <summary>Returns the position after the source has returned another record in place of the last copied one.</summary>
-    public static CopyPosition Replaced(CopyPosition position, long logEnd) =>
-        Stop(
-            position,
-            StopKind.Truncated,
-            logEnd,
-            $"the source now has another record at offset {logEnd - 1} than the one that was copied"
-        );
+    public static CopyPosition Replaced(CopyPosition position, long logEnd) => position with { Stop = SourceChecks.Replaced(logEnd) };
 
     /// <summary>Returns the position after the source has told the range of its log.</summary>
     /// <param name="position">The position.</param>
     /// <param name="logEnd">The end of the log here.</param>
     /// <param name="first">The first offset of the source; before the copy has begun, the first that the definition asks for.</param>
     /// <param name="end">Its high watermark.</param>
-    public static CopyPosition Located(CopyPosition position, long logEnd, long first, long end)
+    /// <param name="isByTime">Whether the definition starts the copy at a time.</param>
+    public static CopyPosition Located(CopyPosition position, long logEnd, long first, long end, bool isByTime)
     {
+        Invariant.That(first <= end);
         long next = Math.Max(logEnd, position.SkipTo);
         if (!position.IsBegun && logEnd > 0)
             return Stop(position, StopKind.Undecided, logEnd, "the record of the copy's position is lost");
         if (!position.IsBegun)
-            return first == position.Start ? position : position with { Start = first, SkipTo = first };
+            return first == position.Start
+                ? position
+                : position with
+                {
+                    Start = first,
+                    SkipTo = first,
+                    StartsAtTime = isByTime,
+                    IsCatchingUp = first < end,
+                };
         if (position.Stop is { IsAccepted: true } accepted)
             return accepted.Kind == StopKind.Overtaken
                 ? position with
@@ -141,16 +143,23 @@ internal static class CopyRules
                     Stop = null,
                     UncheckedTo = end,
                 };
-        return first > next ? Stop(position, StopKind.Overtaken, next, $"the source has deleted the offsets {next} to {first - 1}")
-            : end < next
-                ? Stop(position, StopKind.Truncated, logEnd, $"the source has lost its records from offset {end}, which were copied")
-            : position;
+        return SourceChecks.OfRange(next, first, end) is { } stop ? position with { Stop = stop } : position;
     }
+
+    /// <summary>Returns a recorded position without a stop of 2dbd0536 for a batch that is now cut.</summary>
+    public static CopyPosition Loaded(CopyPosition position) =>
+        position.Stop?.Reason.EndsWith("across the end of the copy", StringComparison.Ordinal) == true
+            ? position with
+            {
+                Stop = null,
+            }
+            : position;
 
     /// <summary>Returns what to append, in order: markers and empty batches for the missing offsets, and the adopted batches.</summary>
     /// <remarks>Offsets in a segment are 31 bits from its base, so no append spans more.</remarks>
     public static List<ReadOnlyMemory<byte>> Appends(CopyPosition position, CopyFacts facts, long nowMs)
     {
+        Invariant.That(position is { IsBegun: true, Stop: null } && facts.Run.From >= facts.LogEnd);
         var appends = new AppendList(facts.LogEnd, new LeaderEpoch(position.LeaderEpoch));
         Memory<byte> bytes = facts.Run.Bytes;
         var walk = new RecordBatchEnumerator(bytes.Span);
@@ -164,6 +173,32 @@ internal static class CopyRules
         for (walk = new RecordBatchEnumerator(bytes.Span); walk.MoveNext() && appends.FillTo(walk.Current.BaseOffset); )
             appends.Add(walk.CurrentBytes);
         return appends.Finish();
+    }
+
+    // The facts that any answer gives, also one without records.
+    private static CopyPosition Observed(CopyPosition position, CopyFacts facts)
+    {
+        long logEnd = facts.LogEnd;
+        if (!position.IsBegun)
+            position = position with { IsBegun = true };
+        if (facts.IsUnconfirmed && NeedsEvidence(position, logEnd, facts.SourceStart))
+            position = position with { UnconfirmedTo = logEnd };
+        return facts.SourceStart == logEnd && logEnd > Math.Max(position.Start, position.DeletedTo)
+            ? position with
+            {
+                DeletedTo = logEnd,
+            }
+            : position;
+    }
+
+    private static bool NeedsEvidence(CopyPosition position, long logEnd, long sourceStart) =>
+        logEnd > Math.Max(position.Start, position.UnconfirmedTo) && (sourceStart != logEnd || position.DeletedTo < logEnd);
+
+    private static CopyPosition WithSchemaIds(CopyPosition position, IReadOnlyList<int>? missing)
+    {
+        IReadOnlyList<int> known = position.MissingSchemaIds ?? [];
+        int[]? all = missing is null ? null : [.. known.Union(missing).Take(SchemaIds.CountMax)];
+        return (all?.Length ?? 0) == known.Count ? position : position with { MissingSchemaIds = all };
     }
 
     // Without a batch it is unknown where the next one begins, unless the source has none.
@@ -217,6 +252,7 @@ internal static class CopyRules
 
         public void Add(ReadOnlySpan<byte> batch)
         {
+            Invariant.That(new RecordBatchHeader(batch).BaseOffset == End);
             long end = new RecordBatchHeader(batch).LastOffset + 1;
             if (end - currentStart > int.MaxValue)
             {

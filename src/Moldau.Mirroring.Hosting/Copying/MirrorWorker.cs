@@ -18,7 +18,8 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
     private readonly Dictionary<string, SourceLink> links = new(StringComparer.Ordinal);
     private readonly HashSet<PartitionKey> reported = [];
     private volatile List<PartitionCopy> copies = [];
-    private IReadOnlyList<Mirror> mirrors = [];
+    private NodeAnswer synced = new([], [], []);
+    private long syncedAtMs;
     private TaskCompletionSource nextTurn = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Describes the partitions of a mirror, or of all.</summary>
@@ -107,7 +108,7 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
                     coordinator,
                     stopped
                 );
-                mirrors = answer.Mirrors;
+                (synced, syncedAtMs) = (answer, nowMs);
                 Dictionary<PartitionKey, CopyPosition> recorded = answer.Positions.ToDictionary(
                     static each => each.Key,
                     static each => each.Position
@@ -133,7 +134,7 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
         ILookup<string, PartitionCopy> copied = copies
             .Where(static each => each.Partition.Config.WriteMode == WriteMode.Mirror)
             .ToLookup(static each => each.Source.Mirror);
-        Mirror[] running = [.. mirrors.Where(each => !each.IsPaused && copied.Contains(each.Definition.Name))];
+        Mirror[] running = [.. synced.Mirrors.Where(each => !each.IsPaused && copied.Contains(each.Definition.Name))];
         foreach ((string name, SourceLink link) in links.ToArray())
         {
             if (Array.Exists(running, each => (each.Id, each.Revision) == (link.Mirror.Id, link.Mirror.Revision)))
@@ -142,7 +143,7 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
             await link.StopAsync();
         }
 
-        foreach (PartitionCopy copy in mirrors.Where(static each => each.IsPaused).SelectMany(each => copied[each.Definition.Name]))
+        foreach (PartitionCopy copy in synced.Mirrors.Where(static each => each.IsPaused).SelectMany(each => copied[each.Definition.Name]))
             copy.Paused();
         foreach (Mirror mirror in running)
         {
@@ -154,6 +155,7 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
             link.BytesPerSecond = mirror.Definition.BytesPerSecond is { } all
                 ? (long)Math.Max(1, (double)all * allowed.Count / partitions)
                 : null;
+            link.Schemas?.Note(synced, syncedAtMs);
             link.Assign(allowed);
         }
     }
@@ -176,13 +178,10 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
     // Trims and seals. Returns whether a seal has further steps.
     private async Task<bool> UpkeepAsync(CancellationToken stopped)
     {
-        HashSet<string> trimming =
-        [
-            .. mirrors.Where(static each => each.Definition.FollowsTrims()).Select(static each => each.Definition.Name),
-        ];
+        Dictionary<string, long?> trimming = synced.Mirrors.ToDictionary(static each => each.Definition.Name, TrimsBeforeMs);
         bool isSealing = false;
         IEnumerable<(PartitionCopy Copy, long? Start)> due = copies
-            .Select(copy => (Copy: copy, Start: copy.NextTrim(trimming.Contains(copy.Source.Mirror))))
+            .Select(copy => (Copy: copy, Start: copy.NextTrim(trimming.GetValueOrDefault(copy.Source.Mirror))))
             .Where(static each =>
                 (each.Start is not null || each.Copy.Partition.Config.WriteMode == WriteMode.Sealed) && !each.Copy.Partition.IsHanging
             );
@@ -202,10 +201,25 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
                 ErrorCode error = start is null || raised != ErrorCode.None ? raised : copy.Partition.PersistLogStart();
                 if (error != ErrorCode.None)
                     copy.Failed($"the log here cannot be trimmed: {error.KafkaName()}");
-                if (copy.Partition.Config.WriteMode == WriteMode.Sealed && !copy.Seal())
+                if (copy.Partition.Config.WriteMode == WriteMode.Sealed && !Seal(copy))
                     isSealing = true;
             }
         }
+    }
+
+    // The ending has the gap, and may arrive after the write mode.
+    private bool Seal(PartitionCopy copy) =>
+        synced.Endings is not { } endings
+            ? copy.Seal(null)
+            : endings.GetValueOrDefault(copy.Key.TopicId) is { } ending && copy.Seal(ending);
+
+    // A job that purges its input, as Kafka Streams does, needs that input here until its offsets have followed.
+    private long? TrimsBeforeMs(Mirror mirror)
+    {
+        long? ageMs = synced.Ages is null ? 0 : synced.Ages.GetValueOrDefault(mirror.Definition.Name).OffsetsMs;
+        return !mirror.Definition.FollowsTrims() ? null
+            : ageMs == 0 ? long.MaxValue
+            : Math.Max(syncedAtMs - ageMs ?? 0, host.NowMs - (long)Limits.TrimWait.TotalMilliseconds);
     }
 
     // One event for each topic and reason, since the partitions of a topic mostly fail together.

@@ -1,10 +1,12 @@
 using Moldau.Broker.Partitions;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
+using Moldau.Mirroring.Hosting.Coordinating;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Storage;
 using Moldau.Storage.Files;
+using Moldau.Storage.Integrity;
 
 namespace Moldau.Mirroring.Hosting.Copying;
 
@@ -19,8 +21,6 @@ namespace Moldau.Mirroring.Hosting.Copying;
 /// <param name="changed">Called when the position has to be saved.</param>
 internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartition partition, LeaderEpoch epoch, Action changed)
 {
-    private const int NotValidated = int.MinValue;
-
     private readonly Lock gate = new();
     private readonly CopyLag lag = new();
 
@@ -31,14 +31,13 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     private long sourceStart,
         idleUntilMs,
         savedAtMs;
-    private int validatedIn = NotValidated,
-        appending;
+    private int appending;
     private bool isOutOfRange;
 
-    // A source that was restored from a copy of its disks uses its leader epochs again, so they do not show what it has lost. That takes a
-    // restart, and so the first fetch over each connection begins with the last copied record.
-    private object? fetchedOver;
-    private bool isCompared;
+    private Continuity continuity = new(null, -1);
+
+    // A log start of the source that is not followed yet.
+    private (long Start, long SeenMs) trim;
 
     public PartitionKey Key { get; } = new(topic.Id.ToString(), partition.Name.Partition);
 
@@ -90,7 +89,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     /// <summary>Takes the coordinator's answer to an update.</summary>
     public void Recorded(PositionUpdate update, CopyPosition recorded, long nowMs)
     {
-        CopyPosition? first = position is null ? Fitted(recorded) : null;
+        CopyPosition? first = position is null ? Fitted(CopyRules.Loaded(recorded)) : null;
         lock (gate)
         {
             savedAtMs = nowMs;
@@ -123,17 +122,17 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         bool isAhead = committed < logEnd && partition.BytesBetween(committed, logEnd) >= Limits.UncommittedBytes;
         lock (gate)
         {
-            if (!ReferenceEquals(connection, fetchedOver))
-                (fetchedOver, validatedIn, isCompared, IsInformed) = (connection, NotValidated, false, false);
+            if (!ReferenceEquals(connection, continuity.Connection) || sourceEpoch != continuity.SourceEpoch)
+                (continuity, IsInformed) = (new Continuity(connection, sourceEpoch), false);
             CopyNeed need =
                 position is null || position.Stop is { IsAccepted: false } || nowMs < idleUntilMs ? CopyNeed.Nothing
                 : !IsSaved || isAhead || appending > 0 ? CopyNeed.Soon
-                : validatedIn != sourceEpoch && position.EpochAt(logEnd - 1) >= 0 ? CopyNeed.Validation
+                : !continuity.IsValidated && position.EpochAt(logEnd - 1) >= 0 ? CopyNeed.Validation
                 : position.Start < 0 || position.Stop is not null || isOutOfRange ? CopyNeed.Range
                 : CopyNeed.Records;
             if (need == CopyNeed.Records)
-                (validatedIn, isCompared) = (sourceEpoch, isCompared || logEnd <= position!.SkipTo);
-            return (need, isCompared ? Math.Max(logEnd, position?.SkipTo ?? 0) : logEnd - 1);
+                (continuity.IsValidated, continuity.IsCompared) = (true, continuity.IsCompared || logEnd <= position!.SkipTo);
+            return (need, continuity.IsCompared ? Math.Max(logEnd, position?.SkipTo ?? 0) : logEnd - 1);
         }
     }
 
@@ -143,20 +142,59 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             CopyPosition next = CopyRules.Validated(known, logEnd, answeredEpoch, epochEnd);
             if (ReferenceEquals(next, known) && first >= logEnd && sourceEpoch != answeredEpoch)
                 next = CopyRules.Forgotten(known, logEnd, first);
-            validatedIn = ReferenceEquals(next, known) ? sourceEpoch : NotValidated;
+            // A topic that is created again has the same epochs, so they are evidence only with a topic id.
+            if (ReferenceEquals(next, known) && sourceEpoch == continuity.SourceEpoch)
+                (continuity.IsValidated, continuity.IsConfirmed) = (true, Source.TopicId != Uuid.Zero);
             return next;
         });
 
+    /// <summary>Notes that the source does not tell where its epochs end, which leaves the comparison of the last record.</summary>
+    public void SkipValidation(int sourceEpoch)
+    {
+        lock (gate)
+            continuity.IsValidated |= sourceEpoch == continuity.SourceEpoch;
+    }
+
+    /// <summary>Notes the end in an answer, and returns whether its records may use schemas that are not copied.</summary>
+    public bool NeedsSchemas(in FetchedPartition fetched)
+    {
+        long from = partition.LogEndOffset;
+        lock (gate)
+        {
+            lag.Saw(fetched.End);
+            from = Math.Max(from, continuity.SchemasTo);
+        }
+
+        return fetched.Reaches(from);
+    }
+
+    /// <summary>Notes that the schemas were copied after an answer. That covers all records up to its high watermark.</summary>
+    public void HasSchemasFor(in FetchedPartition fetched)
+    {
+        lock (gate)
+        {
+            if (continuity.Covers(fetched))
+                continuity.SchemasTo = fetched.End;
+        }
+    }
+
+    /// <summary>Notes why fetched records are not appended yet.</summary>
+    public void Delayed(string reason)
+    {
+        lock (gate)
+            problem = (reason, problem?.SinceMs ?? host.NowMs);
+    }
+
     /// <summary>Takes the range of the source's log.</summary>
-    public void Located(long logEnd, long first, long end)
+    public void Located(long logEnd, long first, long end, bool isByTime)
     {
         bool isContradiction = false;
         Decide(logEnd, known =>
         {
-            CopyPosition next = CopyRules.Located(known, logEnd, first, end);
-            bool isLastDeleted = !isCompared && first == logEnd;
+            CopyPosition next = CopyRules.Located(known, logEnd, first, end, isByTime);
+            bool isLastDeleted = !continuity.IsCompared && first == logEnd;
             isContradiction = ReferenceEquals(next, known) && !isLastDeleted;
-            (isCompared, isOutOfRange) = (isCompared || isLastDeleted, false);
+            (continuity.IsCompared, isOutOfRange) = (continuity.IsCompared || isLastDeleted, false);
             lag.Saw(end);
             return next;
         });
@@ -178,16 +216,17 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         if (empty.End != partition.LogEndOffset || empty.FetchOffset != empty.End - 1)
             return false;
         lock (gate)
-            return isCompared = true;
+            return continuity.IsCompared = true;
     }
 
-    /// <summary>Notes why nothing can be copied at the moment. The partition rests for a while.</summary>
+    /// <summary>Notes why nothing can be copied at the moment. The partition rests, and is then compared again.</summary>
     public void Failed(string reason)
     {
         long nowMs = host.NowMs;
         lock (gate)
         {
             (problem, IsInformed) = ((reason, problem?.SinceMs ?? nowMs), false);
+            continuity = new Continuity(null, -1);
             idleUntilMs = nowMs + (long)Limits.Backoff.TotalMilliseconds;
         }
     }
@@ -218,74 +257,51 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         IsInformed = false;
         try
         {
-            if (fetched.FetchOffset == partition.LogEndOffset - 1 && Compare(fetched))
-                fetched = fetched with { FetchOffset = fetched.FetchOffset + 1 };
+            long logEnd = partition.LogEndOffset;
             FetchedRun run = FetchedRun.Read(fetched.Records, fetched.FetchOffset);
-            long logEnd = partition.LogEndOffset,
-                stable = partition.LastStableOffset,
-                nowMs = host.NowMs;
-            List<ProducerInfo> open = run.HasHoles || logEnd < fetched.FetchOffset ? OpenTransactions() : [];
-            CopyFacts facts;
-            CopyPosition known;
-            lock (gate)
+            if (run.From < logEnd || fetched.FetchOffset < logEnd)
             {
-                if (!IsCurrent(logEnd) || position!.Stop is not null || Math.Max(logEnd, position.SkipTo) != fetched.FetchOffset)
+                if (fetched.FetchOffset < logEnd - 1 || !Compare(fetched, run, logEnd - 1))
                     return true;
-                // A late response of a replaced leader may have records that its successor, which was asked meanwhile, does not.
-                if (fetched.SourceEpoch != validatedIn || !isCompared)
-                    return true;
-                if (run.HasHoles && logEnd > position.Start && tombstoneMs is null)
-                    return false;
-                // What is copied first cannot have missed a tombstone.
-                if (logEnd <= position.Start)
-                    lag.Restart(new CopyProgress(fetched.End, 0, fetched.SentMs));
-                lag.Fetched(logEnd, stable, fetched.End, fetched.SentMs);
-                facts = new CopyFacts(logEnd, run, fetched.End, open, MayHaveMissed: nowMs - lag.Progress.CompleteAtMs >= tombstoneMs)
-                {
-                    SourceStart = fetched.Start,
-                    HasRecentOpen = nowMs - lag.OpenSinceMs < tombstoneMs,
-                };
-                if (Change(CopyRules.Fetched(known = position, facts)))
-                    return true;
-                appending++;
+                fetched = fetched with { FetchOffset = Math.Max(fetched.FetchOffset, logEnd) };
+                run = FetchedRun.Read(run.Bytes, fetched.FetchOffset);
+                // A source that builds its batches for each fetch begins them anywhere.
+                if (run.From < logEnd)
+                    run = FetchedRun.Read(CopiedBatch.Cut(run.Bytes, logEnd), fetched.FetchOffset);
             }
 
-            string? failure = Write(CopyRules.Appends(known, facts, nowMs), WriteMode.Mirror);
-            if (failure is not null)
-                Failed(failure);
-            lock (gate)
-            {
-                if (failure is null)
-                    Advance(fetched.End, fetched.SentMs);
-                (sourceStart, IsInformed) = (fetched.Start, failure is null && partition.LogEndOffset >= fetched.FetchOffset);
-            }
+            return Append(fetched, run, logEnd, tombstoneMs);
         }
         catch (Exception unreadable) when (unreadable is RecordFormatException or DiskException)
         {
             Failed(unreadable.Message);
+            return true;
         }
-
-        return true;
     }
 
     /// <summary>Returns the offset below which the records should be deleted; null if they are. An open transaction stays.</summary>
-    public long? NextTrim(bool followsSource)
+    /// <param name="seenBeforeMs">The time up to which the trims of the source are followed; null to follow none.</param>
+    public long? NextTrim(long? seenBeforeMs)
     {
         lock (gate)
         {
-            long start = Math.Min(Math.Max(IsBegun ? position!.Start : 0, followsSource ? sourceStart : 0), partition.LastStableOffset);
+            if (trim.Start <= partition.LogStartOffset)
+                trim = (sourceStart, host.NowMs);
+            long followed = trim.SeenMs <= seenBeforeMs ? trim.Start : 0,
+                start = Math.Min(Math.Max(IsBegun ? position!.Start : 0, followed), partition.LastStableOffset);
             return start > partition.LogStartOffset ? start : null;
         }
     }
 
     /// <summary>Takes the next step to end the copy of a sealed topic. May wait for the disk. Returns whether it has ended.</summary>
-    public bool Seal()
+    public bool Seal(Ending? ending)
     {
         if (Volatile.Read(ref appending) > 0)
             return false;
         long logEnd = partition.LogEndOffset,
             nowMs = host.NowMs;
         List<ProducerInfo> open = OpenTransactions();
+        long gap;
         lock (gate)
         {
             if (!IsCurrent(logEnd))
@@ -293,14 +309,21 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             CopyPosition next = position!.WithAborts(open.Select(static each => CopiedBatch.Describe(each)));
             if (!(next.FinalEnd <= logEnd))
                 next = next with { FinalEnd = logEnd };
-            bool isSealed = open.Count == 0 && partition.CommitOf(logEnd, epoch) == ErrorCode.None;
-            if (Change(next.IsSealed == isSealed ? next : next with { IsSealed = isSealed }) || open.Count == 0)
+            if (ending?.ResumesAt(Key.Partition, next.FinalEnd!.Value) is { } resumesAt && next.ResumesAt != resumesAt)
+                next = next with { ResumesAt = resumesAt };
+            gap = Math.Clamp(next.ResumesAt - logEnd ?? 0, 0, int.MaxValue);
+            bool isWritten = open.Count == 0 && gap == 0,
+                isSealed = isWritten && partition.CommitOf(logEnd, epoch) == ErrorCode.None;
+            if (Change(next.IsSealed == isSealed ? next : next with { IsSealed = isSealed }) || isWritten)
                 return IsSaved && isSealed;
             appending++;
         }
 
-        byte[] markers = [.. open.SelectMany((each, index) => CopiedBatch.Abort(each, logEnd + index, epoch, nowMs))];
-        if (Write([markers], WriteMode.Sealed) is { } failure)
+        byte[] batches =
+            open.Count == 0
+                ? GapBatch.Create(logEnd, logEnd + gap, epoch)
+                : [.. open.SelectMany((each, index) => CopiedBatch.Abort(each, logEnd + index, epoch, nowMs))];
+        if (Write([batches], WriteMode.Sealed) is { } failure)
             Failed(failure);
         return false;
     }
@@ -363,13 +386,71 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             || partition.EndOffsetForEpoch(new LeaderEpoch(entry.RecordedIn - 1))?.StartOffset != partition.LogEndOffset;
     }
 
-    // Takes an answer that begins with the last copied record. Returns whether the rest of it can be appended.
-    private bool Compare(in FetchedPartition fetched)
+    private bool Append(in FetchedPartition fetched, FetchedRun run, long logEnd, long? tombstoneMs)
     {
-        (long last, int sourceEpoch) = (fetched.FetchOffset, fetched.SourceEpoch);
-        FetchedRun there = FetchedRun.Read(fetched.Records, last);
+        (long stable, long nowMs) = (partition.LastStableOffset, host.NowMs);
+        List<ProducerInfo> open = run.HasHoles || logEnd < fetched.FetchOffset ? OpenTransactions() : [];
+        List<int>? schemaIds = fetched.LacksSchemas ? SchemaIds.In(run.Bytes) : null;
+        CopyFacts facts;
+        CopyPosition known;
+        lock (gate)
+        {
+            if (!IsCurrent(logEnd) || position!.Stop is not null || Math.Max(logEnd, position.SkipTo) != fetched.FetchOffset)
+                return true;
+            if (!continuity.Covers(fetched) || !continuity.IsCompared)
+                return true;
+            if (run.HasHoles && logEnd > position.Start && tombstoneMs is null)
+                return false;
+            // What is copied first cannot have missed a tombstone.
+            if (logEnd <= position.Start)
+                lag.Restart(new CopyProgress(fetched.End, 0, fetched.SentMs));
+            lag.Fetched(logEnd, stable, fetched.End, fetched.SentMs);
+            facts = new CopyFacts(logEnd, run, fetched.End, open, MayHaveMissed: nowMs - lag.Progress.CompleteAtMs >= tombstoneMs)
+            {
+                SourceStart = fetched.Start,
+                HasRecentOpen = nowMs - lag.OpenSinceMs < tombstoneMs,
+                IsUnconfirmed = !continuity.IsConfirmed,
+                MissingSchemaIds = schemaIds,
+            };
+            if (Change(CopyRules.Fetched(known = position, facts)))
+                return true;
+            continuity.IsConfirmed = true;
+            appending++;
+        }
+
+        Appended(fetched, Write(CopyRules.Appends(known, facts, nowMs), WriteMode.Mirror));
+        return true;
+    }
+
+    private void Appended(in FetchedPartition fetched, string? failure)
+    {
+        if (failure is not null)
+        {
+            Failed(failure);
+            return;
+        }
+
+        lock (gate)
+        {
+            long logEnd = partition.LogEndOffset;
+            Advance(fetched.End, fetched.SentMs);
+            (sourceStart, IsInformed) = (fetched.Start, logEnd >= fetched.FetchOffset);
+            if (position!.IsCatchingUp && logEnd >= fetched.End && IsSaved)
+                Change(position with { IsCatchingUp = false });
+        }
+    }
+
+    // Takes an answer that should have the last copied record. Returns whether the rest of it can be appended.
+    private bool Compare(FetchedPartition fetched, FetchedRun there, long last)
+    {
         if (there.Bytes.IsEmpty)
+        {
+            // A source that has lost just that record answers without an error.
+            lock (gate)
+                isOutOfRange |= fetched.End <= last && !continuity.IsConfirmed;
             return false;
+        }
+
         using PartitionRead here = partition.ReadBlocking(new ReadRange(last, last + 1, MaxBytes: 1) { IsValidated = true });
         if (here.Error is not (ErrorCode.None or ErrorCode.OffsetOutOfRange or ErrorCode.OffsetMovedToTieredStorage))
         {
@@ -377,13 +458,17 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             return false;
         }
 
-        bool isReplaced = CopiedBatch.Differ(there.Bytes, here.Records.ToMemory(), last);
+        bool? isReplaced = CopiedBatch.Differ(there.Bytes, here.Records.ToMemory(), last);
         Decide(last + 1, known =>
         {
-            isCompared |= !isReplaced && sourceEpoch == validatedIn;
-            return isReplaced && sourceEpoch == validatedIn ? CopyRules.Replaced(known, last + 1) : known;
+            if (!continuity.Covers(fetched))
+                return known;
+            if (isReplaced == true)
+                return CopyRules.Replaced(known, last + 1);
+            (continuity.IsCompared, continuity.IsConfirmed) = (true, continuity.IsConfirmed || isReplaced == false);
+            return known;
         });
-        return !isReplaced;
+        return isReplaced != true;
     }
 
     // An answer that arrives after the seal says nothing about a log that may end with markers of its own.

@@ -166,6 +166,8 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         long bytes = answers.Sum(static each => (long)each.Fetched.Records.Length);
         if (isQuick && bytes >= window / 2)
             window = Math.Min(window * 2, Limits.FetchBytesMax);
+        if (link.Schemas is { } schemas)
+            await AwaitSchemasAsync(schemas, answers, stopped);
         List<(PartitionCopy Copy, FetchedPartition Fetched)>? left = await AppendAsync(answers, stopped);
         if (left is { Count: > 0 })
         {
@@ -178,6 +180,21 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         if (response.ThrottleTimeMs == 0)
             NoteEmpty(answers, isAllEmpty: bytes == 0, first: request.SessionEpoch <= 0 ? wanted.Keys.First() : null);
         return bytes;
+    }
+
+    private static async Task AwaitSchemasAsync(
+        SchemaGate gate,
+        List<(PartitionCopy Copy, FetchedPartition Fetched)> answers,
+        CancellationToken stopped
+    )
+    {
+        List<int> waiting = [.. Enumerable.Range(0, answers.Count).Where(i => answers[i].Copy.NeedsSchemas(answers[i].Fetched))];
+        if (waiting.Count == 0)
+            return;
+        if (await gate.WaitAsync(() => waiting.ForEach(i => answers[i].Copy.Delayed("its records wait for the schema registry")), stopped))
+            answers.ForEach(static each => each.Copy.HasSchemasFor(each.Fetched));
+        else
+            waiting.ForEach(i => answers[i] = (answers[i].Copy, answers[i].Fetched with { LacksSchemas = true }));
     }
 
     // Some brokers have offsets without a batch at the end of a compacted log. Nothing tells those from a read that has failed. Other

@@ -3,6 +3,7 @@ using System.Globalization;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Mirroring.Hosting.Sources;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
@@ -27,6 +28,9 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
     private double freeAtMs;
 
     public Mirror Mirror => mirror;
+
+    /// <summary>Gets what fetched records wait for; null if the mirror copies no schemas.</summary>
+    public SchemaGate? Schemas { get; } = mirror.Definition.Schemas is null ? null : new SchemaGate(host, mirror.Definition.Name);
 
     /// <summary>Gets this node's part of the mirror's limit, in bytes per second; null without a limit.</summary>
     public long? BytesPerSecond { get; set; }
@@ -63,7 +67,8 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
     /// <summary>Reads that value for the topics of partitions.</summary>
     public async Task ReadTombstoneMsAsync(KafkaClient client, List<PartitionCopy> needing, CancellationToken cancellation)
     {
-        IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs = await client.Admin.Configs.DescribeTopicsAsync(
+        IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs = await SourceProbe.ConfigsAsync(
+            client,
             [.. needing.Select(static each => each.Name.Topic).Distinct()],
             [DeleteRetention],
             cancellation
@@ -72,7 +77,11 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
         {
             if (!configs.TryGetValue(copy.Name.Topic, out IReadOnlyList<ConfigEntry>? entries))
             {
-                copy.Failed("the source does not show the topic's configs; the mirror's user needs DescribeConfigs on it");
+                // The copy has the last value that the source has shown. Kafka's default is a day.
+                tombstones[copy.Name.Topic] = (
+                    Math.Min(copy.Partition.Config.DeleteRetentionMs, TimeSpan.MillisecondsPerDay),
+                    host.Time.GetTimestamp()
+                );
                 continue;
             }
 
@@ -180,7 +189,7 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
         {
             null or { Error: ErrorCode.UnknownTopicOrPartition } => "the source no longer has the topic",
             { Error: not ErrorCode.None and var error } => SourceFetcher.Describe(error),
-            { Id: var id } when id != copy.Source.TopicId && copy.Source.TopicId != Uuid.Zero => SourceFetcher.OtherTopic,
+            { Id: var id } when SourceChecks.IsRecreated(copy.Source.TopicId, id) => SourceFetcher.OtherTopic,
             _ when known.Partition(copy.Name) is null => "the source does not have the partition",
             _ when known.LeaderOf(copy.Name) is null => "the partition has no leader at the source",
             _ => null,

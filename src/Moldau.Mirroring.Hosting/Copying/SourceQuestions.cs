@@ -14,6 +14,12 @@ internal sealed class SourceQuestions(KafkaConnection connection, Action<Partiti
     /// <summary>Asks whether the source still has the last copied records (KIP-320).</summary>
     public async Task ValidateAsync(List<Route> routes)
     {
+        if (connection.Versions.Pick(ApiKey.OffsetForLeaderEpoch, short.MaxValue) is null)
+        {
+            routes.ForEach(static each => each.Copy.SkipValidation(each.SourceEpoch));
+            return;
+        }
+
         Dictionary<TopicPartition, (Route Route, long LogEnd)> asked = [];
         var request = new OffsetForLeaderEpochRequest { ReplicaId = -1 };
         foreach (IGrouping<string, Route> topic in routes.GroupBy(static each => each.Copy.Name.Topic))
@@ -39,7 +45,9 @@ internal sealed class SourceQuestions(KafkaConnection connection, Action<Partiti
                 if (!asked.TryGetValue(new TopicPartition(topic.Topic, answer.Partition), out (Route Route, long LogEnd) question))
                     continue;
                 (PartitionCopy copy, int sourceEpoch) = question.Route;
-                if (answer.ErrorCode != 0)
+                if (IsUnanswered(answer, question.Route))
+                    copy.SkipValidation(sourceEpoch);
+                else if (answer.ErrorCode != 0)
                     refused(copy, (ErrorCode)answer.ErrorCode);
                 else if (answer.EndOffset < 0)
                     Outdated(copy);
@@ -64,7 +72,7 @@ internal sealed class SourceQuestions(KafkaConnection connection, Action<Partiti
                 && ends.TryGetValue(copy.Name, out long end)
                 && firsts.TryGetValue(copy.Name, out long first)
             )
-                copy.Located(logEnds[index], first < 0 ? end : first, Math.Max(first, end));
+                copy.Located(logEnds[index], first < 0 ? end : first, Math.Max(first, end), isByTime: since is not null);
         }
     }
 
@@ -87,7 +95,7 @@ internal sealed class SourceQuestions(KafkaConnection connection, Action<Partiti
             {
                 if (topic.ErrorCode != 0)
                     refused(copy, (ErrorCode)topic.ErrorCode);
-                else if (topic.TopicId != copy.Source.TopicId && copy.Source.TopicId != Uuid.Zero)
+                else if (SourceChecks.IsRecreated(copy.Source.TopicId, topic.TopicId))
                     refused(copy, ErrorCode.InconsistentTopicId);
                 else
                     same.Add(topic.Name!);
@@ -96,6 +104,18 @@ internal sealed class SourceQuestions(KafkaConnection connection, Action<Partiti
 
         return same;
     }
+
+    // Some sources list the API without keeping epochs. A real leader knows the end of each epoch up to its own.
+    private static bool IsUnanswered(OffsetForLeaderEpochResponse.EpochEndOffset answer, Route route) =>
+        (ErrorCode)answer.ErrorCode switch
+        {
+            ErrorCode.None => answer.EndOffset < 0 && (route.SourceEpoch < 0 || route.SourceEpoch >= route.Copy.Last.Epoch),
+            var error => error
+                is ErrorCode.UnsupportedVersion
+                    or ErrorCode.UnsupportedForMessageFormat
+                    or ErrorCode.InvalidRequest
+                    or ErrorCode.ClusterAuthorizationFailed,
+        };
 
     // Usually the leader has been replaced, which passes. A restored source looks the same, so only the operator can tell.
     private void Outdated(PartitionCopy copy)

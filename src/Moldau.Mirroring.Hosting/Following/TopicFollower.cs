@@ -1,7 +1,6 @@
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Metadata.Configuration;
-using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using ConfigChange = Moldau.Client.Admin.ConfigChange;
 
@@ -16,7 +15,6 @@ internal static class TopicFollower
     /// <summary>Makes the changes. Returns the topics that were changed, or should have been.</summary>
     public static async Task<HashSet<string>> PassAsync(MirrorHost host, Mirror mirror, TopicSurvey survey, CancellationToken cancellation)
     {
-        MetadataImage image = host.Image;
         HashSet<string> changed = [];
         List<NewTopic> creations = [];
         foreach (SurveyedTopic topic in survey.Copied)
@@ -25,7 +23,9 @@ internal static class TopicFollower
             SortedDictionary<string, string> wanted = TopicConfigs.Of(name, topic.Configs, mirror.Definition.Configs, survey.NotCopied);
             if (topic.Here is null)
                 creations.Add(Define(host, mirror, topic, wanted));
-            else if (await ChangeAsync(host, survey, topic, TopicConfigs.Changes(ConfigsOf(image, name), wanted), cancellation))
+            else if (
+                await ChangeAsync(host, survey, topic, ChangesOf(host.ConfigsOf(name), mirror.Definition, topic, wanted), cancellation)
+            )
                 changed.Add(name);
         }
 
@@ -43,8 +43,26 @@ internal static class TopicFollower
         return changed;
     }
 
-    private static IReadOnlyDictionary<string, string> ConfigsOf(MetadataImage image, string topic) =>
-        image.Configs.Of(Metadata.ConfigResource.Topic(topic));
+    private static List<ConfigChange> ChangesOf(
+        IReadOnlyDictionary<string, string> current,
+        MirrorDefinition definition,
+        SurveyedTopic topic,
+        SortedDictionary<string, string> wanted
+    )
+    {
+        List<ConfigChange> changes = TopicConfigs.Changes(current, wanted);
+        // A topic keeps the configs that the source has last shown.
+        if (topic.Configs.Count == 0)
+            changes.RemoveAll(each => !definition.Configs.ContainsKey(each.Name));
+        // Not set at the creation, which a controller of 2dbd0536 would then refuse.
+        string key = TopicKeys.MirrorRetention.Name;
+        string? applies = definition.HasOwnRetention() ? "true" : null;
+        if (current.GetValueOrDefault(key) != applies)
+            changes.Add(
+                new ConfigChange(key, applies is null ? Client.Admin.ConfigOperation.Delete : Client.Admin.ConfigOperation.Set, applies)
+            );
+        return changes;
+    }
 
     // The configs are created with the topic, so that none of our defaults ever applies to a copied record.
     private static NewTopic Define(MirrorHost host, Mirror mirror, SurveyedTopic topic, SortedDictionary<string, string> configs)

@@ -5,13 +5,14 @@ using Moldau.Client.Clusters;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Mirroring.Hosting.Coordinating;
+using Moldau.Mirroring.Hosting.Sources;
 using Moldau.Protocol;
 
 namespace Moldau.Mirroring.Hosting.Following;
 
 /// <summary>Represents a topic of the source that is copied.</summary>
 /// <param name="Source">The topic at the source.</param>
-/// <param name="Configs">Its configs there.</param>
+/// <param name="Configs">Its configs there; none if the source does not show them.</param>
 /// <param name="Here">Its copy; null if that has to be created.</param>
 internal sealed record SurveyedTopic(TopicMetadata Source, IReadOnlyList<ConfigEntry> Configs, MirrorTopic? Here)
 {
@@ -20,6 +21,8 @@ internal sealed record SurveyedTopic(TopicMetadata Source, IReadOnlyList<ConfigE
 
     /// <summary>Gets how long the source keeps records and tombstones; null if for ever.</summary>
     public long? KeepsMs => ((long?[])[LimitOf("delete", "retention.ms"), LimitOf("compact", "delete.retention.ms")]).Min();
+
+    public bool IsCompacted => ValueOf("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true;
 
     private long? LimitOf(string policy, string key) =>
         ValueOf("cleanup.policy")?.Contains(policy, StringComparison.Ordinal) == true
@@ -67,12 +70,14 @@ internal sealed class TopicSurvey
     /// <param name="state">Has the endings.</param>
     /// <param name="source">A client from <see cref="SourceClient"/>.</param>
     /// <param name="cancellation">Stops waiting.</param>
+    /// <param name="replaced">The topics whose copies are about to be deleted, and count as absent.</param>
     public static async Task<TopicSurvey> TakeAsync(
         MirrorHost host,
         Mirror mirror,
         CoordinatorState state,
         KafkaClient source,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        HashSet<string>? replaced = null
     )
     {
         var survey = new TopicSurvey { ClusterId = source.Snapshot.ClusterId! };
@@ -83,10 +88,11 @@ internal sealed class TopicSurvey
                 survey.AtSource[topic.Name] = topic.Describe();
         }
 
-        List<(TopicMetadata Source, MirrorTopic? Here)> candidates = survey.Compare(host, mirror, state, selects);
+        List<(TopicMetadata Source, MirrorTopic? Here)> candidates = survey.Compare(host, mirror, state, selects, replaced ?? []);
         foreach ((TopicMetadata Source, MirrorTopic? Here)[] chunk in candidates.Chunk(ConfigsPerRequest))
         {
-            IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs = await source.Admin.Configs.DescribeKeysAsync(
+            IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs = await SourceProbe.ConfigsAsync(
+                source,
                 [.. chunk.Select(static each => each.Source.Name)],
                 keys: null,
                 cancellation
@@ -103,7 +109,13 @@ internal sealed class TopicSurvey
 
     private void Skip(CopiedKind kind, string topic, string reason) => NotCopied.Add(new NotCopied(kind, topic, reason));
 
-    private List<(TopicMetadata, MirrorTopic?)> Compare(MirrorHost host, Mirror mirror, CoordinatorState state, Predicate<string> selects)
+    private List<(TopicMetadata, MirrorTopic?)> Compare(
+        MirrorHost host,
+        Mirror mirror,
+        CoordinatorState state,
+        Predicate<string> selects,
+        HashSet<string> replaced
+    )
     {
         MetadataImage image = host.Image;
         string name = mirror.Definition.Name;
@@ -149,11 +161,19 @@ internal sealed class TopicSurvey
                 Refuse(topic, "the source does not have it, or hides it from the mirror's user");
             else if (there.Error != ErrorCode.None || there.Partitions.Count == 0)
                 Refuse(topic, $"the source answers {there.Error.KafkaName()}");
-            else if (here is not null && here.Source.TopicId != there.Id && here.Source.TopicId != Uuid.Zero)
+            else if (replaced.Contains(topic))
+                candidates.Add((there, null));
+            else if (here is not null && SourceChecks.IsRecreated(here.Source.TopicId, there.Id))
                 Recreated[here.Id] = new CopyStop(
                     StopKind.Recreated,
                     0,
                     $"the source has another topic with this name, with the id {there.Id}"
+                );
+            else if (here?.Source.TopicId == Uuid.Zero && there.Partitions.Count < here.Image.Partitions.Count)
+                Recreated[here.Id] = new CopyStop(
+                    StopKind.Recreated,
+                    0,
+                    "the source has another topic with this name, with fewer partitions"
                 );
             else
                 candidates.Add((there, here));
@@ -192,11 +212,11 @@ internal sealed class TopicSurvey
         }
         else if (conflicts.TryGetValue(topic.Name, out string? conflict))
             Refuse(topic.Name, conflict);
-        else if (configs is null)
-            Refuse(topic.Name, "the source does not show its configs; the mirror's user needs DescribeConfigs on it");
         else
             Copied.Add(surveyed);
+        if (configs is null)
+            Skip(CopiedKind.Config, topic.Name, "the source does not show it; grant the mirror's user DescribeConfigs, or use --config");
         if (topic.Id == Uuid.Zero)
-            Skip(CopiedKind.Config, topic.Name, "the source has no topic id, so a topic that is created again may go unnoticed");
+            Skip(CopiedKind.Config, topic.Name, "the source has no topic id, so a topic that is created again shows only by its records");
     }
 }

@@ -24,6 +24,7 @@ internal sealed record ComparedLog(
 )
 {
     private const short LastVersionByName = 12;
+    private static readonly TimeSpan QuotaTime = TimeSpan.FromSeconds(30);
 
     /// <summary>Asks a cluster about a partition.</summary>
     /// <exception cref="KafkaException">The partition cannot be read.</exception>
@@ -38,7 +39,8 @@ internal sealed record ComparedLog(
                 $"{partition}",
                 ApiKey.Metadata
             );
-        Task<IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>>> configs = client.Admin.Configs.DescribeTopicsAsync(
+        Task<IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>>> configs = SourceProbe.ConfigsAsync(
+            client,
             [partition.Topic],
             ["cleanup.policy", "retention.ms", "retention.bytes", "delete.retention.ms"],
             cancellation
@@ -47,8 +49,7 @@ internal sealed record ComparedLog(
             stable = ListAsync(OffsetSpec.Latest, IsolationLevel.ReadCommitted),
             end = ListAsync(OffsetSpec.Latest, IsolationLevel.ReadUncommitted);
         await Task.WhenAll(configs, start, stable, end);
-        IReadOnlyList<ConfigEntry> entries = (await configs).GetValueOrDefault(partition.Topic)
-            ?? throw KafkaException.Of(ErrorCode.TopicAuthorizationFailed, $"configs of {partition.Topic}", ApiKey.DescribeConfigs);
+        IReadOnlyList<ConfigEntry> entries = (await configs).GetValueOrDefault(partition.Topic) ?? [];
         return new ComparedLog(partition, topic.Id, await start, await stable, await end, entries);
 
         async Task<long> ListAsync(OffsetSpec spec, IsolationLevel isolation)
@@ -75,6 +76,30 @@ internal sealed record ComparedLog(
     {
         if (offset < Start || offset >= End)
             return (new LogCursor(default, null), offset < Start ? Start : long.MaxValue);
+        // A broker answers a fetch above the quota without records, and does not count it. The same fetch could be refused for ever.
+        long began = client.Scheduler.Time.GetTimestamp();
+        for (; client.Scheduler.Time.GetElapsedTime(began) < QuotaTime; bytes = Math.Max(1, bytes / 8))
+        {
+            (LogCursor? cursor, int throttleMs) = await FetchOnceAsync(client, offset, bytes, cancellation);
+            if (throttleMs > 0)
+                await client.Scheduler.Delay(TimeSpan.FromMilliseconds(Math.Min(throttleMs, QuotaTime.TotalMilliseconds)), cancellation);
+            if (cursor is null)
+                return null;
+            if (cursor.End > offset)
+                return (cursor, cursor.End);
+        }
+
+        return (new LogCursor(default, null), offset);
+    }
+
+    // The cursor is null if the log no longer has the offset, and empty only if the client is throttled.
+    private async Task<(LogCursor? Cursor, int ThrottleMs)> FetchOnceAsync(
+        KafkaClient client,
+        long offset,
+        int bytes,
+        CancellationToken cancellation
+    )
+    {
         // Only read_committed lists the aborted transactions, and it ends at the last stable offset.
         bool isStable = offset < Stable;
         var request = new FetchRequest
@@ -88,6 +113,7 @@ internal sealed record ComparedLog(
         FetchRequest.FetchPartition entry = topic.Partitions.Add();
         (topic.Topic, entry.Partition, entry.FetchOffset, entry.PartitionMaxBytes) = (Partition.Topic, Partition.Partition, offset, bytes);
         LogCursor? cursor = null;
+        int throttleMs = 0;
         Dictionary<TopicPartition, ErrorCode> errors = await new LeaderRequests(client.Cluster).RunAsync(
             [Partition],
             $"records of {Partition}",
@@ -99,15 +125,22 @@ internal sealed record ComparedLog(
                 FetchResponse.PartitionData? data = response.Responses.SelectMany(static each => each.Partitions).FirstOrDefault();
                 cursor = data is { ErrorCode: 0 } ? new LogCursor(data.Records.ToMemory(), isStable ? AbortedIn(data) : null) : null;
                 var error = (ErrorCode)(data?.ErrorCode ?? response.ErrorCode);
-                // A quota or a slow object store gives an empty response, which must not be taken for missing records.
-                return [(Partition, error == ErrorCode.None && !(cursor?.End > offset) ? ErrorCode.OffsetNotAvailable : error)];
+                throttleMs = response.ThrottleTimeMs;
+                // A slow object store gives an empty response, which must not be taken for missing records.
+                return
+                [
+                    (
+                        Partition,
+                        error == ErrorCode.None && !(cursor?.End > offset) && throttleMs <= 0 ? ErrorCode.OffsetNotAvailable : error
+                    ),
+                ];
             },
             cancellation
         );
         return errors[Partition] switch
         {
-            ErrorCode.None => (cursor!, cursor!.End),
-            ErrorCode.OffsetOutOfRange => null,
+            ErrorCode.None => (cursor ?? new LogCursor(default, null), throttleMs),
+            ErrorCode.OffsetOutOfRange => (null, throttleMs),
             var error => throw KafkaException.Of(error, $"offset {offset} of {Partition}", ApiKey.Fetch),
         };
     }

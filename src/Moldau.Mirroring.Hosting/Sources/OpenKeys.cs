@@ -16,9 +16,17 @@ internal sealed class OpenKeys
     /// <summary>Reads the result of <see cref="ToBytes"/>.</summary>
     public OpenKeys(ReadOnlySpan<byte> bytes)
     {
+        if (bytes.Length % EntryBytes == sizeof(long))
+            ResumeAt = Math.Max(0, BinaryPrimitives.ReadInt64BigEndian(bytes[^sizeof(long)..]));
         for (; bytes.Length >= EntryBytes && !IsFull; bytes = bytes[EntryBytes..])
             byHash[BinaryPrimitives.ReadInt64BigEndian(bytes)] = BinaryPrimitives.ReadInt64BigEndian(bytes[sizeof(long)..]);
     }
+
+    /// <summary>
+    /// Gets or sets the offset at which the keys became too many; null while there is room. Later records are only searched for these keys,
+    /// and the comparison then returns to this offset.
+    /// </summary>
+    public long? ResumeAt { get; set; }
 
     public int Count => byHash.Count;
 
@@ -43,7 +51,9 @@ internal sealed class OpenKeys
     /// <summary>Returns the keys as bytes; null if there are none.</summary>
     public byte[]? ToBytes()
     {
-        byte[] bytes = new byte[Count * EntryBytes];
+        byte[] bytes = new byte[(Count * EntryBytes) + (ResumeAt is null ? 0 : sizeof(long))];
+        if (ResumeAt is { } offset)
+            BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(Count * EntryBytes), offset);
         foreach ((int index, (long hash, long entry)) in byHash.Index())
         {
             BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(index * EntryBytes), hash);

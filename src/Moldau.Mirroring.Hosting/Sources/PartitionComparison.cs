@@ -9,8 +9,8 @@ using Moldau.Protocol.Transport;
 namespace Moldau.Mirroring.Hosting.Sources;
 
 /// <summary>
-/// Compares a part of a mirror's partition with the source, by reading both as a consumer. It holds the coordinator's client of the source for
-/// one request at a time, so that passes and promotions go on.
+/// Compares a part of a mirror's partition with the source, by reading both as a consumer. A part ends after a bounded time, also
+/// without progress under a quota.
 /// </summary>
 internal sealed class PartitionComparison(MirrorHost host, MirrorCoordinator coordinator, Mirror mirror, ComparisonRequest part)
 {
@@ -43,6 +43,8 @@ internal sealed class PartitionComparison(MirrorHost host, MirrorCoordinator coo
         if (next > part.From)
             records.Skip(Math.Max(0, beforeStart) + Math.Max(0, onlyHere));
         next = await CompareAsync(records, source, copy, next, end);
+        if (open is { ResumeAt: { } resumed, Count: 0 })
+            next = resumed;
         return records.ToResult(open.Count > 0 ? next : Math.Min(next, end), end);
     }
 
@@ -71,10 +73,11 @@ internal sealed class PartitionComparison(MirrorHost host, MirrorCoordinator coo
             NowMs = host.NowMs,
             CopyStart = copy.Start,
             ExpiredMs =
-                ending is not null || (copy.Has("delete") && copy.Limit("retention.bytes") is not null) ? long.MaxValue
-                : copy.Has("delete") ? host.NowMs - copy.Limit("retention.ms") ?? long.MinValue
-                : long.MinValue,
-            IsSourceCompacted = source.Has("compact"),
+                ending is not null ? long.MaxValue
+                : !mirror.Definition.HasOwnRetention() || !copy.Has("delete") ? long.MinValue
+                : copy.Limit("retention.bytes") is not null ? long.MaxValue
+                : host.NowMs - copy.Limit("retention.ms") ?? long.MinValue,
+            IsSourceCompacted = source.Has("compact") || source.Configs.Count == 0,
             TombstoneMs = copy.Has("compact") ? copy.Limit("delete.retention.ms") ?? long.MaxValue : null,
             EndedMs = ending?.At.ToUnixTimeMilliseconds(),
             Gaps = position?.Gaps ?? [],
@@ -87,17 +90,19 @@ internal sealed class PartitionComparison(MirrorHost host, MirrorCoordinator coo
         using MemoryLease lease = host.Memory.TakeBetween(2 * Limits.FetchBytesMin, 2 * Limits.PartitionFetchBytes);
         long next = from,
             began = host.Time.GetTimestamp();
-        bool areEndsOld = from < end;
-        for (long bytes = 0; next < end || open.Count > 0; bytes += lease.Bytes)
+        bool areEndsOld = from < end,
+            isThrottled = false;
+        for (long bytes = 0; (next < end && open.ResumeAt is null) || open.Count > 0; bytes += lease.Bytes)
         {
             if (
-                next > from
+                (next > from || isThrottled)
                 && (bytes + records.DecodedBytes >= Limits.ComparisonBytes || host.Time.GetElapsedTime(began) >= Limits.ComparisonTime)
             )
                 break;
             if (next < end && next >= source.End)
             {
-                records.Differ(next, end, $"the source's log ends at offset {source.End}");
+                if (open.ResumeAt is null)
+                    records.Differ(next, end, $"the source's log ends at offset {source.End}");
                 next = end;
             }
             else if (next >= Math.Max(source.End, copy.End) && areEndsOld)
@@ -106,7 +111,7 @@ internal sealed class PartitionComparison(MirrorHost host, MirrorCoordinator coo
             else if (next >= Math.Max(source.End, copy.End))
                 records.CloseKeys();
             else if (await CompareFetchAsync(records, (source, copy), next, end, (int)lease.Bytes / 2) is { } reached)
-                next = reached;
+                (next, isThrottled) = (reached, reached == next);
             else
                 return next > from ? next : throw new MirrorException(ErrorCode.OffsetNotAvailable, $"offset {next} has just been deleted");
         }
@@ -158,7 +163,7 @@ internal sealed class PartitionComparison(MirrorHost host, MirrorCoordinator coo
     {
         try
         {
-            return await (isSource ? coordinator.UpkeepOf(mirror).WithSourceAsync(ask) : ask(host.Here, coordinator.Stopping));
+            return await (isSource ? coordinator.UpkeepOf(mirror).Comparisons.UseAsync(ask) : ask(host.Here, coordinator.Stopping));
         }
         catch (Exception failure) when (failure is RecordFormatException or (KafkaException and not MirrorException))
         {

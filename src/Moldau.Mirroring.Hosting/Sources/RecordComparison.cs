@@ -36,7 +36,6 @@ internal sealed class RecordComparison(Explanations facts, OpenKeys open)
     private readonly List<Difference> differences = [];
     private long equal,
         explained,
-        uncheckedRecords,
         lastEqual = -1;
 
     /// <summary>Gets the bytes of the records that were decoded.</summary>
@@ -55,8 +54,10 @@ internal sealed class RecordComparison(Explanations facts, OpenKeys open)
     {
         while (Math.Min(source.Offset, copy.Offset) is var offset && offset < to)
         {
-            if (DecodedBytes >= Limits.ComparisonBytes && offset > from)
+            if ((DecodedBytes >= Limits.ComparisonBytes && offset > from) || open is { ResumeAt: not null, Count: 0 })
                 return offset;
+            if (isCopied && open.IsFull)
+                open.ResumeAt ??= Math.Max(offset, from);
             (bool isThere, bool isHere) = (source.Offset == offset, copy.Offset == offset);
             if (isCopied && isThere && isHere && offset >= from && SkipEqualBatches(source, copy, to))
                 continue;
@@ -99,7 +100,7 @@ internal sealed class RecordComparison(Explanations facts, OpenKeys open)
         new(next, end, equal, differences)
         {
             Explained = explained,
-            Unchecked = uncheckedRecords,
+
             OpenKeys = open.ToBytes(),
         };
 
@@ -146,7 +147,11 @@ internal sealed class RecordComparison(Explanations facts, OpenKeys open)
     // Handles the records at one offset, and moves past them.
     private void Take(LogCursor? source, LogCursor? copy, bool counts, bool isCopied)
     {
-        if (counts && isCopied && (source is null || copy is null))
+        if (counts && isCopied && open.ResumeAt is not null)
+        {
+            Search(source, copy);
+        }
+        else if (counts && isCopied && (source is null || copy is null))
         {
             TakeSingle((source ?? copy)!, isOfSource: copy is null);
         }
@@ -163,6 +168,15 @@ internal sealed class RecordComparison(Explanations facts, OpenKeys open)
         DecodedBytes += counts ? (source ?? copy)!.Record.SizeInBytes : 0;
         source?.Advance();
         copy?.Advance();
+    }
+
+    // A tombstone that one side lacks, although it has the record before it, stays open: the later round cannot know of that record.
+    private void Search(LogCursor? source, LogCursor? copy)
+    {
+        LogCursor side = (source ?? copy)!;
+        bool isOfSource = copy is null;
+        if (Supersede(side) == !isOfSource && (source is null || copy is null) && !side.Record.Value.HasValue)
+            open.Add(side.Record.Key.Span, side.Offset, isOfSource);
     }
 
     // Returns whether the record that this one replaces was the source's; null if its key was not open.
@@ -213,8 +227,6 @@ internal sealed class RecordComparison(Explanations facts, OpenKeys open)
             Differ(offset, offset + 1, isOfSource ? "the copy lacks records that the source has" : "the source lacks records of the copy");
         else if (side.Outcome != Outcome.Visible || !record.Key.HasValue || (!isOutlived && MayHaveExpired(side, isOfSource)))
             explained += side.Outcome == Outcome.Marker ? 0 : 1;
-        else if (open.IsFull)
-            uncheckedRecords++;
         else
             open.Add(record.Key.Span, offset, isOfSource);
     }

@@ -54,7 +54,7 @@ public sealed class RestoredMirrorTests
     private static async Task<MirrorAdmin> RunMirrorsAsync(SavedCluster cluster)
     {
         await cluster.Nodes[0].StopForGoodAsync();
-        SimulatedMirrors.AddTo(cluster.Nodes[0], isSourceOld: false, lie: null);
+        SimulatedMirrors.AddTo(cluster.Nodes[0]);
         await cluster.StartAgainAsync(cluster.Nodes[0]);
         return new MirrorAdmin(cluster.Client);
     }

@@ -24,6 +24,7 @@ internal static class MirrorLies
         Of("missing-tombstone", "keeps a deleted key", static () => Without(static (_, record) => !record.Value.HasValue)),
         Of("colliding-producer", "is taken for a mirrored one", CollidingProducer),
         Of("wrong-offset", "after the promotion", WrongOffset),
+        Of("early-offset", "never gets its output", EarlyOffset),
     ];
 
     private static Lie Of(string name, string finding, Func<MessageLie> messages) =>
@@ -90,6 +91,20 @@ internal static class MirrorLies
             },
         };
     }
+
+    // The job's offset arrives before the output of its last input.
+    private static MessageLie EarlyOffset() =>
+        new(ApiKey.OffsetFetch)
+        {
+            Answered = static (_, response) =>
+            {
+                foreach (var group in ((OffsetFetchResponse)response).Groups.Where(static each => each.GroupId == Mirrors.JobModel.Group))
+                {
+                    foreach (var each in group.Topics.SelectMany(static topic => topic.Partitions))
+                        each.CommittedOffset += each.CommittedOffset > 0 ? 100 : 0;
+                }
+            },
+        };
 
     // The source's groups seem to be one record behind.
     private static MessageLie WrongOffset() =>

@@ -20,7 +20,7 @@ internal sealed record Discrepancy(string Text, Func<PartitionStatus, bool>? IsR
 internal sealed record CopiedLog(string Topic, long Start, long Stable, long End, List<LoggedRecord> Records);
 
 /// <summary>Compares a copy with one history of the source. This is the property of mirrors.</summary>
-internal sealed class CopyAudit(MirrorSetup setup, CopiedLog copy, SourcePartition source, List<LoggedRecord> history, long nowMs)
+internal sealed class CopyAudit(MirrorSetup setup, CopiedLog copy, SourcePartition source, List<LoggedRecord> history)
 {
     private readonly bool?[] outcomes = SourcePartition.Outcomes(history);
     private readonly List<Discrepancy> found = [];
@@ -84,11 +84,7 @@ internal sealed class CopyAudit(MirrorSetup setup, CopiedLog copy, SourcePartiti
     }
 
     private bool MayBeDeleted(LoggedRecord record) =>
-        (IsCompacted && source.MayBeCleaned(record))
-        || (
-            record.Offset < copy.Start
-            && ((!setup.KeepsMore && record.Offset < source.Start) || nowMs - record.Content.TimestampMs > setup.RetentionMsOf(copy.Topic))
-        );
+        (IsCompacted && source.MayBeCleaned(record)) || (record.Offset < copy.Start && !setup.KeepsMore && record.Offset < source.Start);
 
     private void FindDeletedKeys()
     {

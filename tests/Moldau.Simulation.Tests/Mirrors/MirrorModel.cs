@@ -14,7 +14,7 @@ internal sealed record AcknowledgedRecord(Partition Partition, long Offset, stri
 }
 
 /// <summary>Holds the logs of the destination and the status of the mirror against all that the source has ever had.</summary>
-internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site source, Site destination)
+internal sealed class MirrorModel(MirrorSetup setup, Site source, Site destination)
 {
     private readonly Dictionary<Partition, List<SourcePartition>> sources = [];
     private readonly Dictionary<Partition, (long Start, long End)> furthest = [];
@@ -41,7 +41,9 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
     /// <summary>Gets or sets whether the destination may have lost records of its own, by an unclean election.</summary>
     public bool MayHaveLost { get; set; }
 
-    private long NowMs => world.Driver.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <summary>Gets whether the source has an open transaction. After an unclean election it may never end, and holds the point back.</summary>
+    public bool HasHangingTransaction =>
+        source.Partitions.Exists(each => source.Log(each) is { } log && log.LastStableOffset < log.HighWatermark);
 
     /// <summary>Returns the partitions that the source has had under a name.</summary>
     public List<SourcePartition> SourcesOf(Partition partition) => sources.GetValueOrDefault(partition) ?? (sources[partition] = []);
@@ -114,7 +116,7 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
             [
                 .. from each in SourcesOf(partition)
                 from history in each.Histories
-                select (history, new CopyAudit(setup, copy, each, history, NowMs).Run()),
+                select (history, new CopyAudit(setup, copy, each, history).Run()),
             ];
             audits[key] = new Audit(state, log.Leadership.Leader.Value, results);
             Require(partition, results.Select(static each => each.Found), static each => each.IsReported is not null);
@@ -168,7 +170,11 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
             string? trouble =
                 topic?.Partitions.ElementAtOrDefault(partition.Index) is not { } reported ? "is neither copied nor listed as not copied"
                 : source.Log(partition) is not { } original || destination.Log(partition) is not { } copy ? "has no leader"
-                : isEnded && !isListed && reported.UnconfirmedTo == 0 && IsOfAnotherTopic(topic, partition, original)
+                : isEnded
+                && !isListed
+                && reported.UnconfirmedTo == 0
+                && !MayBeRecreatedUnseen(partition)
+                && IsOfAnotherTopic(topic, partition, original)
                     ? "is of another topic at the source, which is not listed"
                 : isEnded ? FindAfterEnding(partition, topic.State, reported, original, copy)
                 : status.IsEnded ? $"is {topic.State}, although the whole mirror has ended"
@@ -177,7 +183,8 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
                 return $"{partition} {trouble}";
         }
 
-        return null;
+        bool isFollowing = status.Topics.Any(static each => each.EndedAt is null) && !HasHangingTransaction;
+        return isFollowing && !(status.Point!.AgeMs < 10_000) ? $"the point is held back: {string.Join(", ", status.Point.Holds)}" : null;
     }
 
     private static Partition NameOf(HostedPartition log) => new(log.Name.Topic, log.Name.Partition);
@@ -189,6 +196,9 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
         if (left.Length > 0 && !left.Contains(null))
             throw new BrokenPromiseException($"the copy of {partition} {left.MinBy(static each => each!.IsMismatch)!.Text}");
     }
+
+    private bool MayBeRecreatedUnseen(Partition partition) =>
+        setup.SourceLacks.HasFlag(Lacks.TopicIds) && Deletions.ContainsKey(partition.Topic);
 
     private bool IsOfAnotherTopic(TopicStatus topic, Partition partition, HostedPartition original) =>
         audits.GetValueOrDefault((topic.Id, partition.Index)) is { } audit
@@ -215,7 +225,7 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
             || !(reported.LagMs < 5000)
         )
             return $"is copied to offset {copy.HighWatermark} of {original.LogEndOffset}, and says {reported}";
-        if (!setup.KeepsMore && copy.LogStartOffset < original.LogStartOffset)
+        if (!setup.KeepsMore && !HasHangingTransaction && copy.LogStartOffset < original.LogStartOffset)
             return $"begins at offset {copy.LogStartOffset}, and the source at {original.LogStartOffset}";
         if (original.LastStableOffset == original.LogEndOffset && copy.LastStableOffset < copy.HighWatermark)
             return $"has an open transaction from offset {copy.LastStableOffset}, and the source has none";
@@ -261,6 +271,8 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
                 [
                     (status.Start > 0, status.Start > start ? "start at a time" : "start above zero"),
                     (status.Gaps.Count > 0, "gap"),
+                    (status.UnconfirmedTo > 0, "unconfirmed"),
+                    (status.ResumesAt is not null, "offset gap"),
                     (status.Aborts.Count > 0, "listed abort"),
                     (status.MayHaveDeletedKeys, "kept although compacted"),
                     (status.Stop is not null, $"stop {status.Stop?.Kind}"),
@@ -293,8 +305,9 @@ internal sealed class MirrorModel(SimulatedWorld world, MirrorSetup setup, Site 
             StopKind.Overtaken => start > stop.Offset || (start == stop.Offset && all.Exists(static each => each.Histories.Count > 1)),
             StopKind.Compacted => isCompacted,
             StopKind.Truncated => MayHaveLost
+                || MayBeRecreatedUnseen(partition)
                 || (setup.IsSourceUnclean && all.Exists(each => each.LostFrom < Math.Max(start, stop.Offset))),
-            StopKind.Recreated => Deletions.ContainsKey(partition.Topic),
+            StopKind.Recreated => Deletions.ContainsKey(partition.Topic) || setup.SourceLacks.HasFlag(Lacks.TopicIds),
             _ => start > stop.Offset || isCompacted,
         };
     }

@@ -17,12 +17,14 @@ internal sealed class MirrorOperator(
     private const string Name = MirrorSetup.Mirror;
 
     private readonly SeededRandom random = world.Random.Fork();
+    private IReadOnlyList<string> excluded = [];
 
     /// <summary>Gets why the latest order was not carried out.</summary>
     public string LastRefusal { get; private set; } = "";
 
     public async Task CreateAsync(MirrorDefinition definition)
     {
+        excluded = definition.ExcludedFromPoint;
         while (await TryAsync(() => admin.CreateAsync(definition, isDryRun: false, CancellationToken.None)) is null)
             await PauseAsync(1000);
     }
@@ -109,6 +111,7 @@ internal sealed class MirrorOperator(
     /// <param name="isPlanned">Whether the clients of the source have stopped, so that the offsets must be equal afterwards.</param>
     public async Task<bool> EndAsync(MirrorOrder order, bool isPlanned)
     {
+        order = order with { OffsetGap = order.Action == MirrorAction.FailOver && random.Chance(300) ? 1000 : 0 };
         world.Driver.Note($"OPERATOR orders {order.Action} of [{string.Join(',', order.Topics)}], planned {isPlanned}");
         Dictionary<Partition, long> ends = source.Partitions.ToDictionary(
             static each => each,
@@ -117,6 +120,8 @@ internal sealed class MirrorOperator(
         Dictionary<string, int> deletions = new(model.Deletions);
         if (await TryAsync(() => admin.OrderAsync(Name, order, CancellationToken.None)) is not { } plan)
             return false;
+        if (!plan.ExcludedFromPoint.SequenceEqual(excluded))
+            throw new BrokenPromiseException("the plan does not name the exclusions");
         TopicStatus[] promoted = [.. plan.Topics.Where(static each => each.Step == TopicStep.Promote).Select(static each => each.Status)];
         Array.ForEach(promoted, topic => model.Promise(topic, ends));
         model.Ordered.UnionWith(order.Topics.Count > 0 ? order.Topics : MirrorSetup.AllTopics);

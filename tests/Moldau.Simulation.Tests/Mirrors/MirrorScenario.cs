@@ -25,6 +25,7 @@ internal sealed class MirrorScenario
         destination;
     private readonly MirrorModel model;
     private readonly OffsetModel offsets;
+    private readonly JobModel job;
     private readonly List<SiteWriter> writers,
         newWriters;
     private readonly SourceClients clients;
@@ -40,15 +41,21 @@ internal sealed class MirrorScenario
         world.Weather.PacketBytesMax = Math.Max(world.Weather.PacketBytesMax, 1460);
         source = MirrorSetup.CreateSite(world, MirrorSetup.SourcePrefix, setup.SourceNodes);
         destination = MirrorSetup.CreateSite(world, MirrorSetup.DestinationPrefix, setup.DestinationNodes);
-        model = new MirrorModel(world, setup, source, destination);
+        model = new MirrorModel(setup, source, destination);
         MessageLie? messages = lie.Messages?.Invoke();
+        var link = new EmulatedSource(setup.SourceLacks);
         foreach (SimulatedNode node in destination.Nodes)
-            SimulatedMirrors.AddTo(node, setup.IsSourceOld, messages);
+        {
+            SimulatedMirrors.AddTo(node);
+            node.Seam = network => link.Wrap(network, messages);
+        }
+
         if (messages?.Key == ApiKey.InitProducerId)
             world.Network.Seam = network => new LyingTransport(network, messages);
         process = world.AddHost("clients").Start();
         world.Network.Seam = static network => network;
         offsets = new OffsetModel(process, model, source, destination);
+        job = new JobModel(process, model, source, destination, link);
         WriterKind[] kinds =
         [
             WriterKind.Idempotent,
@@ -149,6 +156,7 @@ internal sealed class MirrorScenario
         if (await ObserveAsync() is { } settled)
             await human.VerifyAsync(settled);
         await EndAsync(human);
+        await job.CheckOutputAsync();
         await WriteAfterwardsAsync();
         await SettleAsync(human);
     }
@@ -163,8 +171,7 @@ internal sealed class MirrorScenario
             await writer.InitAsync();
         if (newWriters.Exists(here => here.Id >= 0 && writers.Exists(there => there.Id == here.Id)))
             model.Seen.Add("equal producer ids");
-        if (setup.IsSourceOld)
-            model.Seen.Add("Fetch v12");
+        model.Seen.UnionWith(from each in Enum.GetValues<Lacks>() where (setup.SourceLacks & each) != 0 select $"source without {each}");
         model.MayHaveLost = setup.IsDestinationUnclean && setup.Faults > 0;
         await offsets.JoinAsync();
         clients.Start();
@@ -175,6 +182,13 @@ internal sealed class MirrorScenario
         await PauseAsync(1500);
         if (world.Random.Chance(400))
             await faults.TrimAsync();
+        if (setup.HasJob)
+        {
+            await job.CreateTopicsAsync(client);
+            clients.Add((clients.Job = job).RunAsync);
+            _ = process.Scheduler.Start("job", job.WatchAsync);
+        }
+
         return setup.Definition(source, since);
     }
 
@@ -183,6 +197,7 @@ internal sealed class MirrorScenario
     {
         await process.Scheduler.Delay(StatusInterval);
         model.AuditCopies();
+        int[] missing = job.MissingSchemas();
         try
         {
             MirrorStatus status = await watcher.DescribeAsync(MirrorSetup.Mirror, CancellationToken.None);
@@ -191,6 +206,7 @@ internal sealed class MirrorScenario
                     + $"{string.Join("; ", status.NotCopied)} {string.Join("; ", status.Followers)}"
             );
             model.Check(status);
+            job.CheckSchemas(missing, status);
             return status;
         }
         catch (KafkaException)
@@ -223,11 +239,7 @@ internal sealed class MirrorScenario
         await WithinAsync(async () =>
         {
             bool hangs =
-                world.NowTicks - beganTicks > TimeSpan.FromSeconds(10).Ticks
-                && (
-                    offsets.MayBeBeyondSource
-                    || source.Partitions.Exists(each => source.Log(each) is { } log && log.LastStableOffset < log.HighWatermark)
-                );
+                world.NowTicks - beganTicks > TimeSpan.FromSeconds(10).Ticks && (offsets.MayBeBeyondSource || model.HasHangingTransaction);
             var order = new MirrorOrder(failsOver || hangs ? MirrorAction.FailOver : MirrorAction.Promote, []);
             return await human.EndAsync(order, isPlanned: !failsOver) ? null : $"{order.Action} does not end: {human.LastRefusal}";
         });

@@ -27,13 +27,16 @@ internal sealed class MirrorSetup
     private readonly string timestampType,
         tablePolicy;
     private readonly long? bytesPerSecond;
+    private readonly string[] excluded;
 
     public MirrorSetup(SeededRandom random)
     {
         (SourceNodes, DestinationNodes) = (random.Pick([1, 2, 2, 2, 3]), random.Pick([1, 1, 2, 3, 3]));
         IsSourceUnclean = SourceNodes > 1 && random.Chance(600);
         IsDestinationUnclean = DestinationNodes > 2 && random.Chance(500);
-        IsSourceOld = random.Chance(250);
+        SourceLacks = Enum.GetValues<Lacks>().Where(_ => random.Chance(150)).Aggregate(Lacks.Nothing, static (all, each) => all | each);
+        HasJob = random.Chance(600);
+        excluded = random.Chance(300) ? [Table, $"{Events}:1"] : [];
         KeepsMore = random.Chance(250);
         HasSince = random.Chance(200);
         EndsEarly = random.Chance(500);
@@ -46,7 +49,8 @@ internal sealed class MirrorSetup
             [Events, Window],
             [Events, Table, Window],
         ]);
-        deleteRetentionMs = random.Pick([2000, 2000, 5000, DayMs]);
+        // Without the configs of the source, a mirror assumes the default.
+        deleteRetentionMs = SourceLacks.HasFlag(Lacks.Configs) ? DayMs : random.Pick([2000, 2000, 5000, DayMs]);
         timestampType = random.Pick(["CreateTime", "CreateTime", "LogAppendTime"]);
         tablePolicy = random.Pick(["compact", "compact", "compact,delete"]);
         bytesPerSecond = random.Chance(100) ? 2048 : null;
@@ -62,8 +66,10 @@ internal sealed class MirrorSetup
 
     public bool IsDestinationUnclean { get; }
 
-    /// <summary>Gets whether the source offers the versions of Kafka 2.8, whose Fetch has no topic ids.</summary>
-    public bool IsSourceOld { get; }
+    public Lacks SourceLacks { get; }
+
+    /// <summary>Gets whether the source has a <see cref="JobModel"/>, whose schemas the mirror copies.</summary>
+    public bool HasJob { get; }
 
     /// <summary>Gets whether the mirror overrides the retention, and so follows no trims.</summary>
     public bool KeepsMore { get; }
@@ -77,16 +83,13 @@ internal sealed class MirrorSetup
     public int Faults { get; }
 
     /// <summary>Gets whether nothing holds the mirror up.</summary>
-    public bool IsCalm => Faults == 0 && bytesPerSecond is null;
+    public bool IsCalm => Faults == 0 && bytesPerSecond is null && !HasJob;
 
     /// <summary>Gets whether the mirror can lag for as long as the source keeps tombstones.</summary>
     public bool MayMissTombstones => !IsCalm && deleteRetentionMs < DayMs;
 
     /// <summary>Gets the topics that exist before the mirror.</summary>
     public IReadOnlyList<string> Topics { get; }
-
-    /// <summary>Returns for how long the destination keeps the records of a topic.</summary>
-    public long RetentionMsOf(string topic) => topic == Window && !KeepsMore ? WindowMs : long.MaxValue;
 
     public static Site CreateSite(SimulatedWorld world, string prefix, int nodes)
     {
@@ -154,6 +157,11 @@ internal sealed class MirrorSetup
         return new MirrorDefinition(Mirror, string.Join(',', source.Cluster.Servers), ["*"])
         {
             Since = since,
+            Schemas = HasJob ? new SchemaSource(null) : null,
+            ExcludedFromPoint = excluded,
+            Groups = SourceLacks.HasFlag(Lacks.GroupApis)
+                ? [OffsetModel.Readers, OffsetModel.Jobs, OffsetModel.Busy, JobModel.Group]
+                : ["*"],
             Configs = configs,
             BytesPerSecond = bytesPerSecond,
             ReplicationFactor = (short)Math.Min(2, DestinationNodes),
@@ -161,7 +169,7 @@ internal sealed class MirrorSetup
     }
 
     public override string ToString() =>
-        $"{SourceNodes} nodes (unclean {IsSourceUnclean}, old {IsSourceOld}) to {DestinationNodes} (unclean {IsDestinationUnclean}), "
+        $"{SourceNodes} nodes (unclean {IsSourceUnclean}, lacks {SourceLacks}) to {DestinationNodes} (unclean {IsDestinationUnclean}), "
         + $"{Faults} faults, {string.Join(',', Topics)}, {tablePolicy} with tombstones for {deleteRetentionMs} ms, "
-        + $"keeps more {KeepsMore}, since {HasSince}, throttle {bytesPerSecond}";
+        + $"keeps more {KeepsMore}, since {HasSince}, job {HasJob}, throttle {bytesPerSecond}";
 }

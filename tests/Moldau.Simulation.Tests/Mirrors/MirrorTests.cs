@@ -56,6 +56,7 @@ public sealed class MirrorTests
     [InlineData("missing-tombstone", 2)]
     [InlineData("colliding-producer", 31)]
     [InlineData("wrong-offset", 2)]
+    [InlineData("early-offset", 1)]
     public void Each_injected_bug_is_detected(string name, ulong kept) =>
         LieSearch.Find(MirrorLies.All.Single(lie => lie.Name == name), kept, static (seed, lie) => MirrorScenario.Play(seed, lie));
 

@@ -93,7 +93,7 @@ internal sealed class SiteWriter(SiteClient client, MirrorModel model, string na
         if (kind == WriterKind.Transactional)
         {
             if (error == ErrorCode.None && Offsets is not null && Random.Chance(400))
-                error = await CommitOffsetAsync(partitions[0]);
+                error = await CommitOffsetAsync(OffsetModel.Jobs, partitions[0], Offsets.Next(OffsetModel.Jobs, partitions[0]));
             // Left open, until the timeout or the next session.
             if (!isAtDestination && Random.Chance(60))
                 session = null;
@@ -106,7 +106,35 @@ internal sealed class SiteWriter(SiteClient client, MirrorModel model, string na
         return error;
     }
 
-    private async Task<ErrorCode> ProduceAsync(Partition partition)
+    /// <summary>Writes one record, and commits an offset in its transaction or after it. Returns whether the record is committed.</summary>
+    public async Task<bool> PutAsync(
+        Partition partition,
+        string key,
+        string value,
+        (string Group, Partition Input, long Offset)? commit = null
+    )
+    {
+        await InitAsync();
+        bool isTransactional = kind == WriterKind.Transactional,
+            isWritten =
+                (!isTransactional || hasOwnEpochs || await AddAsync(partition) == ErrorCode.None)
+                && await ProduceAsync(partition, (key, value)) == ErrorCode.None;
+        if (isWritten && commit is var (group, input, offset))
+        {
+            if (isTransactional)
+                isWritten = await CommitOffsetAsync(group, input, offset) == ErrorCode.None;
+            else
+                await new SiteMember(client, group).CommitAsync(input, offset);
+        }
+
+        if (!isTransactional)
+            return isWritten;
+        await EndAsync(commits: isWritten);
+        session = isWritten ? session : null;
+        return session is not null;
+    }
+
+    private async Task<ErrorCode> ProduceAsync(Partition partition, (string Key, string Value)? given = null)
     {
         int sequence = sequences.GetValueOrDefault(partition);
         var options = new RecordBatchOptions { Compression = Random.Chance(600) ? CompressionType.None : (CompressionType)Random.Below(5) };
@@ -119,13 +147,15 @@ internal sealed class SiteWriter(SiteClient client, MirrorModel model, string na
                 IsTransactional = kind == WriterKind.Transactional,
             };
         // At the destination no key is repeated, so that the cleaner keeps what was acknowledged.
-        string[] keys =
-        [
-            .. Enumerable
-                .Range(0, Random.Pick([1, 1, 2, 3]))
-                .Select(_ => isAtDestination ? $"{name}-{++written}" : $"key{Random.Below(Random.Chance(700) ? Keys : Keys * 10)}"),
-        ];
-        ProduceRequest request = Requests.Produce(partition, Batch(keys, options));
+        string[] keys = given is var (only, _)
+            ? [only]
+            :
+            [
+                .. Enumerable
+                    .Range(0, Random.Pick([1, 1, 2, 3]))
+                    .Select(_ => isAtDestination ? $"{name}-{++written}" : $"key{Random.Below(Random.Chance(700) ? Keys : Keys * 10)}"),
+            ];
+        ProduceRequest request = Requests.Produce(partition, Batch(keys, options, given?.Value));
         request.TransactionalId = kind == WriterKind.Transactional ? name : null;
         (ProduceResponse response, ErrorCode error) = await client.AskAsync<ProduceResponse>(
             client.Leader(partition),
@@ -168,18 +198,18 @@ internal sealed class SiteWriter(SiteClient client, MirrorModel model, string na
         model.Acknowledged.AddRange(inTransaction[^keys.Length..]);
     }
 
-    private byte[] Batch(string[] keys, RecordBatchOptions options)
+    private byte[] Batch(string[] keys, RecordBatchOptions options, string? value)
     {
         using RecordBatchBuilder builder = new(options);
         long nowMs = client.Process.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (string key in keys)
         {
-            string id = $"{name}-{++written}";
-            bool isTombstone = !isAtDestination && Random.Chance(250);
+            string id = value ?? $"{name}-{++written}";
+            bool isTombstone = value is null && !isAtDestination && Random.Chance(250);
             RecordHeader[] headers =
                 isTombstone || Random.Chance(300) ? [RecordHeader.FromText("id", id), RecordHeader.FromText("empty", null)] : [];
             builder.Append(
-                nowMs - Random.Below(500),
+                nowMs - (value is null ? Random.Below(500) : 0),
                 Encoding.UTF8.GetBytes(key),
                 isTombstone ? null : Encoding.UTF8.GetBytes(id),
                 headers
@@ -207,7 +237,7 @@ internal sealed class SiteWriter(SiteClient client, MirrorModel model, string na
         ).Error;
     }
 
-    private async Task<ErrorCode> CommitOffsetAsync(Partition partition)
+    private async Task<ErrorCode> CommitOffsetAsync(string group, Partition partition, long offset)
     {
         (long id, short epoch) = session!.Value;
         var add = new AddOffsetsToTxnRequest
@@ -215,7 +245,7 @@ internal sealed class SiteWriter(SiteClient client, MirrorModel model, string na
             TransactionalId = name,
             ProducerId = id,
             ProducerEpoch = epoch,
-            GroupId = OffsetModel.Jobs,
+            GroupId = group,
         };
         if (
             !hasOwnEpochs
@@ -226,21 +256,17 @@ internal sealed class SiteWriter(SiteClient client, MirrorModel model, string na
         var request = new TxnOffsetCommitRequest
         {
             TransactionalId = name,
-            GroupId = OffsetModel.Jobs,
+            GroupId = group,
             ProducerId = id,
             ProducerEpoch = epoch,
         };
         TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic topic = request.Topics.Add();
         topic.Name = partition.Topic;
         TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition entry = topic.Partitions.Add();
-        (entry.PartitionIndex, entry.CommittedOffset, entry.CommittedMetadata) = (
-            partition.Index,
-            Offsets!.Next(OffsetModel.Jobs, partition),
-            ""
-        );
+        (entry.PartitionIndex, entry.CommittedOffset, entry.CommittedMetadata) = (partition.Index, offset, "");
         return (
             await client.AskAsync<TxnOffsetCommitResponse>(
-                client.Group(OffsetModel.Jobs),
+                client.Group(group),
                 request,
                 hasOwnEpochs ? (short)5 : (short)4,
                 static answer => answer.Topics[0].Partitions[0].ErrorCode

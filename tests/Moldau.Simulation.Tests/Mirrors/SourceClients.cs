@@ -6,12 +6,17 @@ internal sealed class SourceClients(SimulatedProcess process, IReadOnlyList<Site
     private readonly List<Task> running = [];
     private bool isRunning;
 
+    /// <summary>Gets or sets the job that starts with the others.</summary>
+    public JobModel? Job { get; set; }
+
     public void Start()
     {
         isRunning = true;
         foreach (SiteWriter writer in writers)
             Add(goesOn => writer.RunAsync(goesOn, 700));
         Add(offsets.CommitAsync);
+        if (Job is not null)
+            Add(Job.RunAsync);
     }
 
     /// <summary>Adds a client that runs until the next stop.</summary>

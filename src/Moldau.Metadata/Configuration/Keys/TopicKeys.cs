@@ -133,6 +133,12 @@ public static class TopicKeys
         Topic("The mirror that copies the topic, and the ids of its source. Only the nodes change it.").Internal()
     );
 
+    public static readonly ConfigKey<bool> MirrorRetention = Section.Bool(
+        "moldau.mirror.retention",
+        false,
+        Topic("Whether retention applies to a mirror topic, which otherwise keeps what its source keeps. Its mirror sets it.").Internal()
+    );
+
     public static readonly ConfigKey<IReadOnlyList<string>?> LeaderReplicationThrottledReplicas = Section.List(
         "leader.replication.throttled.replicas",
         [],

@@ -25,6 +25,9 @@ internal sealed class AclFollower(NamePatterns groups) : IFollower
     public CopiedKind Kind => CopiedKind.Acl;
 
     /// <inheritdoc/>
+    public TimeSpan RestAfter(TimeSpan pass) => pass * 4;
+
+    /// <inheritdoc/>
     public async Task<FollowerResult> PassAsync(FollowerPass pass, CancellationToken cancellation)
     {
         (MirrorHost host, string mirror) = (pass.Host, pass.Mirror.Definition.Name);
@@ -39,12 +42,17 @@ internal sealed class AclFollower(NamePatterns groups) : IFollower
         List<MirrorTopic> copies = host.TopicsOf(mirror);
         CoordinatorState state = pass.StateLog.State;
         List<string> topics = [.. copies.Where(each => state.EndingOf(each) is null).Select(static each => each.Name)];
+        (AclEntry Entry, bool IsOwn)[] noted = [.. NotesIn(state, mirror)];
+        (HashSet<string> restored, string[] returning) = FormerCopies(pass, noted.Select(static each => each.Entry), copies);
+        topics.AddRange(returning);
         var findings = new Findings(Kind);
         List<AclEntry> wanted = new AclSelection(topics, groups, here, findings).Select(source);
         bool isSuperUser = AuthorizerOptions.From(host.Node.Options.Values).SuperUsers.Contains(Principal.Parse(pass.Mirror.Owner));
         AclRules.CheckDenials(wanted, isSuperUser ? null : pass.Mirror.Owner, here, findings);
-        HashSet<string> ended = [.. state.Endings.Keys.Except(topics)];
-        AclPlan plan = AclRules.Plan(wanted, here, [.. NotesIn(state, mirror)], ended);
+        HashSet<string> ended = [.. state.Endings.Keys.Except(topics), .. restored];
+        AclPlan plan = AclRules.Plan(wanted, here, noted, ended);
+        // Nothing but these notes tells that a restored topic was the mirror's.
+        plan.Forgotten.RemoveAll(each => !AclRules.IsShared(each) && restored.Contains(each.ResourceName));
         foreach (AclEntry entry in plan.Kept)
             findings.Skip(
                 AclText.ResourceOf(entry),
@@ -59,11 +67,27 @@ internal sealed class AclFollower(NamePatterns groups) : IFollower
             pass.Final.Count == 0 && missedAt.TryGetValue(each, out long at) && host.Time.GetElapsedTime(at) < EchoTime
         );
         await ApplyAsync(pass, plan, cancellation);
-        return findings.ToResult(wanted.Count - plan.Withheld.Count - early);
+        return findings.ToResult(wanted.Count - plan.Withheld.Count - early) with { AsOfMs = pass.BeganMs };
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => default;
+
+    // The topics that have copied ACLs, and neither a copy nor an ending. A restore makes a copy an ordinary topic, like a failover. A
+    // deleted copy returns if the mirror still selects it.
+    private static (HashSet<string> Restored, string[] Returning) FormerCopies(
+        FollowerPass pass,
+        IEnumerable<AclEntry> noted,
+        List<MirrorTopic> copies
+    )
+    {
+        ILookup<bool, string> exists = noted
+            .Where(static each => !AclRules.IsShared(each))
+            .Select(static each => each.ResourceName)
+            .Except(copies.Select(static each => each.Name).Concat(pass.StateLog.State.Endings.Keys))
+            .ToLookup(name => pass.Host.Image.Topics.Find(name) is not null);
+        return ([.. exists[true]], [.. exists[false].Where(pass.Survey.AtSource.ContainsKey)]);
+    }
 
     private static async Task<IReadOnlyList<AclEntry>> ListAsync(KafkaClient client, string side, CancellationToken cancellation)
     {

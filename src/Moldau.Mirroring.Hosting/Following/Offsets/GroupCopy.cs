@@ -19,6 +19,7 @@ internal sealed class GroupCopy(OffsetRound round, string id, bool isSelected)
     private readonly List<(MirrorTopic Topic, OffsetPlan Plan)> plans = [];
     private readonly List<(string Topic, string Reason, bool IsNeeded)> unwritten = [];
     private Dictionary<TopicPartition, Commit?> here = [];
+    private bool isHereRead;
     private string? problem;
 
     public string Id => id;
@@ -34,29 +35,32 @@ internal sealed class GroupCopy(OffsetRound round, string id, bool isSelected)
 
     private FollowerPass Pass => round.Pass;
 
-    /// <summary>Reads both sides, and plans.</summary>
-    /// <exception cref="KafkaException">A coordinator is not available.</exception>
-    public async Task ReadAsync()
+    /// <summary>Reads the commits here. That comes first: a commit that the source gets after its own read is later than all these.</summary>
+    /// <exception cref="KafkaException">The coordinator is not available.</exception>
+    public async Task ReadHereAsync()
     {
-        try
-        {
-            // In this order: a commit that the source gets after this read is later than all that were read here.
-            here = await round.Here.FetchAsync(id, round.Topics.ContainsKey);
-            Source = isSelected ? await round.Source.FetchAsync(id, round.Topics.ContainsKey) : [];
-        }
-        catch (KafkaException refusal) when (refusal.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.GroupIdNotFound)
-        {
-            problem =
-                refusal.Code == ErrorCode.GroupIdNotFound
-                    ? refusal.Message
-                    : "the source hides its offsets; the mirror's user needs Describe on it, unless the patterns leave it out";
-            return;
-        }
+        if (await ReadAsync(round.Here) is { } commits)
+            (here, isHereRead) = (commits, true);
+    }
 
+    /// <summary>Reads the commits at the source, unless they are among those that were fetched together.</summary>
+    /// <exception cref="KafkaException">The coordinator is not available.</exception>
+    public async Task ReadSourceAsync(IReadOnlyDictionary<string, Dictionary<TopicPartition, Commit?>> fetched)
+    {
+        if (isHereRead)
+            Source = !isSelected ? [] : fetched.GetValueOrDefault(id) ?? await ReadAsync(round.Source);
+    }
+
+    /// <summary>Plans the writes that the point allows.</summary>
+    /// <exception cref="KafkaException">The coordinator is not available.</exception>
+    public async Task PlanAsync(PointStep point)
+    {
+        if (Source is null)
+            return;
         if (Source.Count > 0 && !Pass.Host.Allows(Pass.Mirror.Owner, AclOperation.Read, ResourceType.Group, id))
             problem = $"the mirror's owner {Pass.Mirror.Owner} lacks 'read' on the group";
-        else if (Plan(Source, joinsHere: false) && (await round.Here.DescribeAsync(id)).ProtocolType.Length > 0)
-            Plan(Source, joinsHere: true);
+        else if (Plan(Source, point, joinsHere: false) && (await round.Here.DescribeAsync(id)).ProtocolType.Length > 0)
+            Plan(Source, point, joinsHere: true);
     }
 
     /// <summary>Commits the planned offsets, unless the group is active here. The notes are committed already.</summary>
@@ -131,8 +135,24 @@ internal sealed class GroupCopy(OffsetRound round, string id, bool isSelected)
         }
     }
 
+    private async Task<Dictionary<TopicPartition, Commit?>?> ReadAsync(GroupRequests side)
+    {
+        try
+        {
+            return await side.FetchAsync(id, round.Topics.ContainsKey);
+        }
+        catch (KafkaException refusal) when (refusal.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.GroupIdNotFound)
+        {
+            problem =
+                refusal.Code == ErrorCode.GroupIdNotFound
+                    ? refusal.Message
+                    : "the source hides its offsets; the mirror's user needs Describe on it, unless the patterns leave it out";
+            return null;
+        }
+    }
+
     // Returns whether writes are held.
-    private bool Plan(Dictionary<TopicPartition, Commit?> source, bool joinsHere)
+    private bool Plan(Dictionary<TopicPartition, Commit?> source, PointStep point, bool joinsHere)
     {
         plans.Clear();
         Notes.Clear();
@@ -143,6 +163,8 @@ internal sealed class GroupCopy(OffsetRound round, string id, bool isSelected)
             MirrorTopic topic = round.Topics[name];
             string key = OffsetNote.NameOf(topic.Id, id);
             byte[]? noted = Pass.StateLog.State.Note(mirror, key);
+            bool isFinal = point.Final is not null && Pass.Final.Contains(name);
+            SourceSnapshot? settled = isFinal ? point.Final : point.Reached;
             IEnumerable<OffsetFacts> facts =
                 from number in partitions[name].Order()
                 let at = new TopicPartition(name, number)
@@ -151,8 +173,12 @@ internal sealed class GroupCopy(OffsetRound round, string id, bool isSelected)
                     source.GetValueOrDefault(at, Commit.None),
                     here.GetValueOrDefault(at, Commit.None),
                     round.Copies.GetValueOrDefault(at)
-                );
-            OffsetPlan plan = OffsetRules.Plan(OffsetNote.Read(noted), [.. facts], Pass.Host.NowMs, Pass.Final.Contains(name), joinsHere);
+                )
+                {
+                    Settled = source.ContainsKey(at) ? settled?.Groups.GetValueOrDefault(id)?.GetValueOrDefault(at) : null,
+                    SettledAtMs = settled?.AtMs ?? 0,
+                };
+            OffsetPlan plan = OffsetRules.Plan(OffsetNote.Read(noted), [.. facts], Pass.Host.NowMs, isFinal, joinsHere);
             plans.Add((topic, plan));
             if (plan.Note.ToBytes() is var next && !next.AsSpan().SequenceEqual(noted))
                 Notes.Add(StateRecord.Note(mirror, key, next));

@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
+using Moldau.Client.Connections;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Security;
@@ -10,7 +12,14 @@ namespace Moldau.Mirroring.Hosting.Following.Offsets;
 /// <summary>Asks one cluster about groups, during one pass. Thread-safe.</summary>
 internal sealed class GroupRequests(KafkaClient client, CancellationToken cancellation)
 {
+    private const short FirstFetchOfGroups = 8,
+        LastFetchByName = 9;
+    private const int GroupsPerFetch = 200;
+
     private readonly AdminRequests requests = new(client.Cluster);
+
+    // The broker that has listed each group.
+    private readonly Dictionary<string, int> coordinators = new(StringComparer.Ordinal);
 
     /// <summary>Returns the groups of the brokers that answer, by id, and why they may not be all.</summary>
     public async Task<(SortedDictionary<string, GroupListing> Groups, KafkaException? Failure)> ListAsync()
@@ -26,7 +35,7 @@ internal sealed class GroupRequests(KafkaClient client, CancellationToken cancel
             lock (groups)
             {
                 foreach (GroupListing group in found)
-                    groups[group.Id] = group;
+                    (groups[group.Id], coordinators[group.Id]) = (group, broker.Id);
             }
         }
     }
@@ -36,24 +45,67 @@ internal sealed class GroupRequests(KafkaClient client, CancellationToken cancel
         (await client.Admin.Topics.DescribeAsync(["__consumer_offsets"], cancellation))[0];
 
     /// <summary>Returns whether a group of this name would be missing from the list, for lack of an ACL.</summary>
+    /// <remarks>Any broker checks the ACL first. A search for the coordinator would create <c>__consumer_offsets</c>.</remarks>
     public async Task<bool> HidesAsync(string group)
     {
+        OffsetFetchResponse response = await requests.AnyAsync(
+            $"offsets of group '{group}'",
+            ApiKey.OffsetFetch,
+            version => version < FirstFetchOfGroups ? new OffsetFetchRequest { GroupId = group, Topics = null } : FetchOf([group]),
+            static (OffsetFetchResponse _) => ErrorCode.None,
+            cancellation
+        );
+        if ((response.Groups.FirstOrDefault()?.ErrorCode ?? response.ErrorCode) != (short)ErrorCode.GroupAuthorizationFailed)
+            return false;
         try
         {
-            await FetchAsync(group, static _ => false);
-            return false;
+            return !(await client.Admin.Acls.ClusterOperationsAsync(cancellation)).Contains(AclOperation.Describe);
         }
-        catch (KafkaException refusal) when (refusal.Code == ErrorCode.GroupAuthorizationFailed)
+        catch (UnsupportedApiException)
         {
-            try
-            {
-                return !(await client.Admin.Acls.ClusterOperationsAsync(cancellation)).Contains(AclOperation.Describe);
-            }
-            catch (UnsupportedApiException)
-            {
-                return true;
-            }
+            return true;
         }
+    }
+
+    /// <summary>
+    /// Returns the commits of listed groups as <see cref="FetchAsync"/> does, with many groups in a request (KIP-709). Groups with any
+    /// error are left out, and so are all if the cluster is too old. The caller asks for those one by one.
+    /// </summary>
+    public async Task<IReadOnlyDictionary<string, Dictionary<TopicPartition, Commit?>>> FetchListedAsync(
+        IEnumerable<string> groups,
+        Predicate<string> topics
+    )
+    {
+        ConcurrentDictionary<string, Dictionary<TopicPartition, Commit?>> all = new(StringComparer.Ordinal);
+        string[][] chunks =
+        [
+            .. groups
+                .Where(coordinators.ContainsKey)
+                .GroupBy(each => coordinators[each])
+                .SelectMany(static each => each.Chunk(GroupsPerFetch)),
+        ];
+        await Overlap.RunAsync(chunks, OffsetFollower.Lanes, async chunk =>
+        {
+            KafkaConnection connection = await client.Cluster.BrokerAsync(coordinators[chunk[0]], cancellation);
+            if (connection.VersionOf(ApiKey.OffsetFetch, LastFetchByName) is not (>= FirstFetchOfGroups and var version))
+                return;
+            OffsetFetchResponse response = await connection.SendAsync(FetchOf(chunk), version: version, cancellation: cancellation);
+            foreach (OffsetFetchResponse.OffsetFetchResponseGroup answer in response.Groups.Where(static each => each.ErrorCode == 0))
+                all[answer.GroupId] = CommitsOf(
+                    answer.GroupId,
+                    topics,
+                    from topic in answer.Topics
+                    from each in topic.Partitions
+                    select new CommittedOffset(
+                        new(topic.Name, each.PartitionIndex),
+                        each.CommittedOffset,
+                        -1,
+                        each.Metadata,
+                        (ErrorCode)each.ErrorCode
+                    )
+                );
+        });
+        return all;
     }
 
     /// <summary>Returns the stable commits of a group, with null for a partition whose commit is pending (KIP-447).</summary>
@@ -64,10 +116,23 @@ internal sealed class GroupRequests(KafkaClient client, CancellationToken cancel
         string group,
         Predicate<string> topics,
         IReadOnlyCollection<TopicPartition>? partitions = null
+    ) => CommitsOf(group, topics, await new GroupOffsets(requests).FetchAsync(group, partitions, cancellation, requireStable: true));
+
+    private static OffsetFetchRequest FetchOf(string[] groups) =>
+        new()
+        {
+            RequireStable = true,
+            Groups = [.. groups.Select(static each => new OffsetFetchRequest.OffsetFetchRequestGroup { GroupId = each, Topics = null })],
+        };
+
+    private static Dictionary<TopicPartition, Commit?> CommitsOf(
+        string group,
+        Predicate<string> topics,
+        IEnumerable<CommittedOffset> offsets
     )
     {
         Dictionary<TopicPartition, Commit?> commits = [];
-        foreach (CommittedOffset each in await new GroupOffsets(requests).FetchAsync(group, partitions, cancellation, requireStable: true))
+        foreach (CommittedOffset each in offsets)
         {
             if (!topics(each.Partition.Topic))
                 continue;

@@ -27,9 +27,13 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
     private List<string> hidden = [];
     private ErrorCode offsetsTopicError;
     private long? sweptAt;
+    private readonly PointTracker tracker = new();
 
     /// <inheritdoc/>
     public CopiedKind Kind => CopiedKind.Group;
+
+    /// <inheritdoc/>
+    public TimeSpan RestAfter(TimeSpan pass) => pass / 4;
 
     /// <inheritdoc/>
     public async Task<FollowerResult> PassAsync(FollowerPass pass, CancellationToken cancellation)
@@ -37,11 +41,12 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
         var findings = new Findings(Kind);
         await pass.StateLog.ChangeInStepsAsync(Orphans(pass), cancellation);
         var round = new OffsetRound(pass, cancellation);
-        if (pass.Topics.Count == 0 || (patterns.IsEmpty && pass.Final.Count == 0 && round.NotedTopics.Count == 0))
+        if (pass.Topics.Count == 0)
             return findings.ToResult(0);
-        (SortedDictionary<string, GroupListing> listed, KafkaException? failure) = await round.Source.ListAsync();
-        findings.Fail(failure);
-        string[] groups = await ChooseAsync(round, listed, findings);
+        SortedDictionary<string, GroupListing> listed = new(StringComparer.Ordinal);
+        string[] groups = [];
+        if (!patterns.IsEmpty || pass.Final.Count > 0 || round.NotedTopics.Count > 0)
+            (listed, groups) = await ListAsync(round, findings);
         // Before the offsets, since a consumer commits when it leaves.
         if (pass.Final.Count > 0)
             await new SourceActivity(round, findings).CheckMembersAsync(groups, listed, consumers);
@@ -51,9 +56,8 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
                 .Where(each => Follows(each, listed) || round.NotedTopics.Contains(each))
                 .Select(each => new GroupCopy(round, each, Follows(each, listed))),
         ];
-        if (copies.Count > 0)
-            await round.ReadCopiesAsync();
-        await CopyAsync(round, copies, findings, cancellation);
+        PointStep point = await ReadAsync(round, copies, findings, cancellation);
+        await CopyAsync(round, copies, point, findings, cancellation);
         copies.ForEach(each => each.Report(findings));
         await ReportSkipsAsync(round, copies, findings);
         if (pass.Final.Count > 0 && !findings.HasFailed)
@@ -62,7 +66,9 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
         foreach (GroupCopy copy in copies.Where(static each => each.Source?.Count > 0))
             earlier[copy.Id] = copy.Source!;
         listedBefore = listed.Keys;
-        return findings.ToResult(earlier.Count);
+        FollowerResult result = findings.ToResult(earlier.Count) with { AsOfMs = point.Reached?.AtMs, Holds = point.Holds };
+        await RecordAsync(pass, point, cancellation);
+        return result;
     }
 
     /// <inheritdoc/>
@@ -82,11 +88,69 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
         : group.StartsWith("moldau-table-", StringComparison.Ordinal) ? "it belongs to a table of the source"
         : null;
 
-    private static async Task CopyAsync(OffsetRound round, List<GroupCopy> copies, Findings findings, CancellationToken cancellation)
+    private static async Task RecordAsync(FollowerPass pass, PointStep point, CancellationToken cancellation)
     {
+        if (point.CompleteAtMs is not { } atMs || atMs == pass.StateLog.State.PointOf(pass.Mirror))
+            return;
+        var record = StateRecord.Point(pass.Mirror.Definition.Name, new RecordedPoint(atMs, RecordedPoint.ScopeOf(pass.Mirror)));
+        // A copy that was deleted meanwhile has taken the point with it.
+        await pass.StateLog.ChangeAsync(
+            _ => pass.Topics.All(each => pass.Host.Image.Topics.Find(each.Name)?.Id == each.Id) ? [record] : [],
+            cancellation
+        );
+    }
+
+    // Returns the groups that the source lists, and those to look at.
+    private async Task<(SortedDictionary<string, GroupListing>, string[])> ListAsync(OffsetRound round, Findings findings)
+    {
+        (SortedDictionary<string, GroupListing> listed, KafkaException? failure) = await round.Source.ListAsync();
+        if (failure is not UnsupportedApiException)
+        {
+            findings.Fail(failure);
+            return (listed, await ChooseAsync(round, listed, findings));
+        }
+
+        ILookup<bool, string> isName = patterns.Samples.ToLookup(
+            static each => each.Pattern.AsSpan().IndexOfAny('*', '?') < 0,
+            static each => each.Pattern
+        );
+        hidden = [.. isName[false]];
+        ReportHidden(round, findings, "it lists no groups, so name them with --groups");
+        return (listed, [.. isName[true].Distinct()]);
+    }
+
+    private async Task<PointStep> ReadAsync(OffsetRound round, List<GroupCopy> copies, Findings findings, CancellationToken cancellation)
+    {
+        findings.Fail((await Overlap.RunAsync(copies, Lanes, static each => each.ReadHereAsync())).Failure);
+        var fetched = await round.Source.FetchListedAsync(
+            copies.Select(static each => each.Id).Where(patterns.Includes),
+            round.Topics.ContainsKey
+        );
+        findings.Fail((await Overlap.RunAsync(copies, Lanes, each => each.ReadSourceAsync(fetched))).Failure);
+        var commits = copies
+            .Where(static each => each.Source is not null)
+            .ToDictionary(static each => each.Id, static each => each.Source!);
+        if (!findings.HasFailed && hidden.Count == 0 && commits.Count == copies.Count)
+            await ConsumedGaps.AcceptAsync(round, commits.Values, cancellation);
+        PointStep point = await tracker.AdvanceAsync(round.Pass, commits, isWhole: !findings.HasFailed, cancellation);
+        if (round.Pass.IsDecisive && point.Final is null)
+            findings.Wait("the final offsets wait for records that are not copied yet");
+        return point;
+    }
+
+    private static async Task CopyAsync(
+        OffsetRound round,
+        List<GroupCopy> copies,
+        PointStep point,
+        Findings findings,
+        CancellationToken cancellation
+    )
+    {
+        if (copies.Count > 0)
+            await round.ReadCopiesAsync();
         foreach (GroupCopy[] step in copies.Chunk(GroupsPerStep))
         {
-            (KafkaException? unread, bool hasReadAll) = await Overlap.RunAsync(step, Lanes, static each => each.ReadAsync());
+            (KafkaException? unread, bool hasReadAll) = await Overlap.RunAsync(step, Lanes, each => each.PlanAsync(point));
             await round.CheckTopicsAsync(step.SelectMany(static each => each.Written));
             await round.Pass.StateLog.ChangeInStepsAsync(step.SelectMany(static each => each.Notes), cancellation);
             (KafkaException? unwritten, bool hasWrittenAll) = await Overlap.RunAsync(step, Lanes, static each => each.WriteAsync());
@@ -156,8 +220,7 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
                 );
         }
 
-        // A source without that topic has no groups, and a question about one would create it.
-        if (sweeps && !findings.HasFailed && offsetsTopicError != ErrorCode.UnknownTopicOrPartition)
+        if (sweeps && !findings.HasFailed)
         {
             List<string> found = [];
             foreach ((string pattern, string sample) in patterns.Samples)
@@ -169,9 +232,14 @@ internal sealed class OffsetFollower(NamePatterns patterns) : IFollower
             hidden = found;
         }
 
+        ReportHidden(round, findings, "the mirror's user needs Describe on them all");
+    }
+
+    private void ReportHidden(OffsetRound round, Findings findings, string remedy)
+    {
         foreach (string pattern in hidden)
         {
-            string reason = $"the source may hide groups that match '{pattern}'; the mirror's user needs Describe on them all";
+            string reason = $"the source may hide groups that match '{pattern}'; {remedy}";
             findings.Refuse(pattern, reason);
             if (round.Pass.Final.Count > 0)
                 findings.Wait(reason);

@@ -27,9 +27,15 @@ internal readonly record struct CopiedRange(long Start, long End);
 /// <param name="Copy">The copy; null if it has stopped or not begun.</param>
 internal readonly record struct OffsetFacts(int Partition, Commit? Source, Commit? Here, CopiedRange? Copy)
 {
-    /// <summary>Gets the commit of the source, moved into the copy (KIP-1279); null if there is none to write.</summary>
+    /// <summary>Gets the commit that the source had at the point of completeness; null if that is unknown.</summary>
+    public Commit? Settled { get; init; } = Source;
+
+    /// <summary>Gets the time of that point.</summary>
+    public long SettledAtMs { get; init; } = long.MaxValue;
+
+    /// <summary>Gets the settled commit, moved into the copy (KIP-1279); null if there is none to write.</summary>
     public Commit? Wanted =>
-        Source is { Exists: true } source && Copy is { } copy
+        Settled is { Exists: true } source && Copy is { } copy
             ? source with
             {
                 Offset = Math.Max(copy.Start, Math.Min(source.Offset, copy.End)),
@@ -82,7 +88,7 @@ internal static class OffsetRules
             renews = isFinal && !isActive && nowMs - note.RenewedAtMs > RenewalAge.TotalMilliseconds;
         ILookup<bool, OffsetFacts> differing = partitions
             .Where(each => each.Wanted is { } wanted && (wanted != each.Here || (renews && next[each.Partition].Local is null)))
-            .ToLookup(each => MayReplace(next[each.Partition], each));
+            .ToLookup(each => MayReplace(next[each.Partition], each, localAtMs));
         OffsetFacts[] writes = isActive ? [] : [.. differing[true]];
         foreach (OffsetFacts write in writes)
             next[write.Partition] = Announce(next[write.Partition], write);
@@ -112,8 +118,9 @@ internal static class OffsetRules
             : Array.Exists(known, topics);
     }
 
-    private static bool MayReplace(PartitionNote note, OffsetFacts facts) =>
-        facts.Here is not null && (note.Local is null || note.SourceThen != facts.Source!.Value.Mark);
+    // A point from before the local commit differs from what the source had then, and is not later.
+    private static bool MayReplace(PartitionNote note, OffsetFacts facts, long localAtMs) =>
+        facts.Here is not null && (note.Local is null || (facts.SettledAtMs >= localAtMs && note.SourceThen != facts.Settled!.Value.Mark));
 
     // The present commit stays among the marks, however many writes are refused.
     private static PartitionNote Announce(PartitionNote note, OffsetFacts write)

@@ -38,6 +38,11 @@ internal sealed class SourceActivity(OffsetRound round, Findings findings)
                     return OffsetRules.Consumes(now, Final.Contains) == true ? "still has members at the source" : null;
                 unknown = "is rebalancing at the source, so its topics are unknown";
             }
+            catch (UnsupportedApiException)
+            {
+                // Such a source shows an active group only by its commits.
+                return null;
+            }
             catch (KafkaException refusal) when (refusal.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
             {
                 unknown = $"may have members at the source, which answers {refusal.Code.KafkaName()}";

@@ -34,14 +34,38 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
 
     private Task<Sweep>? refresh;
     private long refreshes;
-    private Sweep? swept;
+    private Sweep? swept,
+        outdated;
     private KafkaException? lastFailure;
 
     // A schema is registered before a record uses it. So a promotion needs one sweep that began after its log ends were first seen.
     private (IReadOnlyList<(TopicPartition, long)> Ends, long FirstRefresh) promotion = ([], 0);
 
     /// <inheritdoc/>
-    public Task<SchemaRegistry?> ReadAsync(FollowerPass pass, CancellationToken cancellation) => ReadAsync(pass.FinalEnds, cancellation);
+    public long AsOfMs { get; private set; }
+
+    /// <inheritdoc/>
+    public async Task<SchemaRegistry?> ReadAsync(FollowerPass pass, CancellationToken cancellation)
+    {
+        SchemaRegistry? registry = await ReadAsync(pass.FinalEnds, cancellation);
+        await ConfirmAsync(cancellation);
+        return registry;
+    }
+
+    /// <summary>Advances <see cref="AsOfMs"/>. The last sweep is current while the next id is free, so records wait for no routine sweep.</summary>
+    public async Task ConfirmAsync(CancellationToken cancellation)
+    {
+        if (swept is not { } last)
+            return;
+        long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        // The first id of a registry can be any, and a sweep that has met new ids may have missed others below them.
+        if (last.NextId is not { } next)
+            (AsOfMs, outdated) = (last.BeganMs, last);
+        else
+            AsOfMs = (await api.GetAsync($"schemas/ids/{Text(next)}", cancellation)).Status is 403 or 404
+                ? nowMs
+                : Math.Max(AsOfMs, last.BeganMs);
+    }
 
     /// <inheritdoc cref="ISchemaReader.ReadAsync"/>
     public async Task<SchemaRegistry?> ReadAsync(IReadOnlyList<(TopicPartition, long)> finalEnds, CancellationToken cancellation)
@@ -50,7 +74,10 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
         if (isFinal && !finalEnds.SequenceEqual(promotion.Ends))
             promotion = (finalEnds, refreshes + 1);
         await CollectAsync();
-        bool isFresh = swept?.Number >= promotion.FirstRefresh && time.GetElapsedTime(swept.At) < SweepInterval + (swept.Took * IdleFactor);
+        bool isFresh =
+            swept != outdated
+            && swept?.Number >= promotion.FirstRefresh
+            && time.GetElapsedTime(swept.At) < SweepInterval + (swept.Took * IdleFactor);
         refresh ??= RefreshAsync(++refreshes, isFresh ? swept : null, cancellation);
         if (isFinal)
             await ((Task)refresh)
@@ -118,8 +145,10 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
         {
             if (fresh is not null && !await ProbeAsync(cancellation))
                 return fresh;
-            long began = time.GetTimestamp();
-            return new Sweep(await SweepAsync(cancellation), number, time.GetTimestamp(), time.GetElapsedTime(began));
+            (long began, long beganMs, int before) = (time.GetTimestamp(), time.GetUtcNow().ToUnixTimeMilliseconds(), highestId);
+            SchemaRegistry registry = await SweepAsync(cancellation);
+            int? nextId = highestId == before && before is > 0 and < int.MaxValue ? before + 1 : null;
+            return new Sweep(registry, number, time.GetTimestamp(), time.GetElapsedTime(began), beganMs, nextId);
         }
         catch (Exception e)
             when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException or ArgumentException)
@@ -236,7 +265,7 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
             );
     }
 
-    private sealed record Sweep(SchemaRegistry Registry, long Number, long At, TimeSpan Took);
+    private sealed record Sweep(SchemaRegistry Registry, long Number, long At, TimeSpan Took, long BeganMs, int? NextId);
 
     private sealed class Subject(string name)
     {

@@ -17,6 +17,7 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
     private readonly NamePatterns subjects = MirrorDefinition.SelectingSubjects(source.Subjects);
     private ISchemaReader? reader;
     private SchemaTopic? topic;
+    private volatile SchemaRegistry? local;
     private ImportStep latest = new([], 0, [], []);
 
     // The registries when all was last found copied, while these topics had ended.
@@ -27,6 +28,15 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
     public CopiedKind Kind => CopiedKind.Schema;
 
     /// <inheritdoc/>
+    /// <remarks>Records wait for the next pass. Hosted registries limit the rate of requests.</remarks>
+    public TimeSpan RestAfter(TimeSpan pass) =>
+        TimeSpan.FromMilliseconds(Math.Clamp(pass.TotalMilliseconds, source.Url is null ? 50 : 200, 1000));
+
+    /// <summary>Returns whether this cluster's registry had an id when it was last read. Thread-safe.</summary>
+    public bool Has(int id) =>
+        local?.Handle(new RegistryRequest("GET", FormattableString.Invariant($"/schemas/ids/{id}"))).Response.Status == 200;
+
+    /// <inheritdoc/>
     public async Task<FollowerResult> PassAsync(FollowerPass pass, CancellationToken cancellation)
     {
         MirrorHost host = pass.Host;
@@ -34,6 +44,7 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
             ? new SchemaTopicReader()
             : new RegistryReader(new RegistryApi(host, pass.Mirror.Definition), subjects, host.Time);
         var findings = new Findings(Kind);
+        long? asOfMs = null;
         if (await reader.ReadAsync(pass, cancellation) is { } there)
         {
             HashSet<string> now = [.. pass.StateLog.State.Endings.Keys.Except(pass.Topics.Select(static each => each.Name))];
@@ -41,6 +52,7 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
                 (ended, settled) = (now, null);
             var scope = new ImportScope(subjects.Includes, subjects.Includes(null), now.Contains, new OwnerAccess(host, pass.Mirror.Owner));
             latest = await ImportAsync(host, there, scope, cancellation);
+            asOfMs = reader.AsOfMs;
             findings.SkipUnmatched(subjects, SchemaImport.SubjectsOf(there), MirrorDefinition.SelectingSubjects);
         }
         else if (pass.Final.Count > 0)
@@ -59,7 +71,7 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
             findings.Refuse(subject, $"its latest version here is {version}, which the source does not have");
         foreach ((string subject, int id) in latest.Collisions)
             findings.Skip(subject, $"it is left out, and records with its id {id} would be read with another schema here");
-        return findings.ToResult(latest.Versions);
+        return findings.ToResult(latest.Versions) with { AsOfMs = asOfMs };
     }
 
     /// <inheritdoc/>
@@ -85,7 +97,7 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
 
         while (true)
         {
-            SchemaRegistry here = await topic.ReadAsync(cancellation);
+            SchemaRegistry here = local = await topic.ReadAsync(cancellation);
             if (settled is var (lastThere, lastHere, last) && (lastThere, lastHere) == (there, here))
                 return last;
             ImportStep step = await PlanAsync(here);

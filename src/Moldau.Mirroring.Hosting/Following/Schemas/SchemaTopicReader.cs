@@ -17,6 +17,9 @@ internal sealed class SchemaTopicReader : ISchemaReader
     private (KafkaClient Client, SchemaLog Log)? open;
     private (string Reason, long At)? oversize;
 
+    /// <inheritdoc/>
+    public long AsOfMs { get; private set; }
+
     /// <summary>Returns a record as Confluent's registry would have written it; null for one that Redpanda ignores. Pure.</summary>
     public static RegistryRecord? Translate(RegistryRecord record)
     {
@@ -61,6 +64,7 @@ internal sealed class SchemaTopicReader : ISchemaReader
         try
         {
             TopicView view = await open!.Value.Log.CatchUpAsync(cancellation);
+            AsOfMs = pass.BeganMs;
             return
                 pass.Final.Count > 0 && view.Position < await SchemaLog.EndAsync(pass.Source, IsolationLevel.ReadUncommitted, cancellation)
                 ? throw MirrorException.Invalid($"the source is writing to {SchemaLog.Topic}, or has an open transaction in it")
