@@ -69,6 +69,29 @@ public sealed class TopicCopyTests(MoldauCli cli)
         Assert.Equal(1, (await cli.RunAsync("topic", "copy", MoldauCli.NewName("none"), other)).ExitCode);
     }
 
+    [Fact]
+    [Trait("category", "long")]
+    public async Task A_gap_is_reported_once_and_a_recreated_source_is_refused()
+    {
+        string source = MoldauCli.NewName("source"),
+            copy = MoldauCli.NewName("copy");
+        await WriteAsync(source, 0, 2);
+        (await cli.RunAsync("topic", "copy", source, copy)).Succeeded();
+        await WriteAsync(source, 2, 8);
+        (await cli.RunAsync("topic", "trim", source, "--before", "5", "--yes")).Succeeded();
+
+        Finished overtaken = await cli.RunAsync("topic", "copy", source, copy);
+        Assert.Equal((1, $"copied 5 records of {source} to {copy}"), (overtaken.ExitCode, overtaken.Output.Trim()));
+        Assert.Contains("deleted the offsets 2 to 4", overtaken.Errors, StringComparison.Ordinal);
+        (await cli.RunAsync("topic", "copy", source, copy)).Succeeded();
+
+        (await cli.RunAsync("topic", "delete", source, "--yes")).Succeeded();
+        await WriteAsync(source, 100, 15);
+        Finished recreated = await cli.RunAsync("topic", "copy", source, copy);
+        Assert.Equal((1, 7), (recreated.ExitCode, (await ReadAsync(copy)).Length));
+        Assert.Contains("created again", recreated.Errors, StringComparison.Ordinal);
+    }
+
     private async Task WriteAsync(string topic, int from, int count) =>
         (
             await cli.RunWithInputAsync(

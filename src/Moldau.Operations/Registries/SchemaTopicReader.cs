@@ -11,14 +11,17 @@ namespace Moldau.Operations.Registries;
 /// Answers the requests of a registry's client from the topic <c>_schemas</c> of a cluster, so that no registry has to be reachable, and the
 /// permissions of the cluster's user decide. Answers reading requests only. Thread-safe.
 /// </summary>
-internal sealed class SchemaTopicReader(IClusterAccess cluster) : HttpMessageHandler
+internal sealed class SchemaTopicReader(KafkaClient client, TimeSpan timeout) : HttpMessageHandler
 {
     /// <summary>The memory is twice as much. Registries with tens of thousands of schemas have less.</summary>
     private const long BytesMax = 128 * 1024 * 1024;
 
     private readonly SemaphoreSlim gate = new(1);
-    private readonly SchemaLog log = new(cluster.Client, cluster.Timeout, new RegistryOptions(), NullLogger.Instance, BytesMax);
+    private readonly SchemaLog log = new(client, timeout, new RegistryOptions(), NullLogger.Instance, BytesMax);
     private volatile bool isCurrent;
+
+    public SchemaTopicReader(IClusterAccess cluster)
+        : this(cluster.Client, cluster.Timeout) { }
 
     /// <summary>Gets the options with which a client asks this topic.</summary>
     public SchemaRegistryOptions Options =>

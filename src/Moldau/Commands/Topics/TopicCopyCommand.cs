@@ -33,6 +33,11 @@ internal static class TopicCopyCommand
         HelpName = "NAME",
     };
 
+    private static readonly Option<bool> KeepSchemaIds = new("--keep-schema-ids")
+    {
+        Description = "Copy records even if their schema ids mean other schemas in the cluster to copy to.",
+    };
+
     public static Command Create() =>
         Session
             .SetAction(
@@ -46,6 +51,7 @@ internal static class TopicCopyCommand
                     To,
                     ToConfig,
                     ToProfile,
+                    KeepSchemaIds,
                 },
                 RunAsync
             )
@@ -65,7 +71,9 @@ internal static class TopicCopyCommand
             : session.CreateClient();
         await client.ConnectAsync(session.Cancellation);
         CopyPlan plan = await CopyPlan.MakeAsync(session, client, source, target);
-        var run = new CopyRun(session, client, plan, properties);
+        using SchemaGuard? schemas =
+            plan.IsToOtherCluster && !session.Parsed.GetValue(KeepSchemaIds) ? new SchemaGuard(session, client, properties, plan) : null;
+        var run = new CopyRun(session, client, plan, properties, schemas);
         int code = await run.RunAsync();
         if (session.Json)
             JsonText.Write(
@@ -75,6 +83,14 @@ internal static class TopicCopyCommand
                     ["target"] = target,
                     ["records"] = run.Copied,
                     ["complete"] = code == ExitCode.Success,
+                    ["gaps"] = new JsonArray([
+                        .. run.Guard.Gaps.Select(static each => new JsonObject
+                        {
+                            ["partition"] = each.Partition,
+                            ["from"] = each.Range.From,
+                            ["to"] = each.Range.To,
+                        }),
+                    ]),
                 }
             );
         else

@@ -11,7 +11,8 @@ namespace Moldau.Commands.Topics.Copying;
 
 /// <summary>
 /// Represents where a copy of a topic continues. The progress is in the target's cluster, as the committed offsets of a group: the next offset
-/// of each partition in the source, and in its metadata the end of the copy at that time.
+/// of each partition in the source, and in its metadata the end of the copy at that time, the id of the source topic, and when
+/// the copy was last complete, separated by slashes.
 /// </summary>
 internal sealed class CopyPlan
 {
@@ -29,6 +30,10 @@ internal sealed class CopyPlan
 
     public string Target { get; }
 
+    public Uuid SourceId { get; private init; }
+
+    public bool IsToOtherCluster { get; private init; }
+
     public IReadOnlyList<PartitionCopy> Partitions { get; }
 
     /// <summary>Creates the target if it does not exist, and looks up the progress of an earlier call.</summary>
@@ -40,7 +45,8 @@ internal sealed class CopyPlan
         if (from.Error != ErrorCode.None)
             throw new KafkaException(from.Error, $"topic '{source}': {AccessErrors.Explain(from.Error, ApiKey.Metadata)}");
         string cluster = (await session.Admin.Cluster.DescribeAsync(session.Cancellation)).ClusterId;
-        if (source == target && cluster == (await client.Admin.Cluster.DescribeAsync(session.Cancellation)).ClusterId)
+        bool isToOther = cluster != (await client.Admin.Cluster.DescribeAsync(session.Cancellation)).ClusterId;
+        if (source == target && !isToOther)
             throw new UsageException("the copy needs another name, or another cluster: --to HOST:PORT");
         int partitions = await CreateAsync(session, client, from, target);
         if (partitions < from.Partitions.Count)
@@ -62,7 +68,11 @@ internal sealed class CopyPlan
                     end => PartitionOf(source, end, progress.GetValueOrDefault(end.Partition.Partition))
                 ),
             ]
-        );
+        )
+        {
+            SourceId = from.Id,
+            IsToOtherCluster = isToOther,
+        };
     }
 
     /// <summary>Saves the progress.</summary>
@@ -76,7 +86,7 @@ internal sealed class CopyPlan
             .. partitions.Select(each => new CommittedOffset(
                 new TopicPartition(Target, each.Source.Partition),
                 each.Next,
-                Metadata: each.End.ToString(CultureInfo.InvariantCulture)
+                Metadata: FormattableString.Invariant($"{each.End}/{SourceId}/{each.CompleteAtMs}")
             )),
         ];
         if (offsets.Length == 0)
@@ -96,9 +106,10 @@ internal sealed class CopyPlan
         if (end.Error != ErrorCode.None)
             throw new KafkaException(end.Error, $"{end.Partition}: {AccessErrors.Explain(end.Error, ApiKey.ListOffsets)}");
         long saved = 0;
+        string[] parts = (progress?.Metadata ?? "").Split('/');
         bool isKnown = progress is null
             ? end.Offset == 0
-            : long.TryParse(progress.Metadata, NumberStyles.None, CultureInfo.InvariantCulture, out saved) && saved <= end.Offset;
+            : long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out saved) && saved <= end.Offset;
         if (!isKnown)
             throw new KafkaException(
                 ErrorCode.InvalidRequest,
@@ -109,6 +120,9 @@ internal sealed class CopyPlan
             Next = progress?.Offset ?? 0,
             End = end.Offset,
             Unsaved = end.Offset - saved,
+            IsBegun = progress is not null,
+            SourceId = parts is [_, var id, ..] && Uuid.TryParse(id, out Uuid pinned) ? pinned : Uuid.Zero,
+            CompleteAtMs = long.TryParse(parts.ElementAtOrDefault(2), CultureInfo.InvariantCulture, out long atMs) ? atMs : null,
         };
     }
 
@@ -125,6 +139,7 @@ internal sealed class CopyPlan
                 // Throttles name the brokers of the source.
                 .Where(static entry =>
                     entry is { Source: ConfigSource.DynamicTopic, Value: not null }
+                    && !Metadata.Control.MirrorRules.IsKey(entry.Name)
                     && !entry.Name.EndsWith("throttled.replicas", StringComparison.Ordinal)
                 )
                 .ToDictionary(static entry => entry.Name, static entry => entry.Value!);
@@ -159,6 +174,15 @@ internal sealed class CopyPlan
 internal sealed class PartitionCopy(TopicPartition source)
 {
     public TopicPartition Source { get; } = source;
+
+    /// <summary>Gets whether an earlier call has saved its progress.</summary>
+    public bool IsBegun { get; init; }
+
+    /// <summary>Gets the id that the source had then; zero if it is unknown.</summary>
+    public Uuid SourceId { get; init; }
+
+    /// <summary>Gets or sets the latest time of which the copy has all records; null if that is unknown.</summary>
+    public long? CompleteAtMs { get; set; }
 
     /// <summary>Gets or sets the first offset in the source that is not copied.</summary>
     public long Next { get; set; }

@@ -12,9 +12,10 @@ namespace Moldau.Commands.Topics.Copying;
 /// Copies records up to the present end of the source, and saves the progress every second. The first signal stops it; what was read is still
 /// delivered.
 /// </summary>
-internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan, ClientProperties properties)
+internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan, ClientProperties properties, SchemaGuard? schemas)
 {
-    private const int PendingMax = 50_000;
+    /// <summary>The number of records after which the progress is saved.</summary>
+    public const int PendingMax = 50_000;
     private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(1),
         SaveInterval = TimeSpan.FromSeconds(1);
 
@@ -25,6 +26,8 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
     /// <summary>Gets the number of copied records.</summary>
     public long Copied { get; private set; }
 
+    public SourceGuard Guard { get; } = new(session, plan, new UnsavedRecords(session, target, plan.Target));
+
     /// <exception cref="KafkaException">A record was not delivered, or a cluster cannot be reached.</exception>
     public async Task<int> RunAsync()
     {
@@ -32,8 +35,9 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
         {
             GroupId = null,
             AutoCommit = false,
-            OffsetReset = OffsetReset.Earliest,
+            OffsetReset = OffsetReset.None,
         };
+        long beganMs = session.Time.GetUtcNow().ToUnixTimeMilliseconds();
         PartitionEnds ends = await PartitionEnds.ReadAsync(session, partitions.Keys, options.IsolationLevel);
         await using var consumer = new Consumer(session.Client, options);
         await using var producer = new Producer(target, ProducerOptionsOf());
@@ -43,7 +47,7 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
         bool hasProgressed = true;
         while (!session.Cancellation.IsCancellationRequested && !await ends.AreReachedAsync(consumer, hasProgressed))
         {
-            IReadOnlyList<ConsumedRecord> records = await PollAsync(consumer);
+            IReadOnlyList<ConsumedRecord> records = await PollAsync(consumer, producer);
             hasProgressed = records.Count > 0;
             await SendAsync(producer, records, ends);
             if (pending.Count >= PendingMax || session.Time.GetElapsedTime(savedAt) >= SaveInterval)
@@ -52,10 +56,12 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
         }
 
         await SaveAsync(producer);
+        if (!session.Cancellation.IsCancellationRequested && ends.IsComplete)
+            await CompleteAsync(ends, beganMs);
         progress.End();
         ends.Report();
         return session.Cancellation.IsCancellationRequested ? ExitCode.Interrupted
-            : ends.IsComplete ? ExitCode.Success
+            : ends.IsComplete && Guard.Gaps.Count == 0 ? ExitCode.Success
             : ExitCode.Failure;
     }
 
@@ -79,13 +85,21 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
 
     private async Task BeginAsync(Consumer consumer, PartitionEnds ends)
     {
-        var copied = new UnsavedRecords(session, target, plan.Target);
+        PartitionCopy[] readable = [.. ends.Readable.Select(each => partitions[each])];
+        await Guard.ResumeAsync(readable);
+        // From now on, what the source deletes first is a gap, also in a partition that is still empty.
+        await plan.SaveAsync(target, readable);
         consumer.Assign(ends.Readable);
-        foreach (TopicPartition partition in ends.Readable)
-        {
-            await copied.SkipAsync(partitions[partition]);
-            consumer.Seek(partition, partitions[partition].Next);
-        }
+        foreach (PartitionCopy partition in readable)
+            consumer.Seek(partition.Source, partition.Next);
+    }
+
+    // The offsets after the last record are markers or aborted records, whose deletion is no gap.
+    private Task CompleteAsync(PartitionEnds ends, long beganMs)
+    {
+        foreach (PartitionCopy each in plan.Partitions)
+            (each.Next, each.CompleteAtMs) = (Math.Max(each.Next, ends.Of(each.Source)), beganMs);
+        return plan.SaveAsync(target, plan.Partitions);
     }
 
     private async Task SendAsync(Producer producer, IReadOnlyList<ConsumedRecord> records, PartitionEnds ends)
@@ -95,6 +109,16 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
             // Another call copies what was written in the meantime.
             if (record.Offset >= ends.Of(record.Partition))
                 continue;
+            if (schemas is not null && await schemas.ObjectionToAsync(record) is { } objection)
+            {
+                await SaveAsync(producer);
+                throw new KafkaException(
+                    ErrorCode.InvalidRecord,
+                    $"offset {record.Offset} of {record.Partition} was not copied: {objection}. "
+                        + "Use 'moldau consume --decode' and 'moldau produce --value-schema', or copy the bytes with --keep-schema-ids"
+                );
+            }
+
             Delivery delivery = await producer.EnqueueAsync(
                 new ProducerRecord(plan.Target, record.Key, record.Value)
                 {
@@ -141,13 +165,24 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
         savedAt = session.Time.GetTimestamp();
         if (failure is not null)
             throw failure;
+        await Guard.CheckTopicAsync();
     }
 
-    private async Task<IReadOnlyList<ConsumedRecord>> PollAsync(Consumer consumer)
+    private async Task<IReadOnlyList<ConsumedRecord>> PollAsync(Consumer consumer, Producer producer)
     {
         try
         {
             return await consumer.PollAsync(PollTimeout, session.Cancellation);
+        }
+        catch (OffsetOutOfRangeException overtaken)
+        {
+            await SaveAsync(producer);
+            PartitionCopy partition = partitions[overtaken.Partition];
+            await Guard.LocateAsync([partition], isRunning: true);
+            if (partition.Next <= overtaken.Offset)
+                throw;
+            consumer.Seek(partition.Source, partition.Next);
+            return [];
         }
         catch (OperationCanceledException)
         {
@@ -155,8 +190,8 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
         }
     }
 
-    // Null lets the producer set the current time, for timestamps that DateTimeOffset cannot represent.
-    private static DateTimeOffset? TimeOf(long timestampMs) =>
+    /// <summary>Returns null, which lets the producer set the current time, for a timestamp that DateTimeOffset cannot represent.</summary>
+    public static DateTimeOffset? TimeOf(long timestampMs) =>
         timestampMs >= 0 && timestampMs <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
             ? DateTimeOffset.FromUnixTimeMilliseconds(timestampMs)
             : null;

@@ -28,6 +28,30 @@ internal sealed class UnsavedRecords(Session session, KafkaClient target, string
         partition.Next = found + 1 ?? partition.Next;
     }
 
+    /// <summary>Returns whether the source has another record in place of the last one that the saved progress covers.</summary>
+    public async Task<bool> IsReplacedAsync(PartitionCopy partition)
+    {
+        (long offset, long lastCopied) = (partition.Next - 1, partition.End - partition.Unsaved - 1);
+        if (offset < 0 || lastCopied < 0)
+            return false;
+        ConsumedRecord? here = null,
+            there = null;
+        await ReadAsync(target, new TopicPartition(copy, partition.Source.Partition), lastCopied, 1, record => here = record);
+        await ReadAsync(session.Client, partition.Source, offset, 1, record => there = record);
+        if (
+            here is not { } last
+            || last.Offset != lastCopied
+            || there is not { } original
+            || original.Offset != offset
+            || IsCopy(last, original)
+        )
+            return false;
+        // After a record that the target has refused, the copy ends with a later one.
+        bool isFound = false;
+        await ReadAsync(session.Client, partition.Source, offset, 2 * CopyRun.PendingMax, record => isFound |= IsCopy(last, record));
+        return !isFound;
+    }
+
     private async Task ReadAsync(KafkaClient client, TopicPartition partition, long from, long count, Action<ConsumedRecord> use)
     {
         await using var consumer = new Consumer(
@@ -51,7 +75,11 @@ internal sealed class UnsavedRecords(Session session, KafkaClient target, string
     }
 
     private static bool IsCopy(in ConsumedRecord copied, in ConsumedRecord record) =>
-        (copied.TimestampMs == record.TimestampMs || copied.TimestampType == TimestampType.LogAppendTime)
+        (
+            copied.TimestampMs == record.TimestampMs
+            || CopyRun.TimeOf(record.TimestampMs) is null
+            || copied.TimestampType == TimestampType.LogAppendTime
+        )
         && AreEqual(copied.Key, record.Key)
         && AreEqual(copied.Value, record.Value);
 
