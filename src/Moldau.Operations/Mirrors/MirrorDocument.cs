@@ -33,7 +33,7 @@ internal sealed record MirrorDocument(MirrorDefinition Definition, bool IsPaused
     public static MirrorDocument Read(YamlEntry entry)
     {
         YamlFields fields = entry.Value.AsFields([
-            .. "from from-config topics since configs trims groups acls schemas subjects throttle replicas".Split(' '),
+            .. "from from-config topics since configs trims groups acls schemas subjects throttle replicas exclude-from-point".Split(' '),
             Paused,
             Ended,
         ]);
@@ -45,6 +45,7 @@ internal sealed record MirrorDocument(MirrorDefinition Definition, bool IsPaused
                 .Settings.ToDictionary(static each => each.Key, static each => each.Text ?? throw each.Place.Error("expected a text")),
             Trims = fields["trims"]?.AsChoice<bool?>(("follow", true), ("ignore", false), ("auto", null)),
             Groups = fields.IfGiven("groups") is { } groups ? NamesOf(groups) : ["*"],
+            ExcludedFromPoint = fields.IfGiven("exclude-from-point") is { } excluded ? NamesOf(excluded) : [],
             Acls = fields["acls"]?.AsFlag() ?? false,
             Schemas = SchemasOf(fields["schemas"], fields.IfGiven("subjects")),
             BytesPerSecond = fields["throttle"] is { } rate
@@ -55,6 +56,7 @@ internal sealed record MirrorDocument(MirrorDefinition Definition, bool IsPaused
         try
         {
             MirrorDefinition.Selecting(mirror.Topics);
+            mirror.Exclusions();
             (IReadOnlyDictionary<string, string> properties, IReadOnlyList<string> warnings) = SourceProperties.Prepare(
                 PropertiesOf(fields["from-config"]),
                 path => File.ReadAllBytes(Path.Combine(Path.GetDirectoryName(entry.Place.File) ?? "", path)),
@@ -87,6 +89,7 @@ internal sealed record MirrorDocument(MirrorDefinition Definition, bool IsPaused
                 ["subjects"] = Definition.Schemas?.Subjects is null or ["*"] ? null : JsonArrays.Of(Definition.Schemas.Subjects),
                 ["throttle"] = Definition.BytesPerSecond,
                 ["replicas"] = Definition.ReplicationFactor,
+                ["exclude-from-point"] = Definition.ExcludedFromPoint is [] ? null : JsonArrays.Of(Definition.ExcludedFromPoint),
                 [Paused] = IsPaused ? true : null,
                 [Ended] = IsEnded ? true : null,
             }.Where(static each => each.Value is not null)

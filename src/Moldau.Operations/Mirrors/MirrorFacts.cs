@@ -97,6 +97,8 @@ internal static class MirrorFacts
             yield return ("Throttle", $"{ByteSize.Text(limit)}/s");
         if (definition.ReplicationFactor is { } replicas)
             yield return ("Replicas", Numbers.Of(replicas));
+        foreach ((string Title, string Text) fact in PointFacts.Exclusions(definition.ExcludedFromPoint))
+            yield return fact;
     }
 
     /// <summary>Returns the source, the state and the definition of a mirror.</summary>
@@ -113,6 +115,8 @@ internal static class MirrorFacts
             yield return ("Lag", $"{MirrorLag.Of(Copies(mirror))}");
         else if (Has(mirror, TopicState.FailedOver))
             yield return ("Last known lag", $"{MirrorLag.Of(mirror.Topics)}");
+        foreach ((string Title, string Text) fact in PointFacts.Of(IsPromoted(mirror) ? null : mirror.Point))
+            yield return fact;
         foreach ((string Title, string Text) fact in Of(mirror.Followers))
             yield return fact;
     }
@@ -122,7 +126,7 @@ internal static class MirrorFacts
         followers.Select(static each =>
             (
                 each.Kind == CopiedKind.Acl ? "ACLs" : $"{each.Kind}s",
-                each.At is { } at ? $"{Numbers.Of(each.Count)}, last copied {Time(at)}" : "not copied since this coordinator has begun"
+                each.At is { } at ? $"{Numbers.Of(each.Count)}, copied as of {Time(at)}" : "not copied since this coordinator has begun"
             )
         );
 
@@ -190,6 +194,16 @@ internal static class MirrorFacts
                 yield return ("Unconfirmed", $"{each.Id} below offset {each.Status.UnconfirmedTo}: the source may have had other records");
             if (each.Status.MayHaveDeletedKeys)
                 yield return ("Kept copy", $"{each.Id} may have keys that the source has deleted");
+            if (each.Status.LacksOlderKeys)
+                yield return (
+                    "Partial copy",
+                    $"{each.Id} is compacted, and because of --since lacks the keys last written before offset {each.Status.Start}"
+                );
+            if (each.Status.MissingSchemaIds is [_, ..] ids)
+                yield return (
+                    "Missing schemas",
+                    $"{each.Id} has records with the schema ids {string.Join(", ", ids)}, which could not be copied before them"
+                );
         }
     }
 
@@ -247,5 +261,6 @@ internal static class MirrorFacts
         group each.Id by reason into same
         select $"{Phrases.Topics(same)}: {same.Key}";
 
-    private static string Time(DateTimeOffset time) => $"{Numbers.Time(time.ToUnixTimeMilliseconds())} UTC";
+    /// <summary>Returns a time as all facts show it.</summary>
+    public static string Time(DateTimeOffset time) => $"{Numbers.Time(time.ToUnixTimeMilliseconds())} UTC";
 }

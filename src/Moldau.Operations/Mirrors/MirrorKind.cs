@@ -128,6 +128,8 @@ internal sealed class MirrorKind : ResourceKind
                 planner.MirrorTopics[topic] = definition.Name;
             foreach (string problem in MirrorFacts.LeftOut(preview.NotCopied.Where(static each => each.IsProblem)))
                 planner.Target.Warn($"{place}: not copied: {problem}");
+            foreach (string warning in preview.Warnings)
+                planner.Target.Warn($"{place}: {warning}");
         }
 
         var change = new ResourceChange(stored is null ? ChangeAction.Create : ChangeAction.Update, Noun, definition.Name)

@@ -58,7 +58,8 @@ internal static class MirrorsPage
         Figure.Write(
             html,
             new Figure("State", StateOf(MirrorFacts.StateOf(mirror))),
-            new("Lag", Cell.Seconds((long?)lag.Seconds), lag.Records is { } records ? Numbers.Of(records, "record") : "")
+            new("Lag", Cell.Seconds((long?)lag.Seconds), lag.Records is { } records ? Numbers.Of(records, "record") : ""),
+            new("Last complete", Cell.Seconds(mirror.IsEnded ? null : mirror.Point?.AgeMs / 1000), "with offsets and schemas")
         );
         foreach ((string title, string text) in MirrorFacts.Problems(mirror).Take(LinesMax))
             html.Write($"<p class=\"warning\"><b>{title}:</b> {text}</p>");

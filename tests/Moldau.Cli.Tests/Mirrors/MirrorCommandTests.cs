@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Moldau.Cli.Tests.Deployment;
 using Moldau.Cli.Tests.Resources;
+using Moldau.Client;
 using Moldau.Client.Producing;
 using Moldau.Processes;
 using Moldau.Protocol;
@@ -24,6 +25,7 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
     [InlineData("create bad --from FROM --topics a --from-config none.properties", 2, "no such file")]
     [InlineData("create bad --from FROM --topics a --from-config .", 2, "is a directory")]
     [InlineData("promote bad --topics pay,", 2, "an empty pattern")]
+    [InlineData("create bad --from FROM --topics a --exclude-from-point a:x", 2, "TOPIC:PARTITION")]
     [InlineData("create bad --from FROM --topics a -c retention.sm=1", 1, "did you mean retention.ms")]
     [InlineData("status bad", 1, "there is no mirror 'bad'")]
     public async Task A_mistake_is_refused_with_its_reason(string command, int exitCode, string reason) =>
@@ -105,6 +107,9 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
         Assert.Matches("(?s)Stopped:.*offsets 2 to 4.*moldau mirror continue web", await clusters.PageAsync("/mirror?name=web"));
         Assert.Contains("Read-only: the mirror", await clusters.PageAsync("/topic?name=clicks"), StringComparison.Ordinal);
         AssertFails(await clusters.RunAsync("mirror promote web --yes"), 1, "a partition has stopped");
+        Finished stopped = await clusters.RunAsync("mirror verify web");
+        Assert.Equal((1, true), (stopped.ExitCode, Regex.IsMatch(stopped.Output, "Incomplete +clicks.*has stopped")));
+        Assert.Matches("(?s)Held back by +clicks.*--exclude-from-point '?clicks:0", status.Output);
         Finished stale = await clusters.RunAsync("mirror continue web --consent 0123456789ab");
         AssertFails(stale, 2, "not for this plan");
         Assert.Matches("Leaves out +clicks-0: from offset 2", stale.Output);
@@ -207,6 +212,54 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
             await clusters.DoAsync($"{Prune} --yes", "topics:" + export.Split("\ntopics:")[1])
         );
         await clusters.DoAsync($"{Prune} --check", export);
+    }
+
+    [Fact]
+    [Trait("category", "long")]
+    public async Task A_topic_of_which_nothing_was_copied_is_not_verified_and_fails_over_with_a_gap()
+    {
+        await clusters.CreateAtSourceAsync("late", 0);
+        await clusters.DoAsync($"mirror create idle --from {clusters.From} --topics late");
+        await clusters.UntilAsync("idle", static each => each.LagMs is not null);
+        await clusters.DoAsync("mirror pause idle");
+        await clusters.WriteAtSourceAsync("late", 5);
+        await clusters.UntilAsync("idle", static each => each.LagRecords == 5);
+
+        Finished verified = await clusters.RunAsync("mirror verify idle");
+        Assert.Equal((1, true), (verified.ExitCode, verified.Output.Contains("nothing is copied", StringComparison.Ordinal)));
+        Assert.Matches("(?s)5 records.*Complete up to.*Warning .*--offset-gap", await clusters.DoAsync("mirror failover idle --dry-run"));
+        Assert.Matches("late-0 continues at offset 105", await clusters.DoAsync("mirror failover idle --offset-gap 100 --yes"));
+    }
+
+    [Fact]
+    [Trait("category", "long")]
+    public async Task Topic_copy_stops_before_a_schema_id_that_means_another_schema_at_the_target()
+    {
+        await using KafkaClient here = KafkaClient.Create(clusters.Node.Setup.Bootstrap);
+        await RegisterAsync(here, "int", "long");
+        await RegisterAsync(clusters.Source, "int", "string");
+        await clusters.DoAsync("produce typed", "\0\0\0\0\u0001a\n\0\0\0\0\u0002b\n");
+
+        AssertFails(await clusters.RunAsync($"topic copy typed --to {clusters.From}"), 1, "schema id 2 in the values means another schema");
+        Assert.StartsWith(
+            "copied 1 ",
+            await clusters.DoAsync($"topic copy typed --to {clusters.From} --keep-schema-ids"),
+            StringComparison.Ordinal
+        );
+
+        static async Task RegisterAsync(KafkaClient client, params string[] types)
+        {
+            await using var producer = new Producer(client);
+            for (int id = 1; id <= types.Length; id++)
+            {
+                string key = $$"""{"keytype":"SCHEMA","subject":"s{{id}}","version":1,"magic":1}""",
+                    value = $$"""{"subject":"s{{id}}","version":1,"id":{{id}},"schema":"\"{{types[id - 1]}}\"","deleted":false}""";
+                await producer.ProduceAsync(
+                    new ProducerRecord("_schemas", Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value)),
+                    Cancellation
+                );
+            }
+        }
     }
 
     private static string ConsentIn(string plan) => Regex.Match(plan, @"Consent +(\w+)").Groups[1].Value;

@@ -19,7 +19,8 @@ internal static class MirrorRules
             .All.SelectMany(mirror =>
                 MirrorFacts.IsLost(mirror)
                     ? [Lost(mirror)]
-                    : (Finding?[])[OfStops(mirror), OfProgress(evidence, mirror), OfSchemas(mirror), OfLateWrites(mirror)]
+                    : (Finding?[])
+                        [OfStops(mirror), OfProgress(evidence, mirror) ?? OfPoint(mirror), OfSchemas(mirror), OfLateWrites(mirror)]
             )
             .OfType<Finding>();
 
@@ -90,6 +91,19 @@ internal static class MirrorRules
                 new Remedy("At the source, raise retention.ms, or delete.retention.ms of a compacted topic, until the copy is complete.")
             );
     }
+
+    // The records can be up to date while an open transaction or a stopped partition keeps all offsets from following.
+    private static Finding? OfPoint(MirrorStatus mirror) =>
+        mirror.Point is { Holds: [var first, ..], AgeMs: { } ageMs } point && SharedAlerts.MirrorBehind.IsRaisedBy(ageMs / 1000.0)
+            ? Found(
+                mirror,
+                RuleNames.MirrorBehind,
+                Severity.Warning,
+                $"has not copied committed offsets for {Numbers.Duration(ageMs / 1000)}, because of {FirstOf([.. PointFacts.Holds(point)])}.",
+                new Remedy("Remove the cause; abort a hanging transaction at the source.", Status(mirror)),
+                new Remedy("Or let the offsets follow without that partition.", PointFacts.Excluding(mirror.Definition, first))
+            )
+            : null;
 
     private static Remedy Faster(MirrorStatus mirror) =>
         mirror.Definition.BytesPerSecond is { } limit

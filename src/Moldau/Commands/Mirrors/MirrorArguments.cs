@@ -73,6 +73,17 @@ internal static class MirrorArguments
         HelpName = "N",
     };
 
+    private static readonly Option<string[]> Excluded = new("--exclude-from-point")
+    {
+        Description = "Let committed offsets follow without waiting for a topic, 'logs-*', or TOPIC:PARTITION. Repeatable.",
+        HelpName = "PATTERN",
+    };
+
+    private static readonly Option<bool> NoExclusions = new("--no-exclusions")
+    {
+        Description = "Let committed offsets wait for all partitions, which is the default.",
+    };
+
     /// <summary>Gets the option with the addresses of the source.</summary>
     public static Option<string?> From { get; } =
         new("--from")
@@ -91,7 +102,23 @@ internal static class MirrorArguments
 
     /// <summary>Gets all options.</summary>
     public static Option[] All { get; } =
-    [From, FromConfig, Topics, Since, Configs, Trims, Groups, NoGroups, Acls, Schemas, Subjects, Throttle, Replication];
+    [
+        From,
+        FromConfig,
+        Topics,
+        Since,
+        Configs,
+        Trims,
+        Groups,
+        NoGroups,
+        Acls,
+        Schemas,
+        Subjects,
+        Throttle,
+        Replication,
+        Excluded,
+        NoExclusions,
+    ];
 
     /// <summary>Returns whether the command line replaces the properties of the source.</summary>
     public static bool HasProperties(Session session) => session.IsSpecified(FromConfig);
@@ -112,7 +139,7 @@ internal static class MirrorArguments
         Dictionary<string, string> configs = new(mirror.Configs);
         foreach ((string key, string value) in KeyValueParser.ParseConfigs(Configs.Name, parsed.GetValue(Configs)!))
             configs[key] = value;
-        return mirror with
+        return WithExclusions(mirror, session) with
         {
             From = parsed.GetValue(From) is { } from ? BootstrapAddresses.WithDefaultPorts(from) : mirror.From,
             Topics = session.IsSpecified(Topics) ? MirrorCommand.PatternsOf(session, Topics) : mirror.Topics,
@@ -127,6 +154,30 @@ internal static class MirrorArguments
             BytesPerSecond = parsed.GetValue(Throttle) is { } rate ? RateOf(rate) : mirror.BytesPerSecond,
             ReplicationFactor = parsed.GetValue(Replication) is { } replicas ? ReplicasOf(replicas) : mirror.ReplicationFactor,
         };
+    }
+
+    private static MirrorDefinition WithExclusions(MirrorDefinition mirror, Session session)
+    {
+        if (!session.IsSpecified(Excluded))
+            return session.Parsed.GetValue(NoExclusions) ? mirror with { ExcludedFromPoint = [] } : mirror;
+        if (session.Parsed.GetValue(NoExclusions))
+            throw new UsageException($"{Excluded.Name} and {NoExclusions.Name} contradict each other");
+        mirror = mirror with
+        {
+            ExcludedFromPoint =
+            [
+                .. session.Parsed.GetValue(Excluded)!.SelectMany(static each => each.Split(',', StringSplitOptions.TrimEntries)),
+            ],
+        };
+        try
+        {
+            mirror.Exclusions();
+            return mirror;
+        }
+        catch (MirrorException invalid)
+        {
+            throw new UsageException($"{Excluded.Name} {invalid.Message}");
+        }
     }
 
     private static MirrorDefinition WithProperties(

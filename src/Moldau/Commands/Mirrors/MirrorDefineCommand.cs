@@ -105,6 +105,7 @@ internal static class MirrorDefineCommand
             json["dryRun"] = DryRun.IsRequested(session);
             json["topics"] = JsonArrays.Of(preview.Topics);
             json["notCopied"] = MirrorOutput.ToJson(preview.NotCopied);
+            json["warnings"] = JsonArrays.Of(preview.Warnings);
             JsonText.Write(json);
         }
         else
@@ -120,6 +121,8 @@ internal static class MirrorDefineCommand
 
         foreach (string problem in MirrorFacts.LeftOut(preview.NotCopied.Where(static each => each.IsProblem)))
             Terminal.Warning($"not copied: {problem}");
+        foreach (string warning in preview.Warnings)
+            Terminal.Warning(warning);
         if (preview.Topics.Count + preview.NotCopied.Count == 0)
             Terminal.Warning("no topic of the source matches so far, or the source hides them from the user of the mirror");
         return ExitCode.Success;

@@ -23,6 +23,12 @@ internal static class MirrorOrderCommand
         Description = "Keep a compacted topic that has lagged, instead of copying it again. It may then have keys that were deleted.",
     };
 
+    private static readonly Option<int> OffsetGap = new("--offset-gap")
+    {
+        Description = "Leave this many offsets unused after the source's last known end, for consumers that keep their own offsets.",
+        HelpName = "N",
+    };
+
     public static Command Promote() =>
         Define(MirrorAction.Promote, "promote", "Make topics writable once the source's clients have stopped. Waits 60 s, or --timeout.")
             .WithExamples(
@@ -31,9 +37,20 @@ internal static class MirrorOrderCommand
                 "moldau mirror promote prod --topics 'orders-*' --timeout 300 --yes"
             );
 
-    public static Command FailOver() =>
-        Define(MirrorAction.FailOver, "failover", "Make topics writable without their source, and abort their open transactions.")
-            .WithExamples("moldau mirror failover prod --dry-run", "moldau mirror failover prod");
+    public static Command FailOver()
+    {
+        Command command = Define(
+            MirrorAction.FailOver,
+            "failover",
+            "Make topics writable without their source, and abort their open transactions."
+        );
+        command.Add(OffsetGap);
+        return command.WithExamples(
+            "moldau mirror failover prod --dry-run",
+            "moldau mirror failover prod",
+            "moldau mirror failover prod --offset-gap 1000000"
+        );
+    }
 
     public static Command Continue()
     {
@@ -48,20 +65,31 @@ internal static class MirrorOrderCommand
             session => RunAsync(session, action)
         );
 
-    private static async Task<int> RunAsync(Session session, MirrorAction action)
+    private static MirrorOrder OrderOf(Session session, MirrorAction action)
     {
         ParseResult parsed = session.Parsed;
         if (parsed.GetValue(Consent) is not null && parsed.GetValue(Confirmation.Yes))
             throw new UsageException("--consent is for one plan, and --yes for any: give one of them");
         if (session.Json && !DryRun.IsRequested(session) && !parsed.GetValue(Confirmation.Yes) && parsed.GetValue(Consent) is null)
             throw new UsageException("--json needs --yes, --consent or --dry-run");
-        var order = new MirrorOrder(action, MirrorCommand.PatternsOf(session, MirrorCommand.Topics))
+        int gap = action == MirrorAction.FailOver ? parsed.GetValue(OffsetGap) : 0;
+        if (gap < 0)
+            throw new UsageException($"{OffsetGap.Name} {gap}: expected a number of offsets, such as 1000000");
+        return new MirrorOrder(action, MirrorCommand.PatternsOf(session, MirrorCommand.Topics))
         {
             KeepsCopy = action == MirrorAction.Continue && parsed.GetValue(KeepCopy),
+            OffsetGap = gap,
         };
-        var text = new PlanText(parsed.GetValue(MirrorCommand.Name)!, order);
+    }
+
+    private static async Task<int> RunAsync(Session session, MirrorAction action)
+    {
+        MirrorOrder order = OrderOf(session, action);
+        var text = new PlanText(session.Parsed.GetValue(MirrorCommand.Name)!, order);
         var admin = new MirrorAdmin(session.Client);
         MirrorPlan plan = await admin.OrderAsync(text.Mirror, order, session.Cancellation);
+        if (plan.OffsetGap != order.OffsetGap)
+            throw MirrorException.Invalid($"nothing was changed: the brokers do not know {OffsetGap.Name}; upgrade them");
         if (action == MirrorAction.Continue && plan.Topics.Count == 0)
             return Finish(session, plan, [("Result", "nothing is stopped")], isDone: true);
         if (!session.Json && !plan.IsDecided)
@@ -116,6 +144,7 @@ internal static class MirrorOrderCommand
 
     private static async Task<int> EndAsync(Session session, MirrorAdmin admin, PlanText text, MirrorOrder order, MirrorPlan plan)
     {
+        TopicStatus[] ordered = PlanText.With(plan, TopicStep.FailOver);
         TimeSpan deadline = session.IsTimeoutGiven ? session.Timeout : UsualDeadline;
         (IReadOnlyList<string> shown, long shownAt) = (plan.Waits, session.Time.GetTimestamp());
         try
@@ -129,7 +158,7 @@ internal static class MirrorOrderCommand
         }
 
         if (plan.IsComplete)
-            return Finish(session, plan, text.After(plan), isDone: true);
+            return Finish(session, plan, text.After(plan), isDone: true, text.MissingGap(plan, ordered));
         string within = $"within {deadline.TotalSeconds:0.#} s. --timeout waits longer";
         string failed =
             plan.IsDecided ? "it is decided, but not all topics are writable yet. The cluster completes it; the same command waits again"

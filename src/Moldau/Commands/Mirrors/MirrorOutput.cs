@@ -95,6 +95,7 @@ internal static class MirrorOutput
             ["subjects"] = JsonArrays.Of(mirror.Schemas?.Subjects ?? []),
             ["bytesPerSecond"] = mirror.BytesPerSecond,
             ["replicationFactor"] = mirror.ReplicationFactor,
+            ["excludedFromPoint"] = JsonArrays.Of(mirror.ExcludedFromPoint),
         };
 
     /// <summary>Returns a definition with its status.</summary>
@@ -107,6 +108,7 @@ internal static class MirrorOutput
         json["owner"] = mirror.Owner;
         json["state"] = MirrorFacts.StateOf(mirror);
         (json["lag"], json["lagSeconds"], json["partitionsWithUnknownLag"]) = (lag.Records, lag.Seconds, lag.Unknown);
+        json["point"] = ToJson(mirror.Point);
         json["problems"] = JsonArrays.Of(MirrorFacts.Problems(mirror).Select(static each => each.Text));
         json["sourceProblem"] = mirror.Problem;
         json["followers"] = ToJson(mirror.Followers);
@@ -123,6 +125,10 @@ internal static class MirrorOutput
             ["consent"] = plan.Consent,
             ["decided"] = plan.IsDecided,
             ["done"] = isDone,
+            ["point"] = ToJson(plan.Point),
+            ["excludedFromPoint"] = JsonArrays.Of(plan.ExcludedFromPoint),
+            ["offsetGap"] = plan.OffsetGap,
+            ["warnings"] = JsonArrays.Of(PlanText.Warnings(plan)),
             ["waitsFor"] = JsonArrays.Of(plan.Waits),
             ["tornTransactions"] = ArrayOf(plan.Torn, static each => new()
                 {
@@ -141,6 +147,22 @@ internal static class MirrorOutput
                 return json;
             }),
         };
+
+    /// <summary>Returns the point up to which a mirror is complete.</summary>
+    public static JsonObject? ToJson(MirrorPoint? point) =>
+        point is null
+            ? null
+            : new()
+            {
+                ["timestamp"] = point.At?.ToUnixTimeMilliseconds(),
+                ["ageSeconds"] = point.AgeMs / 1000.0,
+                ["heldBackBy"] = ArrayOf(point.Holds, static each => new()
+                    {
+                        ["topic"] = each.Topic,
+                        ["partition"] = each.Partition,
+                        ["reason"] = each.Reason,
+                    }),
+            };
 
     /// <summary>Returns what is not copied.</summary>
     public static JsonArray ToJson(IEnumerable<NotCopied> entries) => ArrayOf(entries, static each => new()
@@ -171,6 +193,10 @@ internal static class MirrorOutput
             row["unconfirmedTo"] = each.UnconfirmedTo;
             row["mayHaveDeletedKeys"] = each.MayHaveDeletedKeys;
             row["lateRecords"] = each.LateRecords;
+            row["firstCopy"] = each.IsFirstCopy;
+            row["lacksOlderKeys"] = each.LacksOlderKeys;
+            row["missingSchemaIds"] = new JsonArray([.. each.MissingSchemaIds.Select(static id => (JsonNode)id)]);
+            row["resumesAt"] = each.ResumesAt;
         }
 
         json["endTimestamp"] = topic.EndedAt?.ToUnixTimeMilliseconds();

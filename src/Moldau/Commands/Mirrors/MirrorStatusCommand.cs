@@ -109,6 +109,8 @@ internal static class MirrorStatusCommand
         if (findings.Length > 0)
             Console.Out.WriteLine();
         MirrorOutput.Write(findings, shown);
+        if (mirror is { IsPaused: false, Point.Holds: [var hold, ..] })
+            MirrorOutput.Write([("To exclude", $"{PointFacts.Excluding(mirror.Definition, hold)}")]);
         if (MirrorFacts.Stops(mirror.Topics).Any())
             MirrorOutput.Write([("To continue", $"{MirrorFacts.Continuing(mirror)}")]);
     }

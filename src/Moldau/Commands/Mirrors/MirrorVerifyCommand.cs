@@ -97,9 +97,7 @@ internal static class MirrorVerifyCommand
         }
     }
 
-    private static int Report(Session session, MirrorStatus mirror, Result[] results)
-    {
-        (string, string)[] findings =
+    private static (string, string)[] FindingsOf(MirrorStatus mirror, Result[] results) =>
         [
             .. from each in results
             from difference in each.Differences
@@ -117,8 +115,13 @@ internal static class MirrorVerifyCommand
             .. MirrorFacts
                 .LeftOut(mirror.NotCopied.Where(static each => each is { Kind: CopiedKind.Topic, IsProblem: true }))
                 .Select(static each => ("Not compared", each)),
+            .. PointFacts.Unverifiable(mirror.Topics).Select(static each => ("Incomplete", each)),
             .. results.Length == 0 ? [("Not compared", "the mirror has no topics")] : Array.Empty<(string, string)>(),
         ];
+
+    private static int Report(Session session, MirrorStatus mirror, Result[] results)
+    {
+        (string, string)[] findings = FindingsOf(mirror, results);
         (long equal, long explained) = (results.Sum(static each => each.Equal), results.Sum(static each => each.Explained));
         if (session.Json)
             JsonText.Write(
@@ -127,6 +130,8 @@ internal static class MirrorVerifyCommand
                     ["verified"] = findings.Length == 0,
                     ["equal"] = equal,
                     ["explained"] = explained,
+                    ["point"] = MirrorOutput.ToJson(mirror.Point),
+                    ["omissions"] = JsonArrays.Of(MirrorFacts.Losses(mirror.Topics).Select(static each => each.Text)),
                     ["problems"] = JsonArrays.Of(findings.Select(static each => each.Item2)),
                     ["partitions"] = new JsonArray([.. results.Select(static each => each.ToJson())]),
                 }
@@ -137,6 +142,8 @@ internal static class MirrorVerifyCommand
                 ("Equal", Numbers.Of(equal, "record")),
                 ("Explained", $"{Numbers.Of(explained, "offset")} by retention, compaction, a later start, or a listed gap or abort"),
                 ("Lag", $"{MirrorLag.Of(mirror.Topics)} at the start"),
+                .. PointFacts.Of(MirrorFacts.IsPromoted(mirror) ? null : mirror.Point),
+                .. PointFacts.Exclusions(mirror.Definition.ExcludedFromPoint),
                 .. MirrorFacts.Losses(mirror.Topics),
                 .. findings,
                 ("Result", findings.Length == 0 ? "no differences" : "not verified"),
@@ -151,7 +158,7 @@ internal static class MirrorVerifyCommand
         public Result With(Comparison part) =>
             new(Partition, Equal + part.Equal, Explained + part.Explained, Unchecked + part.Unchecked)
             {
-                Differences = [.. Differences, .. part.Differences],
+                Differences = [.. Differences.Union(part.Differences)],
             };
 
         public JsonObject ToJson() =>

@@ -36,6 +36,9 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
             ("Cluster", cluster),
             ("Mirror", Mirror),
             .. Order.Action == MirrorAction.Continue ? Continuation(plan) : Ending(plan),
+            .. PointFacts.Of(plan.Point),
+            .. PointFacts.Exclusions(plan.ExcludedFromPoint),
+            .. Warnings(plan).Select(static each => ("Warning", each)),
             .. from topic in plan.Topics
             where topic.Step != TopicStep.CopyAgain
             from open in topic.Open
@@ -44,6 +47,35 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
             .. Waits(plan),
             ("Consent", plan.Consent),
         ];
+
+    /// <summary>Returns what the operator should know before a promotion or failover.</summary>
+    public static IEnumerable<string> Warnings(MirrorPlan plan)
+    {
+        if (With(plan, TopicStep.FailOver).Length > 0 && plan.OffsetGap == 0)
+            yield return "new records get the offsets of those that were not copied, so a consumer that keeps its own offsets "
+                + "(Flink, Spark) may skip them. --offset-gap 1000000 leaves a gap instead";
+        if (plan.Expiring.Count > 0)
+            yield return $"{Phrases.List(plan.Expiring)}: retention will delete the records that are older than retention.ms. "
+                + "To keep them, first raise it with 'moldau mirror alter --config'";
+    }
+
+    /// <summary>Returns where a complete failover lacks the gap that was asked for; null if nowhere.</summary>
+    public string? MissingGap(MirrorPlan plan, IEnumerable<TopicStatus> ordered)
+    {
+        HashSet<string> names = [.. ordered.Select(static each => each.Name)];
+        TopicPartition[] without =
+        [
+            .. from each in MirroredPartition.Of(plan.Topics.Select(static each => each.Status))
+            where
+                Order.OffsetGap > 0
+                && each.Status.ResumesAt is null
+                && (names.Count == 0 ? each.Topic.State == TopicState.FailedOver : names.Contains(each.Topic.Name))
+            select each.Id,
+        ];
+        return without.Length == 0
+            ? null
+            : $"no gap was left in {Phrases.Topics(without)}: the copy had ended already, or its leader is not upgraded";
+    }
 
     /// <summary>Returns the question that asks for consent.</summary>
     public string Question(MirrorPlan plan) =>
@@ -69,6 +101,10 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
             .. Listed("Failed over", failedOver),
             .. failedOver.Length > 0 ? [("Last known lag", $"{MirrorLag.Of(failedOver)}")] : Array.Empty<(string, string)>(),
             .. MirrorFacts.Losses(all),
+            .. PointFacts.Of(failedOver.Length > 0 && Order.Topics.Count == 0 ? plan.Point : null),
+            .. from each in MirroredPartition.Of(failedOver)
+            where each.Status.ResumesAt is not null
+            select ("Offset gap", $"{each.Id} continues at offset {each.Status.ResumesAt}"),
             .. Torn(plan),
             .. MirrorFacts
                 .LeftOut(
@@ -112,6 +148,9 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
             let lag = MirrorLag.Of([topic])
             where !promotes && lag.Records > 0
             select ("Loses at least", $"{topic.Name}: {lag}"),
+            .. plan.OffsetGap > 0
+                ? [("Offset gap", $"{Numbers.Of(plan.OffsetGap, "offset")} after the last known end of each partition")]
+                : Array.Empty<(string, string)>(),
             .. MirrorFacts.Of(plan.Followers),
             .. MirrorFacts.LeftOut(plan.NotCopied).Select(static each => ("Not copied", each)),
             .. MirrorFacts.Losses(topics),
@@ -133,6 +172,16 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
                 yield return ("Keeps", $"{each.Id}, which may then have keys that the source has deleted");
         }
 
+        if (
+            MirroredPartition
+                .Of(With(plan, TopicStep.Continue))
+                .Any(static each => each.Status is { Stop.Kind: StopKind.Compacted, IsFirstCopy: true })
+        )
+            yield return (
+                "Why",
+                "another first copy would take as long, and stop again. 'moldau mirror verify' finds such keys. "
+                    + "For an exact copy, raise delete.retention.ms at the source, and delete the topic here"
+            );
         foreach (TopicStatus topic in deleted)
             yield return ("Deletes", $"{topic.Name} here, with all records and committed offsets, and copies what the source has now");
         if (deleted.Length > 0)
