@@ -119,6 +119,8 @@
   items:
   - name: Backups and disaster recovery
     href: runbooks/backups.md
+  - name: Failing over to a mirror
+    href: runbooks/failover.md
   - name: Upgrading
     href: runbooks/upgrading.md
   - name: Rolling back to Apache Kafka
