@@ -15,22 +15,22 @@ internal sealed class ServiceDesk
     /// <summary>Gets the services by name. A request to another one is an ordinary DescribeCluster, as in Apache Kafka.</summary>
     public ConcurrentDictionary<string, ServiceEndpoint> Endpoints { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Returns the service that a request names; null if there is none.</summary>
-    public ServiceEndpoint? Find(DescribeClusterRequest request) =>
+    /// <summary>Returns the service that a request names, and the message for it; null if there is no such service.</summary>
+    public (ServiceEndpoint Service, byte[] Message)? CallOf(DescribeClusterRequest request) =>
         OwnTags.DescribeCluster.Service.In(request.UnknownTags) is { } name
-            ? Endpoints.GetValueOrDefault(Encoding.UTF8.GetString(name))
+        && Endpoints.TryGetValue(Encoding.UTF8.GetString(name), out ServiceEndpoint? service)
+            ? (service, OwnTags.DescribeCluster.ServiceMessage.In(request.UnknownTags) ?? [])
             : null;
 
-    public static async ValueTask AnswerAsync(
+    public static async Task AnswerAsync(
         RequestContext<DescribeClusterRequest, DescribeClusterResponse> context,
-        ServiceEndpoint service
+        (ServiceEndpoint Service, byte[] Message) call
     )
     {
-        OwnField field = OwnTags.DescribeCluster.ServiceMessage;
         try
         {
             Access caller = context.Access with { ClientId = context.ClientId ?? "" };
-            context.Response.UnknownTags = [field.With(await service(caller, field.In(context.Request.UnknownTags) ?? []))];
+            context.Response.UnknownTags = [OwnTags.DescribeCluster.ServiceMessage.With(await call.Service(caller, call.Message))];
         }
         catch (KafkaException refusal)
         {

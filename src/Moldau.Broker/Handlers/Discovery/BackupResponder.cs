@@ -4,7 +4,6 @@ using Moldau.Metadata;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
-using Moldau.Security;
 
 namespace Moldau.Broker.Handlers;
 
@@ -18,30 +17,25 @@ internal sealed class BackupResponder(
 )
 {
     /// <summary>Carries out the step of a restore point in a <see cref="PointTag"/> (docs/adr/0037).</summary>
-    /// <remarks>Errors: CLUSTER_AUTHORIZATION_FAILED without ClusterAction on the cluster.</remarks>
-    public async ValueTask AnswerAsync(DescribeClusterHandler.Context context, PointOrder order)
+    public async Task StepAsync(DescribeClusterHandler.Context context, PointOrder order)
     {
         context.Response.ClusterId = clusterId;
-        if (!Allows(context, AclOperation.ClusterAction, "The steps of a restore point need the permission ClusterAction on the cluster."))
-            return;
         // Away from the socket thread: cutting and encoding take time in proportion to the partitions.
         await scheduler.Start("step of a restore point", async () => PointTag.Answer(context.Response, await member.ObeyAsync(order)));
     }
 
     /// <summary>Answers a <see cref="RefillTag"/> with a <see cref="RefillReport"/>.</summary>
-    /// <remarks>Errors: CLUSTER_AUTHORIZATION_FAILED without Describe on the cluster.</remarks>
-    public async ValueTask AnswerAsync(DescribeClusterHandler.Context context, Uuid topicId)
+    public async Task ReportRefillsAsync(DescribeClusterHandler.Context context, Uuid topicId)
     {
-        if (!Allows(context, AclOperation.Describe, "The state of refills needs the permission Describe on the cluster."))
-            return;
         context.Response.ClusterId = clusterId;
         await scheduler.RunBlockingOn(NodeReportResponder.ReportThreads, () => RefillTag.Answer(context.Response, refills.Report(topicId)));
     }
 
     /// <summary>Answers a <see cref="PlanTag"/> with the plan for the restore of a topic.</summary>
     /// <remarks>Errors: those with which CreateTopics would refuse the restore, apart from its shortfalls.</remarks>
-    public async ValueTask AnswerAsync(DescribeClusterHandler.Context context, string name, string wanted)
+    public async Task PlanAsync(DescribeClusterHandler.Context context, (string Name, string Wanted) question)
     {
+        (string name, string wanted) = question;
         DescribeClusterResponse response = context.Response;
         response.ClusterId = clusterId;
         (TopicChoice? choice, ApiError error) = (null, RestoredTopicId.Authorize(context.Access, name, wanted));
@@ -50,13 +44,5 @@ internal sealed class BackupResponder(
         (response.ErrorCode, response.ErrorMessage) = ((short)error.Code, error.Message);
         if (choice is not null)
             PlanTag.Answer(response, choice.Plan);
-    }
-
-    private static bool Allows(DescribeClusterHandler.Context context, AclOperation operation, string refusal)
-    {
-        if (context.Access.AllowsOnCluster(operation))
-            return true;
-        (context.Response.ErrorCode, context.Response.ErrorMessage) = ((short)ErrorCode.ClusterAuthorizationFailed, refusal);
-        return false;
     }
 }

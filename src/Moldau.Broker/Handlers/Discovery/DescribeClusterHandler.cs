@@ -1,10 +1,7 @@
-using Moldau.Broker.Backups.Points;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quorum;
-using Moldau.Broker.Recovery.Refills;
 using Moldau.Broker.Requests;
 using Moldau.Broker.Requests.Connections;
-using Moldau.Insight;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -18,31 +15,19 @@ namespace Moldau.Broker.Handlers;
 /// <remarks>
 /// v2 includes fenced brokers on request (KIP-1073). Errors: UNSUPPORTED_ENDPOINT_TYPE, MISMATCHED_ENDPOINT_TYPE,
 /// CLUSTER_AUTHORIZATION_FAILED (from controllers), BROKER_NOT_AVAILABLE (while the voters of a new cluster have not agreed on its id).
-/// A request with one of Moldau's tagged fields goes to the responder of that field instead.
 /// </remarks>
 /// <param name="metadata">The published metadata.</param>
 /// <param name="clusterId">The cluster id.</param>
 /// <param name="quorum">Returns this node's replica of the metadata log.</param>
-/// <param name="reports">Answers requests for the report of this node.</param>
-internal sealed class DescribeClusterHandler(MetadataCache metadata, string clusterId, Func<RaftNode> quorum, NodeReportResponder reports)
+/// <param name="privateRpcs">Answers the requests that have one of Moldau's tagged fields.</param>
+internal sealed class DescribeClusterHandler(MetadataCache metadata, string clusterId, Func<RaftNode> quorum, PrivateRpcTable privateRpcs)
     : ApiHandler<DescribeClusterRequest, DescribeClusterResponse>(ApiKey.DescribeCluster, 0, 2, ListenerKind.Both)
 {
     private const sbyte Brokers = 1,
         Controllers = 2;
 
-    /// <summary>Gets the responder for restore points, refills and the plans of restores; null on a node without a backup.</summary>
-    public BackupResponder? Backup { get; init; }
-
-    /// <summary>Gets the built-in services of the node.</summary>
-    public ServiceDesk? Services { get; init; }
-
     protected internal override ValueTask HandleAsync(Context context) =>
-        InsightTag.QuestionOf(context.Request) is { } parts ? reports.AnswerAsync(context, parts)
-        : PointTag.OrderOf(context.Request) is { } order && Backup is not null ? Backup.AnswerAsync(context, order)
-        : RefillTag.TopicOf(context.Request) is { } topicId && Backup is not null ? Backup.AnswerAsync(context, topicId)
-        : PlanTag.QuestionOf(context.Request) is var (name, wanted) && Backup is not null ? Backup.AnswerAsync(context, name, wanted)
-        : Services?.Find(context.Request) is { } service ? ServiceDesk.AnswerAsync(context, service)
-        : DescribeAsync(context);
+        privateRpcs.TryAnswer(context) is { } answering ? new ValueTask(answering) : DescribeAsync(context);
 
     private ValueTask DescribeAsync(Context context)
     {

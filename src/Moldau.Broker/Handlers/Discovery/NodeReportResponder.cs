@@ -9,10 +9,6 @@ using Moldau.Security;
 namespace Moldau.Broker.Handlers;
 
 /// <summary>Answers a DescribeCluster request that has an <see cref="InsightTag"/> with the report of this node (docs/adr/0020).</summary>
-/// <remarks>
-/// An <see cref="IntegrityOrder"/> in the request is carried out first. Errors: CLUSTER_AUTHORIZATION_FAILED without Describe on the
-/// cluster, or without Alter for an order; INVALID_REQUEST if the order is malformed or unknown; BROKER_NOT_AVAILABLE if the node stops.
-/// </remarks>
 /// <param name="clusterId">The cluster id.</param>
 /// <param name="report">Creates the report of this node.</param>
 /// <param name="survey">Creates the part of it that depends on the topics that the reader may describe.</param>
@@ -32,20 +28,20 @@ internal sealed class NodeReportResponder(
     /// <summary>Gets what asks the other brokers; null on a node that is no broker.</summary>
     public PeerWatch? Peers { get; init; }
 
-    public async ValueTask AnswerAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context, InsightParts parts)
+    /// <summary>Carries out the <see cref="IntegrityOrder"/> in a request, and then reports.</summary>
+    /// <remarks>Errors: INVALID_REQUEST if the order is malformed or unknown; BROKER_NOT_AVAILABLE if the node stops.</remarks>
+    public async Task ObeyAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context, InsightParts parts)
+    {
+        (ErrorCode error, string? message) = await CarryOutAsync(context);
+        (context.Response.ErrorCode, context.Response.ErrorMessage) = ((short)error, message);
+        if (error == ErrorCode.None)
+            await ReportAsync(context, parts);
+    }
+
+    /// <summary>Answers with the parts of the report that the caller may see.</summary>
+    public async Task ReportAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context, InsightParts parts)
     {
         DescribeClusterResponse response = context.Response;
-        (ErrorCode error, string? message) =
-            !context.Access.AllowsOnCluster(AclOperation.Describe)
-                ? (ErrorCode.ClusterAuthorizationFailed, "Events, clients and traffic need the permission Describe on the cluster.")
-            : InsightTag.HasOrder(context.Request) ? await ObeyAsync(context)
-            : (ErrorCode.None, null);
-        if (error != ErrorCode.None)
-        {
-            (response.ErrorCode, response.ErrorMessage) = ((short)error, message);
-            return;
-        }
-
         response.ClusterId = clusterId;
         Access reader = context.Access;
         IReadOnlyList<UnreachedBroker>? unreached =
@@ -57,10 +53,8 @@ internal sealed class NodeReportResponder(
         });
     }
 
-    private async Task<(ErrorCode, string?)> ObeyAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)
+    private async Task<(ErrorCode, string?)> CarryOutAsync(RequestContext<DescribeClusterRequest, DescribeClusterResponse> context)
     {
-        if (!context.Access.AllowsOnCluster(AclOperation.Alter))
-            return (ErrorCode.ClusterAuthorizationFailed, "Starting a scrub and accepting a gap need the permission Alter on the cluster.");
         try
         {
             IntegrityOrder? order = InsightTag.OrderOf(context.Request);

@@ -76,21 +76,21 @@ internal sealed class TopicsPart(
             node.Metadata,
             clusterId,
             () => quorum.Raft,
-            new NodeReportResponder(
-                clusterId,
-                reporter.Report,
-                new PartitionSurvey(node, storage.Partitions).Report,
-                integrity,
-                node.Scheduler
+            new PrivateRpcTable(
+                new NodeReportResponder(
+                    clusterId,
+                    reporter.Report,
+                    new PartitionSurvey(node, storage.Partitions).Report,
+                    integrity,
+                    node.Scheduler
+                )
+                {
+                    Peers = node.Peers,
+                },
+                backup is null
+                    ? null
+                    : new BackupResponder(clusterId, backup.Backup.Member, backup.Refills, backup.Returns.Chooser, node.Scheduler),
+                node.Services
             )
-            {
-                Peers = node.Peers,
-            }
-        )
-        {
-            Services = node.Services,
-            Backup = backup is null
-                ? null
-                : new BackupResponder(clusterId, backup.Backup.Member, backup.Refills, backup.Returns.Chooser, node.Scheduler),
-        };
+        );
 }
