@@ -78,7 +78,8 @@ internal sealed class NodeHost(TimeProvider time, int nodes, LogLevel minimumLev
     ) =>
         new(buffers)
         {
-            AcceptedSendBufferBytes = options.SocketSendBufferBytes,
+            AcceptedSendBufferBytes = options.Values.Has(ListenerKeys.SocketSendBufferBytes) ? options.SocketSendBufferBytes : 0,
+            FitsSendBuffers = !options.Values.Has(ListenerKeys.SocketSendBufferBytes),
             AcceptedReceiveBufferBytes = options.SocketReceiveBufferBytes,
             Backlog = options.SocketListenBacklogSize ?? TransportLimits.Backlog,
             UsesIoUring = options.Values.Get(MoldauKeys.IoUring),

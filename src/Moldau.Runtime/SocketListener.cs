@@ -19,6 +19,9 @@ internal sealed class SocketListener(Socket socket, BufferPool buffers, Func<Pol
     /// <summary>Gets the reader for file regions that are not in the page cache. Null: the socket threads read them.</summary>
     public DiskReads? Disk { get; init; }
 
+    /// <inheritdoc cref="SocketTransport.FitsSendBuffers"/>
+    public bool FitsSendBuffers { get; init; }
+
     public IPEndPoint Local { get; } = (IPEndPoint)socket.LocalEndPoint!;
 
     public async ValueTask<IConnection?> AcceptAsync(CancellationToken cancellation)
@@ -31,6 +34,8 @@ internal sealed class SocketListener(Socket socket, BufferPool buffers, Func<Pol
                 if (Descriptors is { } budget && !OperatingSystem.IsWindows() && accepted.Handle >= budget.ConnectionsBelow)
                     throw new OutOfDescriptorsException(budget.Limit);
                 accepted.NoDelay = true;
+                if (FitsSendBuffers)
+                    SendBuffers.Fit(accepted, ((IPEndPoint)accepted.RemoteEndPoint!).Address);
                 return OperatingSystem.IsLinux()
                     ? new PolledConnection(accepted, buffers, nextLoop(), Disk)
                     : new SocketConnection(accepted, buffers, Disk);

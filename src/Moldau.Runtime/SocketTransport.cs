@@ -22,6 +22,12 @@ public sealed class SocketTransport : ITransport
     /// </summary>
     public int AcceptedSendBufferBytes { get; init; }
 
+    /// <summary>
+    /// Gets whether peers on this machine get a small send buffer, and others one that the system sizes. For use instead of
+    /// <see cref="AcceptedSendBufferBytes"/>.
+    /// </summary>
+    public bool FitsSendBuffers { get; init; }
+
     /// <summary>Gets the receive buffer size of accepted connections in bytes (SO_RCVBUF); 0 or less keeps the system's default.</summary>
     public int AcceptedReceiveBufferBytes { get; init; }
 
@@ -74,6 +80,7 @@ public sealed class SocketTransport : ITransport
             return new SocketListener(Bind(host, port), buffers, Loops.Next)
             {
                 Descriptors = Descriptors,
+                FitsSendBuffers = FitsSendBuffers,
                 Disk = RunBlocking is { } run ? new DiskReads(run, buffers) : null,
             };
         }

@@ -16,6 +16,7 @@ public sealed class TransportOptionsTests
             new("socket.listen.backlog.size", "7"),
             new("moldau.io.uring", "false")
         );
+        Assert.False(transport.FitsSendBuffers);
         Assert.Equal(
             (65536, 32768, 7, false),
             (transport.AcceptedSendBufferBytes, transport.AcceptedReceiveBufferBytes, transport.Backlog, transport.UsesIoUring)
@@ -23,11 +24,12 @@ public sealed class TransportOptionsTests
     }
 
     [Fact]
-    public void Without_them_the_system_sizes_the_receive_buffer()
+    public void Without_them_the_system_sizes_the_buffers()
     {
         SocketTransport transport = NewTransport();
+        Assert.True(transport.FitsSendBuffers);
         Assert.Equal(
-            (102400, 0, TransportLimits.Backlog, true),
+            (0, 0, TransportLimits.Backlog, true),
             (transport.AcceptedSendBufferBytes, transport.AcceptedReceiveBufferBytes, transport.Backlog, transport.UsesIoUring)
         );
     }

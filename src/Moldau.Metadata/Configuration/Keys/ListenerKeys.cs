@@ -80,7 +80,7 @@ public static class ListenerKeys
         null,
         High(
             ReadOnly,
-            "Send buffer of server sockets, in bytes; -1: the operating system adapts it to each connection, which is faster for distant clients."
+            "Send buffer of server sockets, in bytes; -1: the operating system adapts it to each connection. If unset, it does so for peers on other machines."
         )
     );
 
