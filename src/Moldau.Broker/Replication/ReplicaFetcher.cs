@@ -17,19 +17,13 @@ namespace Moldau.Broker.Replication;
 /// <remarks>
 /// With <c>moldau.durability=fsync</c> a fetch offset tells the leader what is durable here. A partition with new records is therefore left
 /// out until they are flushed, unless it is behind the leader's high watermark (docs/adr/0013). While a slow flush runs, the other
-/// partitions are fetched without waiting at the leader, so that the next request can leave as soon as the flush is done.
+/// partitions are fetched without waiting at the leader, unless that would delay the report of the flush (<see cref="FetchPacing"/>).
 /// </remarks>
 internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices services)
     : BackgroundLoop(services.Scheduler, "replica fetcher")
 {
     /// <summary>How long a fetcher waits for flushes of its partitions before it fetches the others again.</summary>
     private const int ReplicaFlushWaitMs = 10;
-
-    /// <summary>Duration of a flush below which a fetch of the other partitions would cost more than it saves.</summary>
-    private const int QuickFlushMs = 3;
-
-    /// <summary>How long a fetcher waits for a flush that it expects to be quick. A shorter timer would keep the thread pool awake.</summary>
-    private const int QuickFlushWaitMs = 50;
 
     /// <summary>Minimum interval at which a fetcher reconnects for new partitions, or many new topics would cause as many connections.</summary>
     private const int ReplicaExpediteIntervalMs = 1000;
@@ -50,6 +44,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     private readonly FetchablePartitions partitions = new(services.Options.CountsFlushedOnly, services.Throttle, () => services.NowMs);
     private readonly Signal changed = new(services.Scheduler.Time, isOnLoops: true);
     private readonly ReplicaFetchSession session = new(services.Options.PartitionMaxBytes, services.Options.ResponseMaxBytes);
+    private readonly FetchPacing pacing = new();
     private readonly List<NextFetch> ready = [];
     private readonly ResponseBuffer buffer = new();
     private readonly WarningLimiter warnings = new(services.Scheduler.Time, Limits.RepeatedWarning);
@@ -117,7 +112,6 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
     protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
     {
         bool hasReceived = true;
-        long quickUntilMs = long.MinValue;
         while (!IsStopped)
         {
             // Also before: a flush that ends during the call has excluded its partition, which must not wait at the leader for records of
@@ -125,18 +119,17 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
             bool areFlushing = partitions.AreFlushing;
             long nextMs = partitions.CollectReady(ready);
             areFlushing |= partitions.AreFlushing;
-            bool isQuick = services.NowMs < quickUntilMs;
-            if (ready.Count > 0 && (!areFlushing || (hasReceived && !isQuick)))
+            long? heldUntilMs = pacing.HoldUntil(services.NowMs, partitions.LastFlushMs);
+            if (ready.Count > 0 && (!areFlushing || (hasReceived && heldUntilMs is null)))
             {
                 hasReceived = await FetchAsync(areFlushing ? 0 : (int)Math.Clamp(nextMs - services.NowMs, 0, MaxWaitMs));
-                quickUntilMs = !areFlushing && partitions.LastFlushMs < QuickFlushMs ? services.NowMs + QuickFlushWaitMs : long.MinValue;
                 continue;
             }
 
             hasReceived = true;
             // The others continue before all flushes are done if a disk hangs.
             if (areFlushing)
-                nextMs = Math.Min(nextMs, isQuick ? quickUntilMs : services.NowMs + ReplicaFlushWaitMs);
+                nextMs = Math.Min(nextMs, heldUntilMs ?? services.NowMs + ReplicaFlushWaitMs);
             await changed.WaitUntilAsync(nextMs, services.NowMs);
         }
 
@@ -157,17 +150,7 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
                 maxWaitMs = 0;
             }
 
-            var request = new FetchRequest
-            {
-                MaxWaitMs = maxWaitMs,
-                MinBytes = options.MinBytes,
-                MaxBytes = (int)memory.Bytes,
-            };
-            session.Fill(request, ready);
-            isPolling = maxWaitMs > 0;
-            FetchResponse response = await leader.FetchAsync(request, buffer);
-            isPolling = false;
-            services.Metrics.Fetched(leader);
+            FetchResponse response = await RequestAsync(maxWaitMs, (int)memory.Bytes);
             if (session.Handle(response))
                 return await HandleAsync(response);
             // The leader has dropped the session. The next request begins a new one.
@@ -192,6 +175,26 @@ internal sealed class ReplicaFetcher(LeaderConnection leader, FollowerServices s
         }
 
         return true;
+    }
+
+    private async Task<FetchResponse> RequestAsync(int maxWaitMs, int maxBytes)
+    {
+        var request = new FetchRequest
+        {
+            MaxWaitMs = maxWaitMs,
+            MinBytes = options.MinBytes,
+            MaxBytes = maxBytes,
+        };
+        session.Fill(request, ready);
+        isPolling = maxWaitMs > 0;
+        long sentMs = services.NowMs;
+        FetchResponse response = await leader.FetchAsync(request, buffer);
+        isPolling = false;
+        pacing.Answered(services.NowMs - sentMs, mayHaveWaited: maxWaitMs > 0);
+        if (!partitions.AreFlushing)
+            pacing.FlushBegan(services.NowMs);
+        services.Metrics.Fetched(leader);
+        return response;
     }
 
     private async Task<bool> HandleAsync(FetchResponse response)
