@@ -12,6 +12,8 @@ internal static class Program
     {
         if (OperatingSystem.IsWindows())
             return RunOnWindowsAsync(args);
+        if (args is ["start", ..])
+            YoungGeneration.Scale();
         InlineCompletions.Enable();
         return RunAsync(args);
     }

@@ -1,0 +1,15 @@
+using Moldau.Starting;
+
+namespace Moldau.Cli.Tests;
+
+public sealed class YoungGenerationTests
+{
+    [Theory]
+    [InlineData(2, 65_536, null)]
+    [InlineData(4, 65_536, 8)]
+    [InlineData(192, 65_536, 128)]
+    [InlineData(64, 1024, 16)]
+    [InlineData(64, 384, null)]
+    public void The_youngest_generation_grows_with_the_cores_within_the_memory(int cores, int heapMib, int? mib) =>
+        Assert.Equal((long?)mib << 20, YoungGeneration.BytesFor(cores, (long)heapMib << 20));
+}
