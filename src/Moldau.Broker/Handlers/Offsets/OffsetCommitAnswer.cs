@@ -3,7 +3,7 @@ using Moldau.Protocol.Messages;
 
 namespace Moldau.Broker.Handlers;
 
-/// <summary>Fills an empty response to an OffsetCommit, with one entry for each topic.</summary>
+/// <summary>Fills an empty response to an OffsetCommit.</summary>
 internal sealed class OffsetCommitAnswer(OffsetCommitResponse response)
 {
     private readonly Dictionary<(string Name, Uuid Id), OffsetCommitResponse.OffsetCommitResponseTopic> topics = [];
@@ -17,9 +17,15 @@ internal sealed class OffsetCommitAnswer(OffsetCommitResponse response)
         ErrorCode error
     ) => Find(topic.Name, topic.TopicId).Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)error });
 
-    /// <summary>Adds the answer of the coordinator.</summary>
+    /// <summary>Adds the answer of the coordinator. As in Kafka, it is taken as it is if nothing was refused.</summary>
     public void Merge(OffsetCommitResponse answer)
     {
+        if (topics.Count == 0)
+        {
+            response.Topics.AddRange(answer.Topics.AsSpan());
+            return;
+        }
+
         foreach (OffsetCommitResponse.OffsetCommitResponseTopic topic in answer.Topics)
             Find(topic.Name, topic.TopicId).Partitions.AddRange(topic.Partitions);
     }

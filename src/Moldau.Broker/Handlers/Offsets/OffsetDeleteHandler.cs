@@ -54,18 +54,20 @@ internal sealed class OffsetDeleteHandler(GroupCoordinator coordinator, GroupTop
             ErrorCode error = topics.Find(context.Access, Key, byId: false, asked.Name, Uuid.Zero, out TopicImage? topic);
             ErrorCode refusal = error == ErrorCode.None ? ErrorCode.UnknownTopicOrPartition : error;
             var taken = new OffsetDeleteRequest.OffsetDeleteRequestTopic { Name = asked.Name };
-            var missing = new OffsetDeleteResponse.OffsetDeleteResponseTopic { Name = asked.Name };
+            OffsetDeleteResponse.OffsetDeleteResponseTopic? missing = null;
             foreach (OffsetDeleteRequest.OffsetDeleteRequestPartition partition in asked.Partitions)
             {
                 if (topic?.Partition(partition.PartitionIndex) is not null)
                     taken.Partitions.Add(partition);
                 else
-                    missing.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)refusal });
+                    (missing ??= new() { Name = asked.Name }).Partitions.Add(
+                        new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)refusal }
+                    );
             }
 
             if (taken.Partitions.Count > 0)
                 existing.Topics.Add(taken);
-            if (missing.Partitions.Count > 0)
+            if (missing is not null)
                 unknown.Add(missing);
         }
 

@@ -13,7 +13,7 @@ internal sealed class OffsetExpiry(GroupConfig config, OffsetStore store, GroupD
     public void Expire(CoordinatorResult result) => Expire(directory.Ids(), result);
 
     /// <summary>Checks the groups that have offsets. Empty groups without any stay as long as they do in Kafka.</summary>
-    public void ExpireEarly(CoordinatorResult result) => Expire(directory.Ids().Where(id => store.Committed.Offsets(id).Any()), result);
+    public void ExpireEarly(CoordinatorResult result) => Expire(directory.Ids().Where(store.Committed.HasGroup), result);
 
     private void Expire(IEnumerable<string> groupIds, CoordinatorResult result)
     {

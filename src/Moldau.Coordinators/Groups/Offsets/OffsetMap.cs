@@ -9,9 +9,8 @@ namespace Moldau.Coordinators.Groups.Offsets;
 /// <param name="resized">Called with each change of <see cref="Bytes"/>.</param>
 internal sealed class OffsetMap(UndoLog undo, Action<long>? resized = null)
 {
-    private readonly Dictionary<string, SortedDictionary<string, SortedDictionary<int, CommittedOffset>>> groups = new(
-        StringComparer.Ordinal
-    );
+    // Topics are hashed, and sorted when they are listed: a commit looks each one up several times.
+    private readonly Dictionary<string, Dictionary<string, SortedDictionary<int, CommittedOffset>>> groups = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HashSet<string>> groupsByTopic = new(StringComparer.Ordinal);
 
     /// <summary>Gets the groups that have offsets, in no particular order.</summary>
@@ -87,7 +86,7 @@ internal sealed class OffsetMap(UndoLog undo, Action<long>? resized = null)
     {
         if (!groups.TryGetValue(groupId, out var topics))
             yield break;
-        foreach (var (topic, partitions) in topics)
+        foreach (var (topic, partitions) in topics.OrderBy(static each => each.Key, StringComparer.Ordinal))
             yield return (topic, partitions);
     }
 

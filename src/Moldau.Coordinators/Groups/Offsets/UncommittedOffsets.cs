@@ -17,6 +17,7 @@ internal sealed class UncommittedOffsets(OffsetMap latest, UndoLog undo)
 {
     private readonly LinkedList<Change> changes = new();
     private readonly Dictionary<string, long> inherited = new(StringComparer.Ordinal);
+    private Action? removeLast;
     private long highWatermark;
 
     /// <summary>Called before a record changes the offset of a partition.</summary>
@@ -26,7 +27,7 @@ internal sealed class UncommittedOffsets(OffsetMap latest, UndoLog undo)
         {
             latest.TryGet(groupId, partition.Topic, partition.Partition, out CommittedOffset? before);
             changes.AddLast(new Change(recordOffset, groupId, partition, before));
-            undo.Add(changes.RemoveLast);
+            undo.Add(removeLast ??= changes.RemoveLast);
         }
         else if (recordOffset >= highWatermark)
         {
