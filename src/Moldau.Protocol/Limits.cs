@@ -29,7 +29,7 @@ public static class Limits
     /// <summary>
     /// Maximum number of array elements kept for reuse when an array is cleared. Further elements are left to the garbage collector.
     /// </summary>
-    public const int RecycledElements = 4096;
+    public const int RecycledElements = 32_768;
 
     /// <summary>Initial buffer size of a writer.</summary>
     public const int WriterBytes = 512;

@@ -22,9 +22,11 @@ internal sealed class BlockingThreads(int threadsMax, Action<ThreadStart>? start
     private int threads;
 
     /// <summary>Queues work. The task completes on the thread pool.</summary>
-    public Task Run(Action work)
+    public Task Run(Action work) => Run(new Call(work));
+
+    /// <summary>Queues work that completes its own task.</summary>
+    public Task Run(WorkItem item)
     {
-        WorkItem item = new(work);
         AutoResetEvent? sleeper = null;
         bool needsThread = false;
         lock (gate)
@@ -44,7 +46,7 @@ internal sealed class BlockingThreads(int threadsMax, Action<ThreadStart>? start
         sleeper?.Set();
         if (needsThread)
             AddThread();
-        return item.Done.Task;
+        return item.Task;
     }
 
     /// <summary>Runs work at once if the caller is on one of these threads, and otherwise queues it.</summary>
@@ -89,13 +91,12 @@ internal sealed class BlockingThreads(int threadsMax, Action<ThreadStart>? start
         {
             try
             {
-                item.Work();
-                item.Done.SetResult();
+                item.Begin();
             }
             catch (Exception failure)
             {
                 // The caller awaits the task and gets every failure, whatever its type.
-                item.Done.SetException(failure);
+                item.SetException(failure);
             }
         }
     }
@@ -135,8 +136,19 @@ internal sealed class BlockingThreads(int threadsMax, Action<ThreadStart>? start
         return alarm.WaitOne();
     }
 
-    private sealed record WorkItem(Action Work)
+    /// <summary>Represents queued work and its outcome.</summary>
+    internal abstract class WorkItem() : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        /// <summary>Called on one of the threads. An exception fails the task.</summary>
+        public abstract void Begin();
+    }
+
+    private sealed class Call(Action work) : WorkItem
+    {
+        public override void Begin()
+        {
+            work();
+            SetResult();
+        }
     }
 }

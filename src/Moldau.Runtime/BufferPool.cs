@@ -2,14 +2,18 @@ namespace Moldau.Protocol.Transport;
 
 /// <summary>
 /// A pool of pinned buffers in size classes from 4 KiB to 2 MiB. Last in, first out, because the first touch of a fresh page costs more
-/// than copying it, and so that a burst does not cycle through every buffer of the pool. Thread-safe.
+/// than copying it, and so that a burst does not cycle through every buffer of the pool. Each socket thread keeps some small buffers of
+/// its own. Thread-safe.
 /// </summary>
 public sealed class BufferPool
 {
     // Larger buffers leave a quarter of the idle bytes to these, which every request needs.
     private const int SmallBufferBytes = 64 * 1024;
 
-    private readonly SizeClass[] classes;
+    // What a loop keeps of each small class: enough for the receives that it submits together.
+    private const int LoopBytesPerClass = TransportLimits.EventsPerWait * TransportLimits.BatchedReceiveBytes;
+
+    private readonly PerLoop<SizeClass[]> classes;
     private readonly MemoryShare? share;
     private readonly MemoryHolder renters = new();
 
@@ -28,26 +32,19 @@ public sealed class BufferPool
     {
         this.share = share;
         int idleBytes = (int)Math.Min(TransportLimits.IdleBytesPerClass, (share?.Limit ?? long.MaxValue) / 4);
-        int count = ClassOf(TransportLimits.LargestBufferBytes) + 1;
-        classes = new SizeClass[count];
-        for (int i = 0; i < count; i++)
-            classes[i] = new SizeClass(TransportLimits.SmallestBufferBytes << i, idleBytes);
-        if (share?.Limit / 2 < (long)count * TransportLimits.IdleBytesPerClass)
+        // Other threads cannot use the buffers of a loop, so all loops together get less than the part that is left for small buffers.
+        int loopBytes = (int)Math.Min(LoopBytesPerClass, (share?.Limit ?? long.MaxValue) / 64 / Environment.ProcessorCount);
+        classes = new(ClassesUpTo(TransportLimits.LargestBufferBytes, bytes => Math.Max(1, idleBytes / bytes)), () =>
+            ClassesUpTo(SmallBufferBytes, bytes => loopBytes / bytes)
+        );
+        long ofLoops = (ClassOf(SmallBufferBytes) + 1L) * loopBytes * Environment.ProcessorCount;
+        if (share?.Limit / 2 < ofLoops + ((long)classes.Shared.Length * TransportLimits.IdleBytesPerClass))
             idleBytesMax = share!.Limit / 2;
         share?.Measure = () => IdleBytes;
     }
 
     /// <summary>Gets the bytes of all buffers that are in the pool and not rented.</summary>
-    public long IdleBytes
-    {
-        get
-        {
-            long sum = 0;
-            foreach (SizeClass size in classes)
-                sum += size.IdleBytes;
-            return sum;
-        }
-    }
+    public long IdleBytes => classes.All.Sum(static sizes => sizes.Sum(static size => size.IdleBytes));
 
     /// <summary>
     /// Returns a buffer of at least <paramref name="bytes"/> with undefined content. The caller owns it and disposes it exactly once.
@@ -57,8 +54,8 @@ public sealed class BufferPool
         Invariant.That(bytes >= 0);
         if (bytes > TransportLimits.LargestBufferBytes)
             return new PooledBuffer(null, bytes);
-        SizeClass size = classes[ClassOf(bytes)];
-        if (size.Pop() is not { } buffer)
+        SizeClass size = classes.Shared[ClassOf(bytes)];
+        if ((OfLoop(bytes)?.Pop() ?? size.Pop()) is not { } buffer)
             return new PooledBuffer(this, size.BufferBytes);
         CountIdle(-buffer.Capacity);
         buffer.MarkRented();
@@ -97,14 +94,14 @@ public sealed class BufferPool
     /// <summary>Drops the buffers that were not used since the last call. The owner of the pool calls it about every 30 seconds.</summary>
     public void Trim()
     {
-        foreach (SizeClass size in classes)
+        foreach (SizeClass size in classes.All.SelectMany(static sizes => sizes))
             CountIdle(-size.Trim());
     }
 
     internal void Return(PooledBuffer buffer)
     {
         long? most = buffer.Capacity <= SmallBufferBytes ? idleBytesMax : idleBytesMax / 4 * 3;
-        if (CountIdle(buffer.Capacity) > most || !classes[ClassOf(buffer.Capacity)].TryPush(buffer))
+        if (CountIdle(buffer.Capacity) > most || !TryKeep(buffer))
             CountIdle(-buffer.Capacity);
     }
 
@@ -114,12 +111,26 @@ public sealed class BufferPool
         return 32 - System.Numerics.BitOperations.LeadingZeroCount((uint)(rounded - 1) / TransportLimits.SmallestBufferBytes);
     }
 
+    private static SizeClass[] ClassesUpTo(int largestBytes, Func<int, int> idleMax)
+    {
+        var sizes = new SizeClass[ClassOf(largestBytes) + 1];
+        for (int i = 0, bytes = TransportLimits.SmallestBufferBytes; i < sizes.Length; i++, bytes *= 2)
+            sizes[i] = new SizeClass(bytes, idleMax(bytes));
+        return sizes;
+    }
+
+    private SizeClass? OfLoop(int bytes) =>
+        bytes <= SmallBufferBytes && PollLoop.Current is not null ? classes.Current[ClassOf(bytes)] : null;
+
+    private bool TryKeep(PooledBuffer buffer) =>
+        OfLoop(buffer.Capacity)?.TryPush(buffer) == true || classes.Shared[ClassOf(buffer.Capacity)].TryPush(buffer);
+
     private long CountIdle(long change) => idleBytesMax is null ? 0 : Interlocked.Add(ref countedIdleBytes, change);
 
-    private sealed class SizeClass(int bufferBytes, int idleBytesMax)
+    private sealed class SizeClass(int bufferBytes, int idleMax)
     {
         private readonly Lock gate = new();
-        private readonly PooledBuffer?[] idle = new PooledBuffer?[Math.Max(1, idleBytesMax / bufferBytes)];
+        private readonly PooledBuffer?[] idle = new PooledBuffer?[idleMax];
         private int count;
         private int leastSinceTrim;
 

@@ -69,6 +69,9 @@ internal sealed partial class PollLoop
     /// <summary>Gets the loop of the calling thread; null if it runs none.</summary>
     public static PollLoop? Current => current;
 
+    /// <summary>Gets the place of the loop among those of its pool, from 0.</summary>
+    public int Number { get; init; }
+
     /// <summary>Gets what ends the waits that begin on this loop.</summary>
     public LoopContext Context { get; }
 

@@ -26,7 +26,9 @@ internal sealed class PollLoopPool(int count, Func<int, bool, PollLoop> create)
 
     /// <summary>Returns loops that use io_uring if <see cref="UsesIoUring"/> is set and the system allows it.</summary>
     public static PollLoopPool Threads(int count) =>
-        new(count, static (number, usesIoUring) => new PollLoop($"moldau-sockets-{number}", usesIoUring ? CallRing.TryCreate() : null));
+        new(count, static (number, usesIoUring) =>
+            new PollLoop($"moldau-sockets-{number}", usesIoUring ? CallRing.TryCreate() : null) { Number = number }
+        );
 
     /// <summary>Returns the loop for the next connection, round robin.</summary>
     /// <exception cref="IOException">The system cannot create a loop at present.</exception>

@@ -65,7 +65,7 @@ internal sealed class PolledConnection : TcpConnection, ISocketBytes
 
     public ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation) => SendAsync(bytes, more: false, cancellation);
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     public async ValueTask SendAsync(List<ArraySegment<byte>> pieces, CancellationToken cancellation)
     {
         for (int i = 0; i < pieces.Count; i++)
@@ -137,7 +137,7 @@ internal sealed class PolledConnection : TcpConnection, ISocketBytes
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder<>))]
     private async ValueTask<int> WaitAndReceiveAsync(Memory<byte> target, CancellationToken cancellation)
     {
         int count;
@@ -207,7 +207,7 @@ internal sealed class PolledConnection : TcpConnection, ISocketBytes
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     private async ValueTask SendRestAsync(ReadOnlyMemory<byte> rest, bool more, CancellationToken cancellation)
     {
         while (rest.Length > 0)
@@ -220,7 +220,7 @@ internal sealed class PolledConnection : TcpConnection, ISocketBytes
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     private async ValueTask SendSegmentsAsync(IReadOnlyList<WireSegment> segments, CancellationToken cancellation)
     {
         try

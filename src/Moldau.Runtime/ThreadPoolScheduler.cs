@@ -32,18 +32,7 @@ public sealed class ThreadPoolScheduler(TimeProvider time, Action<string, Except
     public Task RunBlockingOn(string device, Action work) => ThreadsOf(device).Run(work);
 
     // Only the end of the loop is awaited, and only by a stop: a wait for its beginning would wake the thread pool each time.
-    Task IScheduler.StartOn(string device, string name, Func<Task> loop)
-    {
-        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _ = RunBlockingOn(device, () => _ = ReportEndAsync(RunAsync(name, loop)));
-        return ended.Task;
-
-        async Task ReportEndAsync(Task running)
-        {
-            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            ended.SetFromTask(running);
-        }
-    }
+    Task IScheduler.StartOn(string device, string name, Func<Task> loop) => ThreadsOf(device).Run(new DeviceLoop(this, name, loop));
 
     Task IScheduler.RunInPlaceOn(string device, Action work) => ThreadsOf(device).RunInPlace(work);
 
@@ -83,6 +72,17 @@ public sealed class ThreadPoolScheduler(TimeProvider time, Action<string, Except
         {
             escaped(name, failure);
             throw;
+        }
+    }
+
+    private sealed class DeviceLoop(ThreadPoolScheduler scheduler, string name, Func<Task> loop) : BlockingThreads.WorkItem
+    {
+        public override void Begin() => _ = ReportEndAsync(scheduler.RunAsync(name, loop));
+
+        private async Task ReportEndAsync(Task running)
+        {
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            SetFromTask(running);
         }
     }
 }

@@ -73,6 +73,9 @@ public static class TransportLimits
     /// <summary>Number of continuations that wait for a socket thread from which those of other threads return there.</summary>
     internal const int PostedForOthers = 16;
 
+    /// <summary>Idle objects of one kind that a loop keeps for the waits of requests. One takes up to 300 bytes.</summary>
+    internal const int IdleWaits = 256;
+
     /// <summary>How long a socket thread serves one connection while others wait. A request of 1 MiB takes about half as long.</summary>
     public static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(1);
 

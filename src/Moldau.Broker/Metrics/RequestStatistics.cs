@@ -1,9 +1,10 @@
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Metrics;
 
 /// <summary>
-/// Sums up requests for scrapes. Each thread counts in one of a few stripes, so that threads do not wait for each other. Of an API with
+/// Sums up requests for scrapes. Each socket thread counts in its own stripe, so that they do not wait for each other. Of an API with
 /// many requests a part is timed, and stands for the others: reading the clock costs more than counting. Thread-safe.
 /// </summary>
 internal sealed class RequestStatistics(TimeProvider time)
@@ -30,7 +31,7 @@ internal sealed class RequestStatistics(TimeProvider time)
     [ThreadStatic]
     private static uint turn;
 
-    private readonly Stripe[] stripes = [.. Enumerable.Range(0, Environment.ProcessorCount).Select(static _ => new Stripe())];
+    private readonly PerLoop<Stripe> stripes = new(new Stripe(), static () => new Stripe());
     private readonly uint[] timedMasks = new uint[Slots];
     private readonly long[] requestsBefore = new long[Slots];
     private readonly Lock reading = new();
@@ -54,7 +55,7 @@ internal sealed class RequestStatistics(TimeProvider time)
     /// <param name="weight">The result of <see cref="WeightOfNext"/>.</param>
     public void Record(ApiKey api, int part, short version, List<short> sortedErrors, ReadOnlySpan<double> measures, int weight)
     {
-        Stripe stripe = stripes[(uint)Environment.CurrentManagedThreadId % (uint)stripes.Length];
+        Stripe stripe = stripes.Current;
         lock (stripe.Gate)
         {
             Record(stripe.Of((int)api), version, sortedErrors, measures, weight);
@@ -72,7 +73,7 @@ internal sealed class RequestStatistics(TimeProvider time)
             if (isAging)
                 agedAt = time.GetTimestamp();
             ApiStatistics?[] sums = new ApiStatistics?[Slots];
-            foreach (Stripe stripe in stripes)
+            foreach (Stripe stripe in stripes.All)
                 stripe.AddTo(sums, isAging);
             Adapt(sums);
             return [.. Enumerable.Range(0, Slots).Where(slot => sums[slot] is not null).Select(slot => (NameOf(slot), sums[slot]!))];

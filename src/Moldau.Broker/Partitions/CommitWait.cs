@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Scheduling;
 using Moldau.Protocol;
+using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Partitions;
 
@@ -20,7 +21,7 @@ internal static class CommitWait
     /// <param name="cancellation">Cancels the wait.</param>
     /// <param name="needsReplicas">Whether the wait ends with NOT_ENOUGH_REPLICAS_AFTER_APPEND while too few replicas are in sync.</param>
     /// <param name="needsStanding">Whether the wait ends with NOT_LEADER_OR_FOLLOWER while the leadership is doubtful.</param>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder<>))]
     public static async ValueTask<ErrorCode> WaitForCommitAsync(
         this IPartition partition,
         long offset,
@@ -37,7 +38,7 @@ internal static class CommitWait
             Waiter? waiter = null;
             if (partition.HighWatermark < offset)
             {
-                waiter = new Waiter { Operation = DelayedOperation.Produce };
+                waiter = Waiter.Rent(DelayedOperation.Produce);
                 partition.Watchers.Add(waiter);
             }
 
@@ -50,6 +51,7 @@ internal static class CommitWait
                 return ErrorCode.NotLeaderOrFollower;
             if (waiter is not null && !await purgatory.WaitAsync(waiter, deadline, cancellation))
                 return partition.CommitOf(offset, epoch) ?? ErrorCode.RequestTimedOut;
+            waiter?.Recycle();
         }
     }
 }

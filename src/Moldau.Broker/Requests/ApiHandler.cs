@@ -1,6 +1,7 @@
 using Moldau.Broker.Requests.Connections;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Protocol.Transport;
 using Moldau.Security.Authorization;
 
 namespace Moldau.Broker.Requests;
@@ -82,8 +83,8 @@ internal abstract class ApiHandler(ApiKey key, short minVersion, short maxVersio
     protected static IEnumerable<T> Refusals<T>(ILookup<ErrorCode, string> names, Func<string, ErrorCode, T> entry) =>
         names.Where(static same => same.Key != ErrorCode.None).SelectMany(same => same.Select(name => entry(name, same.Key)));
 
-    /// <summary>Returns a recycled or new context for the next request.</summary>
-    internal abstract RequestContext Rent(ClientConnection connection);
+    /// <summary>Returns a recycled or new context for the next request, whose size is given if it may be large.</summary>
+    internal abstract RequestContext Rent(ClientConnection connection, int frameBytes = 0);
 }
 
 /// <summary>
@@ -105,8 +106,11 @@ internal abstract class ApiHandler<TRequest, TResponse>(
     /// <summary>Maximum number of idle request contexts that are kept for each API.</summary>
     private const int IdleContextsPerApi = 64;
 
+    /// <summary>How many more each socket thread keeps.</summary>
+    private const int IdleContextsPerLoop = 4;
+
     /// <summary>
-    /// Size of a request or response, without records, beyond which its context is not reused: the context would keep the arrays of a large
+    /// Size of a request or response, without records, beyond which its context is not pooled: the context would keep the arrays of a large
     /// message.
     /// </summary>
     private const int RecycledMessageBytes = 256 * 1024;
@@ -114,8 +118,12 @@ internal abstract class ApiHandler<TRequest, TResponse>(
     /// <summary>The same for the many APIs that list or describe, which are not on the data path.</summary>
     private const int RecycledDescriptionBytes = 4 * 1024;
 
-    private readonly Lock gate = new();
-    private readonly Stack<Context> idle = new();
+    // Only producers keep many requests of one loop waiting whose contexts are small.
+    private readonly LoopPool<Context> idle = new(key == ApiKey.Produce ? IdleContextsPerApi : IdleContextsPerLoop, IdleContextsPerApi);
+
+    // The last context that was too large for the pool. New objects for each such request would outlive the youngest generation, and
+    // collecting them would cost as much as the request. Weak, so that it takes no memory that is needed.
+    private WeakReference<Context>? large;
 
     /// <summary>
     /// Handles a request: reads <c>context.Request</c> and fills <c>context.Response</c>, whose fields have their defaults. Runs on the
@@ -124,18 +132,27 @@ internal abstract class ApiHandler<TRequest, TResponse>(
     /// </summary>
     protected internal abstract ValueTask HandleAsync(Context context);
 
-    internal override RequestContext Rent(ClientConnection connection)
+    internal override RequestContext Rent(ClientConnection connection, int frameBytes = 0)
     {
-        Context? context;
-        lock (gate)
-            idle.TryPop(out context);
-        context ??= new Context(this);
+        Context context = TakeLarge(frameBytes) ?? idle.Take() ?? new Context(this);
         context.Begin(connection);
         return context;
     }
 
+    // A much smaller request must not keep it alive.
+    private Context? TakeLarge(int frameBytes) =>
+        large is { } last
+        && last.TryGetTarget(out Context? context)
+        && frameBytes > context.LargestFrameBytes / 2
+        && Interlocked.CompareExchange(ref large, null, last) == last
+            ? context
+            : null;
+
     internal sealed class Context(ApiHandler<TRequest, TResponse> handler) : RequestContext<TRequest, TResponse>
     {
+        /// <summary>Gets the size of its largest request that was too large for the pool; 0 if there was none.</summary>
+        internal int LargestFrameBytes { get; private set; }
+
         internal override ApiHandler Handler => handler;
 
         internal override ValueTask HandleAsync() => handler.HandleAsync(this);
@@ -147,13 +164,12 @@ internal abstract class ApiHandler<TRequest, TResponse>(
             // A large message without records has many array elements, which a recycled one would keep.
             int recycledBytes = handler.Describes ? RecycledDescriptionBytes : RecycledMessageBytes;
             if ((FrameBytes > recycledBytes && !handler.HoldsFrame) || ResponseBytes > recycledBytes)
-                return;
+                LargestFrameBytes = Math.Max(LargestFrameBytes, FrameBytes);
             Response.Reset();
-            lock (handler.gate)
-            {
-                if (handler.idle.Count < IdleContextsPerApi)
-                    handler.idle.Push(this);
-            }
+            if (LargestFrameBytes == 0)
+                handler.idle.TryReturn(this);
+            else if (LargestFrameBytes > RecycledDescriptionBytes)
+                handler.large = new WeakReference<Context>(this);
         }
     }
 }

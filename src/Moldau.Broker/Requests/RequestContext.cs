@@ -15,6 +15,8 @@ internal abstract class RequestContext : IMeasuredRequest
     private Access? forwarded;
     private bool hasFailed;
     private RequestTimes times;
+    private ValueTask handling;
+    private Action? finish;
 
     /// <summary>Gets the connection that the request came on.</summary>
     public ClientConnection Connection { get; private set; } = null!;
@@ -167,6 +169,21 @@ internal abstract class RequestContext : IMeasuredRequest
     }
 
     internal abstract ValueTask HandleAsync();
+
+    /// <summary>Has the connection finish the request when its handler has ended. Unlike an async method, this wait allocates nothing.</summary>
+    internal void FinishAfter(ValueTask work)
+    {
+        handling = work;
+        finish ??= () =>
+        {
+            (ValueTask ended, handling) = (handling, default);
+            _ = Connection.FinishAsync(this, ended);
+        };
+        if (work.IsCompleted)
+            finish();
+        else
+            work.GetAwaiter().OnCompleted(finish);
+    }
 
     /// <summary>Recycles the context once its response has been sent or dropped.</summary>
     internal abstract void Release();

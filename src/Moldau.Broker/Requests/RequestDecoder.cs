@@ -35,7 +35,7 @@ internal sealed class RequestDecoder(HandlerTable handlers, ListenerKind listene
             throw new RefusedRequestException(key, version);
         }
 
-        RequestContext context = handler.Rent(connection);
+        RequestContext context = handler.Rent(connection, frame.Length);
         try
         {
             DecodeInto(context, frame, version);

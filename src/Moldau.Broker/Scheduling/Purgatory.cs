@@ -1,45 +1,21 @@
 using System.Runtime.CompilerServices;
-using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 
 namespace Moldau.Broker.Scheduling;
 
 /// <summary>
-/// Holds requests that wait for an event or a deadline, like Kafka's purgatory. One heap and one timer serve all deadlines; before its
+/// Holds requests that wait for an event or a deadline, like Kafka's purgatory. Each socket thread has its own deadlines; before its
 /// deadline a request is woken by the partitions that it watches (<see cref="Watchers"/>). Thread-safe.
 /// </summary>
-internal sealed class Purgatory : IDisposable
+internal sealed class Purgatory(TimeProvider time) : IDisposable
 {
-    private readonly TimeProvider time;
-    private readonly Lock gate = new();
-    private readonly ITimer timer;
-    private Waiter?[] heap = new Waiter?[16];
-    private readonly int[] countByOperation = new int[Enum.GetValues<DelayedOperation>().Length];
-    private int count;
-    private long armedFor = long.MaxValue;
-
-    public Purgatory(TimeProvider time)
-    {
-        this.time = time;
-        timer = time.CreateTimer(static self => ((Purgatory)self!).Expire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-    }
+    private readonly PerLoop<DeadlineHeap> heaps = new(new DeadlineHeap(time), () => new DeadlineHeap(time));
 
     /// <summary>Gets the number of waiting requests.</summary>
-    public int Count
-    {
-        get
-        {
-            lock (gate)
-                return count;
-        }
-    }
+    public int Count => heaps.All.Sum(static heap => heap.Count);
 
     /// <summary>Returns the number of waiting requests of a kind.</summary>
-    public int CountOf(DelayedOperation operation)
-    {
-        lock (gate)
-            return countByOperation[(int)operation];
-    }
+    public int CountOf(DelayedOperation operation) => heaps.All.Sum(heap => heap.CountOf(operation));
 
     public long DeadlineAfter(TimeSpan delay) =>
         delay == Timeout.InfiniteTimeSpan ? long.MaxValue : time.GetTimestamp() + (long)(delay.TotalSeconds * time.TimestampFrequency);
@@ -50,125 +26,25 @@ internal sealed class Purgatory : IDisposable
     /// otherwise it could miss the wake-up.
     /// </summary>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder<>))]
     public async ValueTask<bool> WaitAsync(Waiter waiter, long deadline, CancellationToken cancellation)
     {
         if (waiter.IsDone)
             return await waiter.WaitAsync();
-        Add(waiter, deadline);
+        DeadlineHeap heap = heaps.Current;
+        heap.Add(waiter, deadline);
         using (cancellation.UnsafeRegister(static state => ((Waiter)state!).TryEnd(false), waiter))
         {
             bool woken = await waiter.WaitAsync();
-            Remove(waiter);
+            heap.Remove(waiter);
             cancellation.ThrowIfCancellationRequested();
             return woken;
         }
     }
 
-    public void Dispose() => timer.Dispose();
-
-    private void Add(Waiter waiter, long deadline)
+    public void Dispose()
     {
-        lock (gate)
-        {
-            waiter.Deadline = deadline;
-            if (count == heap.Length)
-                Array.Resize(ref heap, count * 2);
-            countByOperation[(int)waiter.Operation]++;
-            SiftUp(count++, waiter);
-            Arm();
-        }
-    }
-
-    private void Remove(Waiter waiter)
-    {
-        lock (gate)
-        {
-            if (waiter.HeapIndex >= 0)
-                RemoveAt(waiter.HeapIndex);
-        }
-    }
-
-    private void Expire()
-    {
-        using (LoopQueue.Gather())
-            lock (gate)
-            {
-                armedFor = long.MaxValue;
-                long now = time.GetTimestamp();
-                while (count > 0 && heap[0]!.Deadline <= now)
-                {
-                    Waiter first = heap[0]!;
-                    RemoveAt(0);
-                    first.TryEnd(false);
-                }
-
-                Arm();
-            }
-    }
-
-    // The timer may fire too early if its request has ended before the deadline. That costs less than to set it again for each such
-    // request.
-    private void Arm()
-    {
-        if (count == 0 || heap[0]!.Deadline >= armedFor)
-            return;
-        armedFor = heap[0]!.Deadline;
-        TimeSpan wait = TimeSpan.FromSeconds((double)(armedFor - time.GetTimestamp()) / time.TimestampFrequency);
-        // Rounded up: a timer that fires before the deadline would be set again and again within the last millisecond. A timer is limited
-        // to 49 days; if it fires early, it is set again.
-        timer.Change(
-            TimeSpan.FromMilliseconds(Math.Clamp(Math.Ceiling(wait.TotalMilliseconds), 1, int.MaxValue)),
-            Timeout.InfiniteTimeSpan
-        );
-    }
-
-    private void RemoveAt(int index)
-    {
-        Waiter removed = heap[index]!;
-        Waiter last = heap[--count]!;
-        heap[count] = null;
-        removed.HeapIndex = -1;
-        countByOperation[(int)removed.Operation]--;
-        if (removed == last)
-            return;
-        if (index > 0 && last.Deadline < heap[(index - 1) / 2]!.Deadline)
-            SiftUp(index, last);
-        else
-            SiftDown(index, last);
-    }
-
-    private void SiftUp(int index, Waiter waiter)
-    {
-        while (index > 0 && heap[(index - 1) / 2]!.Deadline > waiter.Deadline)
-        {
-            Place(index, heap[(index - 1) / 2]!);
-            index = (index - 1) / 2;
-        }
-
-        Place(index, waiter);
-    }
-
-    private void SiftDown(int index, Waiter waiter)
-    {
-        while (2 * index + 1 < count)
-        {
-            int child = 2 * index + 1;
-            if (child + 1 < count && heap[child + 1]!.Deadline < heap[child]!.Deadline)
-                child++;
-            if (heap[child]!.Deadline >= waiter.Deadline)
-                break;
-            Place(index, heap[child]!);
-            index = child;
-        }
-
-        Place(index, waiter);
-    }
-
-    private void Place(int index, Waiter waiter)
-    {
-        heap[index] = waiter;
-        waiter.HeapIndex = index;
-        Invariant.That(index < count);
+        foreach (DeadlineHeap heap in heaps.All)
+            heap.Dispose();
     }
 }

@@ -6,19 +6,21 @@ namespace Moldau.Broker.Scheduling;
 /// <summary>
 /// Represents the wait of a request, like Kafka's DelayedOperation: it ends when a partition wakes the request, or at the deadline. The
 /// request continues from the <see cref="ActionQueue"/>, on a socket thread or on the scheduler, never on the stack of the append that has
-/// woken it. Each wait needs a new instance.
+/// woken it. Each wait needs an instance of its own.
 /// </summary>
 internal sealed class Waiter : IValueTaskSource<bool>, IQueuedAction
 {
+    private static readonly LoopPool<Waiter> Idle = new(TransportLimits.IdleWaits, TransportLimits.IdleWaits);
+
     private ManualResetValueTaskSourceCore<bool> source = new() { RunContinuationsAsynchronously = true };
     private int isDone;
     private bool isWoken;
 
-    /// <summary>Gets what waits.</summary>
-    public DelayedOperation Operation { get; init; }
+    /// <summary>Gets or sets what waits.</summary>
+    public DelayedOperation Operation { get; set; }
 
-    /// <summary>Gets the socket thread to which the wait returns, by default that of the caller; null for the scheduler.</summary>
-    public LoopContext? Home { get; init; } = LoopContext.OfThread;
+    /// <summary>Gets or sets the socket thread to which the wait returns, by default the caller's; null for the scheduler.</summary>
+    public LoopContext? Home { get; set; } = LoopContext.OfThread;
 
     /// <summary>Gets whether the wait has ended.</summary>
     public bool IsDone => Volatile.Read(ref isDone) != 0;
@@ -28,6 +30,26 @@ internal sealed class Waiter : IValueTaskSource<bool>, IQueuedAction
 
     /// <summary>Gets or sets the timestamp of the deadline.</summary>
     internal long Deadline { get; set; }
+
+    /// <summary>Returns a recycled or new waiter.</summary>
+    public static Waiter Rent(DelayedOperation operation)
+    {
+        Waiter waiter = Idle.Take() ?? new Waiter();
+        (waiter.Operation, waiter.Home) = (operation, LoopContext.OfThread);
+        return waiter;
+    }
+
+    /// <summary>
+    /// Keeps the waiter for another wait. Allowed only if it has watched a single partition, which has woken it: otherwise a list of
+    /// <see cref="Watchers"/> still has it.
+    /// </summary>
+    public void Recycle()
+    {
+        source.Reset();
+        source.RunContinuationsAsynchronously = true;
+        isDone = 0;
+        Idle.TryReturn(this);
+    }
 
     /// <summary>Completes with true when the request is woken, and with false at the deadline.</summary>
     public ValueTask<bool> WaitAsync() => new(this, source.Version);

@@ -11,6 +11,9 @@ internal sealed class Watchers
 
     private readonly Lock gate = new();
     private List<Waiter>? waiting;
+
+    // The emptied list of the last wake-up.
+    private List<Waiter>? spare;
     private int pruneAt = WatchersBeforePrune;
 
     /// <summary>Adds a waiter, which is removed by the next wake-up.</summary>
@@ -18,7 +21,7 @@ internal sealed class Watchers
     {
         lock (gate)
         {
-            waiting ??= [];
+            waiting ??= Interlocked.Exchange(ref spare, null) ?? [];
             if (waiting.Count >= pruneAt)
                 Prune();
             waiting.Add(waiter);
@@ -43,6 +46,9 @@ internal sealed class Watchers
             return;
         foreach (Waiter waiter in woken)
             waiter.TryEnd(true);
+        woken.Clear();
+        if (woken.Capacity <= WatchersBeforePrune)
+            Volatile.Write(ref spare, woken);
     }
 
     // Waits that end at their deadline or by another partition stay in the list. Without this, it would grow in a partition without

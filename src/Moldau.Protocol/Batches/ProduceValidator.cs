@@ -12,6 +12,10 @@ namespace Moldau.Protocol.Batches;
 /// </summary>
 public static class ProduceValidator
 {
+    // Holds no array between two batches.
+    [ThreadStatic]
+    private static PooledBuffer? decompressed;
+
     /// <summary>Validates records. Returns null if they can be appended.</summary>
     /// <param name="payload">The records field in the memory of the request. It may be patched in place, even if validation fails.</param>
     /// <param name="options">The configuration of the topic.</param>
@@ -97,7 +101,7 @@ public static class ProduceValidator
         {
             if (source != CompressionType.None)
             {
-                plain = new PooledBuffer();
+                plain = decompressed ??= new PooledBuffer();
                 RecordCompression.Decompress(source, records, options.DecompressedBytesMax, plain);
                 records = plain.Span;
             }

@@ -87,7 +87,7 @@ internal sealed class ConnectionStream(IConnection connection, BufferPool buffer
     /// <summary>Collects what is written from now on, until <see cref="SendCollectedAsync"/>.</summary>
     public void Collect(long expectedBytes) =>
         output = buffers.RentUpTo(
-            (int)Math.Min(expectedBytes + TransportLimits.TlsRecordBytes, TransportLimits.CopiedRegionBytes),
+            (int)Math.Min(expectedBytes + Math.Min(expectedBytes, TransportLimits.TlsRecordBytes), TransportLimits.CopiedRegionBytes),
             IsHandshaking ? TransportLimits.TlsRecordBytes : TransportLimits.SmallestBufferBytes
         );
 
@@ -158,7 +158,7 @@ internal sealed class ConnectionStream(IConnection connection, BufferPool buffer
         return count;
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder<>))]
     private async ValueTask<int> ReceiveAsync(Memory<byte> target, CancellationToken cancellation)
     {
         int count = -1;
@@ -217,7 +217,7 @@ internal sealed class ConnectionStream(IConnection connection, BufferPool buffer
         isEstablished = true;
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder<>))]
     private async ValueTask<int> ReceiveReplyAsync(Memory<byte> target, CancellationToken cancellation)
     {
         await SendCollectedAsync(cancellation);
@@ -230,7 +230,7 @@ internal sealed class ConnectionStream(IConnection connection, BufferPool buffer
         return connection.SendAsync(segment, cancellation);
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     private async ValueTask CollectAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
         if (written + bytes.Length > output!.Capacity)

@@ -79,7 +79,7 @@ public sealed class TlsConnection(IConnection inner, BufferPool buffers, Func<Ac
     }
 
     /// <inheritdoc/>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     public async ValueTask WaitReadableAsync(CancellationToken cancellation)
     {
         // Decrypted bytes may be left while the socket is silent. Only SslStream knows.
@@ -87,7 +87,7 @@ public sealed class TlsConnection(IConnection inner, BufferPool buffers, Func<Ac
     }
 
     /// <inheritdoc/>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> target, CancellationToken cancellation)
     {
         try
@@ -101,7 +101,7 @@ public sealed class TlsConnection(IConnection inner, BufferPool buffers, Func<Ac
     }
 
     /// <inheritdoc/>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     public async ValueTask SendAsync(IReadOnlyList<WireSegment> segments, CancellationToken cancellation)
     {
         if (segments.Count == 0)

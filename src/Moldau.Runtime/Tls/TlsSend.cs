@@ -12,42 +12,39 @@ internal sealed class TlsSend(SslStream encrypted, ConnectionStream stream, Buff
     private PooledBuffer? staging;
     private int staged;
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     public async ValueTask SendAsync(IReadOnlyList<WireSegment> segments, CancellationToken cancellation)
     {
         long total = 0;
-        foreach (WireSegment segment in segments)
-            total += segment.Length;
-        bool hasSeveralRecords = total > TransportLimits.TlsRecordBytes;
-        if (hasSeveralRecords)
-            stream.Collect(total);
+        for (int i = 0; i < segments.Count; i++)
+            total += segments[i].Length;
+        // Also a single record, because SslStream allocates if its write has to wait, as for a send that is submitted with others.
+        stream.Collect(total);
         try
         {
             if (segments.Count > 1 || segments[0].Region is not null)
                 staging = buffers.RentUpTo((int)Math.Min(total, TransportLimits.CopiedRegionBytes), TransportLimits.StagedPieceMaxBytes);
-            foreach (WireSegment segment in segments)
+            for (int i = 0; i < segments.Count; i++)
             {
-                if (segment.Region is { } region)
+                if (segments[i].Region is { } region)
                     await AddAsync(region, cancellation);
                 else
-                    await AddAsync(segment.Memory, cancellation);
+                    await AddAsync(segments[i].Memory, cancellation);
             }
 
             await WriteStagedAsync(cancellation);
-            if (hasSeveralRecords)
-                await stream.SendCollectedAsync(cancellation);
+            await stream.SendCollectedAsync(cancellation);
         }
         finally
         {
             staging?.Dispose();
             staging = null;
             staged = 0;
-            if (hasSeveralRecords)
-                stream.EndCollection();
+            stream.EndCollection();
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     private async ValueTask AddAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
         if (bytes.IsEmpty)
@@ -65,7 +62,7 @@ internal sealed class TlsSend(SslStream encrypted, ConnectionStream stream, Buff
         staged += bytes.Length;
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     private async ValueTask AddAsync(FileRegion region, CancellationToken cancellation)
     {
         for (int done = 0, count; done < region.Length; done += count)

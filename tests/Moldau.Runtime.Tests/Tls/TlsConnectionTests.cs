@@ -146,6 +146,8 @@ public sealed class TlsConnectionTests : IDisposable
         (TlsConnection client, TlsConnection server) = await ConnectAsync();
         await client.SendAsync([new WireSegment(new byte[40_000])], Token);
         await ReceiveAsync(server, 40_000);
+        // The send that fails below finds its buffer in the pool.
+        buffers.Rent(1).Dispose();
         ValueTask wait = server.WaitReadableAsync(Token);
         long idle = buffers.IdleBytes;
         server.Abort();

@@ -53,7 +53,7 @@ internal sealed class ProduceHandler(
 
     public override bool HoldsFrame => true;
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     protected internal override async ValueTask HandleAsync(Context context)
     {
         PendingAppends pending = context.Scratch as PendingAppends ?? new PendingAppends();
@@ -357,7 +357,7 @@ internal sealed class ProduceHandler(
 
     // Sequential waits take no longer than the slowest partition. The log has already requested the flushes; see LogEvents for how they
     // complete the wait.
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     private async ValueTask WaitForCommitAsync(Context context, PendingAppends pending)
     {
         var timeout = TimeSpan.FromMilliseconds(Math.Max(0, context.Request.TimeoutMs));

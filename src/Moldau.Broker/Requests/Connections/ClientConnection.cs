@@ -436,7 +436,7 @@ internal sealed class ClientConnection : IResponseOwner
         }
 
         ValueTask ended = nextRequest.WaitAsync();
-        _ = FinishAsync(context, work);
+        context.FinishAfter(work);
         return memory is { IsTaken: true } ? ReturnMemoryAfterAsync(ended) : ended;
     }
 
@@ -446,7 +446,8 @@ internal sealed class ClientConnection : IResponseOwner
         memory!.Return();
     }
 
-    private async Task FinishAsync(RequestContext context, ValueTask work)
+    /// <summary>Completes a request whose handler has ended after a wait.</summary>
+    internal async Task FinishAsync(RequestContext context, ValueTask work)
     {
         try
         {

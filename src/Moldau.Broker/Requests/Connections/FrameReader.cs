@@ -70,7 +70,7 @@ internal sealed class FrameReader(IConnection connection, BufferPool buffers, Fu
     /// <summary>
     /// Receives more bytes; false when the client has closed its side. Frames that were taken before are invalid afterwards.
     /// </summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(LoopTaskBuilder<>))]
     public async ValueTask<bool> FillAsync()
     {
         int count = -1;

@@ -64,8 +64,8 @@ internal sealed class ResponseBatch(RequestMetrics metrics, IResponseOwner owner
     /// <summary>Releases the file regions in the writer and the contexts, once the responses were sent or dropped.</summary>
     public void Release(WireWriter writer)
     {
-        foreach (WireSegment segment in writer.Segments)
-            segment.Region?.File.Release();
+        for (int i = 0; i < writer.Segments.Count; i++)
+            writer.Segments[i].Region?.File.Release();
         writer.Reset();
         foreach (RequestContext context in contexts)
         {

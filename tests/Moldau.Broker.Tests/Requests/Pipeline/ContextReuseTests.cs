@@ -36,4 +36,32 @@ public sealed class ContextReuseTests
         );
         Assert.Equal(isReused, contexts[0] == contexts[1]);
     }
+
+    [Fact]
+    public void The_context_of_a_large_request_serves_only_requests_of_a_similar_size()
+    {
+        List<RequestContext> contexts = [];
+        var handler = new ScriptedHandler<ListGroupsRequest, ListGroupsResponse>(ApiKey.ListGroups, context =>
+        {
+            foreach (string state in context.Request.StatesFilter)
+                context.Response.Groups.Add().GroupId = state;
+            contexts.Add(context);
+            return ValueTask.CompletedTask;
+        });
+        ServerWorld.Run(
+            async world =>
+            {
+                RawClient client = await world.ConnectAsync();
+                foreach (int count in (int[])[1, 10_000, 1, 9_000])
+                {
+                    string[] names = [.. Enumerable.Range(count, count).Select(static i => $"{i}")];
+                    ListGroupsResponse response = await client.AskAsync(new ListGroupsRequest { StatesFilter = [.. names] }, 4);
+                    Assert.Equal(names, response.Groups.Select(static group => group.GroupId));
+                }
+            },
+            [handler]
+        );
+        Assert.NotSame(contexts[1], contexts[2]);
+        Assert.Same(contexts[1], contexts[3]);
+    }
 }
