@@ -39,7 +39,6 @@ internal static class FaultCells
         await cluster.CreateAsync("flood", 1);
         await cluster.DrainAsync();
         cluster.SetVolumes(cluster.Options.Volume with { MegabytesPerSecond = bandwidth });
-        var watch = cluster.RunAsync($"watch seconds={Seconds + 2}");
         var sent = await cluster.ProduceAsync(
             "flood",
             Seconds,
@@ -58,7 +57,7 @@ internal static class FaultCells
             new("acknowledged records lost", missing, IsFailure: missing > 0),
             new("acknowledged records", sent["records"], IsFailure: sent["records"] == 0),
             new("accepted, % of the bandwidth", 100 * sent["mb_s"] / bandwidth),
-            .. Changes(await watch, areFailures: false),
+            new("new leader epochs", (await cluster.RunAsync("epoch topic=flood"))["epoch"]),
         ];
 
         async Task<double> MissingAsync() => (await cluster.RunAsync("verify topic=flood seconds=10"))["missing"];

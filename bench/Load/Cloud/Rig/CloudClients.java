@@ -61,6 +61,7 @@ public class CloudClients {
                 case "watch" -> watch(admin);
                 case "reassign" -> reassign(admin);
                 case "stored" -> stored(admin);
+                case "epoch" -> epoch(admin);
                 case "controller" -> report("id", admin.describeMetadataQuorum().quorumInfo().get().leaderId());
                 default -> throw new IllegalArgumentException(command);
             }
@@ -236,6 +237,12 @@ public class CloudClients {
         admin.alterPartitionReassignments(moves).all().get();
         while (now() < end && !admin.listPartitionReassignments().reassignments().get().isEmpty()) Thread.sleep(500);
         report("seconds", now() < end ? now() - began : Double.NaN);
+    }
+
+    /** Finds the leader epoch of partition 0. */
+    void epoch(Admin admin) throws Exception {
+        var partition = new TopicPartition(topic, 0);
+        report("epoch", admin.listOffsets(Map.of(partition, OffsetSpec.latest())).partitionResult(partition).get().leaderEpoch().orElse(0));
     }
 
     /** Adds up the bytes of a topic on broker 1. */
