@@ -14,7 +14,7 @@ internal sealed class FetchPacing
     private const int QuickFlushWaitMs = 50;
 
     private long? roundTripMs;
-    private long flushBeganMs;
+    private long? flushBeganMs;
 
     /// <summary>Records a response.</summary>
     /// <param name="elapsedMs">The time since its request.</param>
@@ -36,10 +36,12 @@ internal sealed class FetchPacing
     /// <param name="lastFlushMs">How long the previous flush took.</param>
     public long? HoldUntil(long nowMs, long lastFlushMs)
     {
+        if (flushBeganMs is not { } beganMs)
+            return null;
         long tripMs = roundTripMs ?? 0,
-            dueMs = flushBeganMs + lastFlushMs;
+            dueMs = beganMs + lastFlushMs;
         (long fromMs, long untilMs) =
-            lastFlushMs < tripMs + QuickFlushMs ? (flushBeganMs, dueMs + QuickFlushWaitMs) : (dueMs - tripMs, dueMs + tripMs);
+            lastFlushMs < tripMs + QuickFlushMs ? (beganMs, dueMs + QuickFlushWaitMs) : (dueMs - tripMs, dueMs + tripMs);
         return fromMs <= nowMs && nowMs < untilMs ? untilMs : null;
     }
 }

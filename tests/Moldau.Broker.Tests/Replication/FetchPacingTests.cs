@@ -26,6 +26,7 @@ public sealed class FetchPacingTests
     public void Neither_waits_at_the_leader_nor_one_slow_response_count_as_distance()
     {
         var pacing = new FetchPacing();
+        pacing.FlushBegan(0);
 
         pacing.Answered(500, mayHaveWaited: true);
         Assert.Null(pacing.HoldUntil(0, lastFlushMs: 20));
