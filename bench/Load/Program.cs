@@ -4,6 +4,7 @@ using Moldau.Load.Compare;
 using Moldau.Load.Compare.Runs;
 using Moldau.Load.Mirrors;
 using Moldau.Load.Partitions;
+using Moldau.Load.Requests;
 using Moldau.Load.Scrub;
 using Moldau.Load.Startup;
 using Moldau.Load.Tables;
@@ -47,6 +48,12 @@ try
             return await CompareBench.RunAsync(CompareOptions.Parse(rest));
         case ["cloud" or "cloud-soak", .. var rest]:
             return await CloudBench.RunAsync(CloudOptions.Parse(rest, isSoak: args[0] == "cloud-soak"));
+        case ["produce-cost", .. { Length: <= 1 } node]:
+            await ProduceCostBench.RunAsync(node.FirstOrDefault() ?? MoldauProgram.BuiltExecutable());
+            return 0;
+        case ["large-requests", .. { Length: <= 1 } node]:
+            await LargeRequestBench.RunAsync(node.FirstOrDefault() ?? await PublishedNode.MakeAsync());
+            return 0;
         // A program that was published for this, with the moldau executable.
         case ["client", var program, var executable]:
             await ClientProgram.RunAsync(program, executable);

@@ -58,7 +58,7 @@ internal sealed class CloudCluster(Region region, CloudOptions options) : IAsync
         }
     }
 
-    /// <summary>Creates the topics <c>one</c> and <c>many</c>, and gives the JIT compilers their work. Only the first call does so.</summary>
+    /// <summary>Creates the topics <c>one</c> and <c>many</c>, and gives the JIT compilers their work, once.</summary>
     public async Task WarmUpAsync()
     {
         if (isWarm)

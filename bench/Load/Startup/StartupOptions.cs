@@ -50,6 +50,8 @@ internal sealed record StartupOptions
               mirror               a mirror of Apache Kafka: throughput beside MirrorMaker 2, lag, a promotion, 5,000 partitions
                 --peer DIR         Apache Kafka, the source (required)
                 --node --quick     as above; quick: 30 MB and 100 partitions, with the built executable
+              produce-cost [FILE]  allocated bytes and shared locks per Produce request, of a built moldau executable (this build)
+              large-requests [FILE]  CPU time of requests with 1,000 and 10,000 names (the executable is published first)
               batches DIR          batches, records and bytes of a partition's segments
 
             """

@@ -2,7 +2,7 @@ using Moldau.Load.Cloud.Rig;
 
 namespace Moldau.Load.Cloud.Cells;
 
-/// <summary>The cells in which volumes stop, slow down or are overloaded. They run in real time, because the brokers' timers decide them.</summary>
+/// <summary>The cells in which volumes stop, slow down or are overloaded. They run in real time, like the brokers' timers.</summary>
 internal static class FaultCells
 {
     private const string Steady = "rate=1000";

@@ -77,7 +77,8 @@ internal sealed class SoakRun
         cluster.ProduceAsync(
             topic,
             seconds,
-            $"rate={share * bytesPerSecond / CloudCluster.RecordBytes} skip={WarmupSeconds} windows={windows} batch.size=65536 {arguments}"
+            $"rate={share * bytesPerSecond / CloudCluster.RecordBytes} skip={WarmupSeconds} windows={windows} "
+                + $"batch.size=65536 {arguments}"
         );
 
     // The page cache would hold the whole volume, so closed segments are dropped before the lagging consumer reaches them.

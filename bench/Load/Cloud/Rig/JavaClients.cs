@@ -5,7 +5,7 @@ using Moldau.Processes;
 
 namespace Moldau.Load.Cloud.Rig;
 
-/// <summary>Runs <c>CloudClients.java</c>. One virtual machine serves all cells of both brokers, so that its code is compiled once.</summary>
+/// <summary>Runs <c>CloudClients.java</c>. One virtual machine serves all cells, so that its code is compiled once.</summary>
 internal sealed class JavaClients : IDisposable
 {
     private static readonly string Source = Path.Combine(RepositoryFolder.Root, "bench", "Load", "Cloud", "Rig", "CloudClients.java");

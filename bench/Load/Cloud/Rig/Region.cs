@@ -2,7 +2,7 @@ using Moldau.Processes;
 
 namespace Moldau.Load.Cloud.Rig;
 
-/// <summary>Represents what all clusters of a run share: three hosts for nodes, one with the clients, and the network between them.</summary>
+/// <summary>Represents what all clusters of a run share: three hosts for nodes, one with the clients, and the network.</summary>
 internal sealed class Region : IDisposable
 {
     private const int NodeHosts = 3;

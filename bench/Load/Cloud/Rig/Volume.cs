@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Moldau.Load.Cloud.Rig;
 
-/// <summary>Represents a network volume of a host: a real file system on a loop device, whose blocks are a <see cref="VolumeImage"/>.</summary>
+/// <summary>Represents a network volume of a host: a real file system on a loop device over a <see cref="VolumeImage"/>.</summary>
 /// <remarks>
 /// Only child processes touch the file system. If this process were killed while a thread waits for the volume that another thread
 /// serves, it could never exit.
