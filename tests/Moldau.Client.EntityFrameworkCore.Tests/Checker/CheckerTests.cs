@@ -36,7 +36,9 @@ public sealed class CheckerTests(Databases databases)
         await using (await Bank.StartAsync(setup))
         await using (instances > 1 ? await Bank.StartAsync(setup) : null)
         {
-            await TestApp.UntilAsync(async () => await auditor.CountCreditsAsync() >= credits);
+            // In steps, so that only a bank without progress runs into the timeout.
+            for (int step = 10; step <= credits; step += 10)
+                await TestApp.UntilAsync(async () => await auditor.CountCreditsAsync() >= step);
             await auditor.CloseAsync(patienceSeconds: bug == PlantedBug.None ? 60 : 2);
         }
 

@@ -36,7 +36,7 @@ internal sealed partial class BugPlanter(PlantedBug bug) : DbCommandInterceptor
             PlantedBug.RelayResendsAfterFailure when sql.StartsWith("SELECT DISTINCT k.\"KeyHash\"", StringComparison.Ordinal) =>
                 $"""{sql}; UPDATE {Outbox} SET "Batch" = 0 WHERE "Batch" IN (SELECT DISTINCT "Batch" FROM {Outbox} ORDER BY 1 DESC LIMIT 3)""",
             PlantedBug.RelayIgnoresOrder => SendingOrder().Replace(sql, "$0 DESC"),
-            PlantedBug.InboxForgetsRecords when sql.Contains("INSERT INTO \"KafkaInboxRecord\"", StringComparison.Ordinal) => ForgetAll(
+            PlantedBug.InboxForgetsRecords when sql.Contains("INSERT INTO \"KafkaInboxRecord\"", StringComparison.Ordinal) => ForgetSome(
                 command
             ),
             _ => sql,
@@ -44,12 +44,13 @@ internal sealed partial class BugPlanter(PlantedBug bug) : DbCommandInterceptor
         return new(result);
     }
 
-    // The rows get fingerprints that no record has.
-    private static string ForgetAll(DbCommand command) => Fingerprint().Replace(command.CommandText, "$1(random() * 1e18)::bigint");
+    // Some rows get fingerprints that no record has. If all did, the worker would do nothing but rewind.
+    private static string ForgetSome(DbCommand command) =>
+        Fingerprint().Replace(command.CommandText, "$1CASE WHEN random() < 0.1 THEN (random() * 1e18)::bigint ELSE $2 END");
 
     [GeneratedRegex("""ORDER BY k."DueAtMs", k."Id"(?=\s|$)""")]
     private static partial Regex SendingOrder();
 
-    [GeneratedRegex("""("KafkaInboxRecord" \("Fingerprint"[^)]*\)\s+VALUES \()@p\d+""")]
+    [GeneratedRegex("""("KafkaInboxRecord" \("Fingerprint"[^)]*\)\s+VALUES \()(@p\d+)""")]
     private static partial Regex Fingerprint();
 }
