@@ -37,10 +37,20 @@ public sealed record FlushLog(int Generation) : RaftEffect;
 /// <summary>Truncate the log to an offset.</summary>
 public sealed record TruncateLog(long EndOffset) : RaftEffect;
 
-/// <summary>Stop the node: the leader lacks committed records of this replica, which may be their last copy.</summary>
+/// <summary>
+/// The leader lacks committed records of this replica, which may be their last copy. Stop the node, unless the records change no state and
+/// <see cref="RaftCore.TryDropTail"/> succeeds.
+/// </summary>
 /// <param name="LeaderId">The leader.</param>
 /// <param name="From">The first offset that it lacks.</param>
-public sealed record RefuseLeader(int LeaderId, long From) : RaftEffect;
+public sealed record RefuseLeader(int LeaderId, long From) : RaftEffect
+{
+    /// <summary>Gets whether a snapshot hides where the logs diverge, so that the leader may lack earlier records too.</summary>
+    public bool MayLackMore { get; init; }
+}
+
+/// <summary>Durably delete the snapshots that end after an offset.</summary>
+public sealed record DeleteSnapshotsAfter(long Offset) : RaftEffect;
 
 /// <summary>Stop the node: it has founded a quorum of its own, while another one has its cluster id.</summary>
 /// <param name="Evidence">What a member of that quorum has shown, as a clause of the message.</param>

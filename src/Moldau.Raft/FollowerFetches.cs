@@ -31,8 +31,10 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
         }
         else if (response.Check.Snapshot is { } id)
         {
-            if (id.Offset < 0 || id.Epoch < 0 || id.Offset <= quorum.HighWatermark || !MayEndAt(id.Offset))
+            if (id.Offset < 0 || id.Epoch < 0 || id.Offset <= quorum.HighWatermark)
                 return false;
+            if (!MayEndAt(id.Offset))
+                return Refuse(id.Offset, mayLackMore: true);
             follower.Snapshot = (id, 0);
             quorum.Effects.Add(new BeginSnapshotFetch(id));
         }
@@ -73,6 +75,29 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
         if (!NeedsHealing || after != quorum.Log.End || records.Batches.IsEmpty || !TryAppend(records))
             return false;
         // The response to a pending fetch would be about a shorter log.
+        quorum.Requests.Reset();
+        return true;
+    }
+
+    /// <summary>
+    /// Drops committed records that the leader lacks, and that change neither the metadata nor the voters. Returns false if this run has
+    /// passed them to its listeners, which cannot go back.
+    /// </summary>
+    public bool TryDropTail(long from)
+    {
+        if (from < quorum.HighWatermark || quorum.Role is LeaderRole or CandidateRole || quorum.IsInstalling)
+            return false;
+        if (quorum.Log.LatestSnapshot?.Offset > from)
+        {
+            // The history of the voters may begin with that snapshot.
+            (VoterSet? voters, short kraftVersion) = quorum.Voters.At(quorum.Log.EndOffset);
+            quorum.Voters.Reset(from, voters, kraftVersion);
+            quorum.Log.RemoveSnapshotsAfter(from);
+            quorum.Effects.Add(new DeleteSnapshotsAfter(from));
+        }
+
+        Truncate(from);
+        quorum.ForgetCommitted(from);
         quorum.Requests.Reset();
         return true;
     }
@@ -183,25 +208,31 @@ internal sealed class FollowerFetches(Quorum quorum, LeaderDiscovery discovery, 
         endOffset = Math.Min(endOffset, quorum.Log.EndOffset);
         // This replica's snapshot has records that the leader lacks.
         if (endOffset < quorum.Log.StartOffset || (endOffset > 0 && localEnd.Epoch > leaderEnd.Epoch))
-            return Refuse(Math.Min(endOffset, leaderEnd.Offset));
+            return Refuse(Math.Min(endOffset, leaderEnd.Offset), mayLackMore: true);
         if (!MayEndAt(endOffset))
-            return false;
+            return Refuse(endOffset, mayLackMore: false);
+        Truncate(endOffset);
+        return true;
+    }
+
+    private void Truncate(long endOffset)
+    {
         quorum.Log.TruncateTo(endOffset);
         quorum.Voters.TruncateTo(endOffset);
         quorum.Effects.Add(new TruncateLog(endOffset));
         if (quorum.Log.FlushedOffset < endOffset)
             quorum.Effects.Add(new FlushLog(quorum.Log.Generation));
-        return true;
     }
 
     // Committed records are in the log of every leader, unless most voters have gone back in time. While records are lost, the log may be
     // an older one, whose end was never committed.
     private bool MayEndAt(long offset) =>
-        (offset >= quorum.HighWatermark && (offset >= quorum.Committed || quorum.Losses.Current.LogEnd is not null)) || Refuse(offset);
+        offset >= Math.Max(quorum.HighWatermark, quorum.Log.LatestSnapshot?.Offset ?? 0)
+        && (offset >= quorum.Committed || quorum.Losses.Current.LogEnd is not null);
 
-    private bool Refuse(long offset)
+    private bool Refuse(long offset, bool mayLackMore)
     {
-        quorum.Effects.Add(new RefuseLeader(quorum.Role.LeaderId, offset));
+        quorum.Effects.Add(new RefuseLeader(quorum.Role.LeaderId, offset) { MayLackMore = mayLackMore });
         return false;
     }
 

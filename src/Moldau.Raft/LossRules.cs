@@ -67,6 +67,9 @@ internal sealed class LossRules(Quorum quorum, ReplicaLoss loss)
     /// <summary>Called before the log of a running replica is discarded.</summary>
     public void LoseLog() => Current = Current with { LogEnd = Acknowledged };
 
+    /// <summary>Called when a running replica learns that it has forgotten its votes, and how far its log reached.</summary>
+    public void LosePromises() => Current = Current with { Votes = true, MayBeShort = true };
+
     /// <summary>Called after this replica has handled the response of another one, and so has taken its epoch if that is higher.</summary>
     public void Answered(int nodeId, RaftResponse response)
     {

@@ -14,6 +14,7 @@ internal sealed class Quorum
     private readonly Func<int, int> random;
     private readonly bool mayShareDirectoryId;
     private ElectionState persisted;
+    private bool areLostVotesPersisted;
     private readonly SortedSet<int> strangers = [];
     private int endedEpoch = -1,
         missedEpoch = -1;
@@ -33,6 +34,7 @@ internal sealed class Quorum
         Requests = new RequestTracker(options.RequestTimeoutMs, options.RetryBackoffMs);
         this.random = random;
         this.persisted = persisted;
+        areLostVotesPersisted = loss.Votes;
         announced = (ElectionState.NoLeader, persisted.Epoch);
         Role = new UnattachedRole(persisted.Epoch, persisted.LeaderId, persisted.Voted, long.MaxValue);
     }
@@ -62,7 +64,7 @@ internal sealed class Quorum
     /// </summary>
     public long HighWatermark { get; private set; } = -1;
 
-    /// <summary>Gets the offset below which this or an earlier run has had committed records on its disk. Never decreases.</summary>
+    /// <summary>Gets the offset below which this or an earlier run has had committed records on its disk.</summary>
     public long Committed
     {
         get => field = Math.Max(field, Math.Min(HighWatermark, Log.FlushedOffset));
@@ -237,18 +239,27 @@ internal sealed class Quorum
     public void DiscardLog(OffsetAndEpoch? snapshot, VoterSet? voters, short kraftVersion)
     {
         Losses.LoseLog();
-        if (Role is LeaderRole)
-            Resign();
-        else if (Role is FollowerRole follower)
-            BecomeFollower(Epoch, follower.Leader);
-        else if (Role is CandidateRole)
-            BecomeUnattached(Epoch + 1);
-        else if (Role is not ResignedRole)
-            BecomeUnattached(Epoch, Role.LeaderId);
+        StandDown();
         Log.Reset(snapshot);
         Voters.Reset(Log.EndOffset, voters, kraftVersion);
         HighWatermark = Math.Min(HighWatermark, Log.EndOffset);
     }
+
+    /// <summary>
+    /// Called when the files of this replica have turned out to be an older copy. A voter may have voted and acknowledged records since,
+    /// and so has lost its promises. The only voter has made none to others.
+    /// </summary>
+    public void RolledBack()
+    {
+        if (!IsVoter || Voters.Current.IsOnly(Local))
+            return;
+        Losses.LosePromises();
+        StandDown();
+        Persist();
+    }
+
+    /// <summary>Called when the committed records from an offset on were dropped.</summary>
+    public void ForgetCommitted(long from) => Committed = Math.Min(Committed, from);
 
     /// <summary>Called when the leader of the current epoch has announced that it resigns.</summary>
     /// <param name="electionMs">When a follower starts an election.</param>
@@ -391,17 +402,32 @@ internal sealed class Quorum
 
     private long RandomElectionDeadline() => NowMs + Options.ElectionTimeoutMs + random(Options.ElectionTimeoutMs);
 
+    private void StandDown()
+    {
+        if (Role is LeaderRole)
+            Resign();
+        else if (Role is FollowerRole follower)
+            BecomeFollower(Epoch, follower.Leader);
+        else if (Role is CandidateRole)
+            BecomeUnattached(Epoch + 1);
+        else if (Role is not ResignedRole)
+            BecomeUnattached(Epoch, Role.LeaderId);
+    }
+
+    private void Persist()
+    {
+        if (Role.Election == persisted && Losses.Current.Votes == areLostVotesPersisted)
+            return;
+        Invariant.That(Role.Epoch >= persisted.Epoch);
+        (persisted, areLostVotesPersisted) = (Role.Election, Losses.Current.Votes);
+        Effects.Add(new PersistElection(persisted, Voters.KRaftVersion, Voters.Current) { HasLostVotes = areLostVotesPersisted });
+    }
+
     private void Set(Role next)
     {
         Role previous = Role;
         Role = next;
-        if (next.Election != persisted)
-        {
-            Invariant.That(next.Epoch >= persisted.Epoch);
-            persisted = next.Election;
-            Effects.Add(new PersistElection(persisted, Voters.KRaftVersion, Voters.Current) { HasLostVotes = Losses.Current.Votes });
-        }
-
+        Persist();
         Requests.Reset();
         if (previous is LeaderRole leader)
             RefuseWaiting(leader);

@@ -351,6 +351,23 @@ public sealed class RaftCore
         Poll();
     }
 
+    /// <inheritdoc cref="FollowerFetches.TryDropTail"/>
+    public bool TryDropTail(long nowMs, long from)
+    {
+        quorum.NowMs = nowMs;
+        bool isDropped = followerFetches.TryDropTail(from);
+        Poll();
+        return isDropped;
+    }
+
+    /// <inheritdoc cref="Quorum.RolledBack"/>
+    public void RolledBack(long nowMs)
+    {
+        quorum.NowMs = nowMs;
+        quorum.RolledBack();
+        Poll();
+    }
+
     /// <summary>Stops the replica: a leader resigns and informs the voters, and no more elections are started.</summary>
     public void Stop(long nowMs)
     {

@@ -158,7 +158,10 @@ public sealed class LogStore
     public MarkedReplicas Uncompared { get; } = new("moldau.uncompared.");
 
     /// <summary>Gets all kinds of marks.</summary>
-    public MarkedReplicas[] Marks => [Returned, Uncompared, Refills];
+    public MarkedReplicas[] Marks => [Returned, Uncompared, Refills, Held];
+
+    /// <summary>Gets the replicas that are not served, because they would lead and may lack acknowledged records.</summary>
+    public MarkedReplicas Held { get; } = new("moldau.held.");
 
     /// <summary>Gets the marks of the logs that are being filled from the backup, and have never been served.</summary>
     public MarkedReplicas Refills { get; } = new("moldau.refill.");
@@ -486,6 +489,15 @@ public sealed class LogStore
             AdmitLoss();
         return outdated;
     }
+
+    /// <summary>Returns whether a directory lacks a registration that another directory has recorded together with it.</summary>
+    public bool IsOlderThanOthers(string path) =>
+        Directories.FirstOrDefault(each => each.Path == path) is { } directory
+        && Directories.Any(other =>
+            other.RecordedRuns is { Runs: [var run, ..] } last
+            && last.Directories.Contains(directory.Id)
+            && LastRun.Lacks(directory, last.BrokerEpoch, run)
+        );
 
     /// <summary>Returns the directories that the broker has used, and has since registered without.</summary>
     public IEnumerable<LogDirectory> FindReturned(long brokerEpoch, Uuid incarnation, IReadOnlyCollection<Uuid> registered) =>

@@ -73,7 +73,29 @@ public sealed class FollowerTests
         script.Flush();
         var diverging = new RaftFetchResponse(ErrorCode.None, 2, 1, -1, 0, new FetchCheck(new OffsetAndEpoch(2, 1), null), null);
         Assert.Contains(new RefuseLeader(2, 2), script.Answer(2, diverging));
+        Assert.False(script.Core.TryDropTail(script.NowMs, 2));
         Assert.Equal(5, script.Core.Log.EndOffset);
+    }
+
+    [Fact]
+    public void A_committed_tail_of_an_earlier_run_is_dropped_with_its_snapshot_but_not_its_voters()
+    {
+        Script script = Script.Following(
+            static (log, voters) =>
+            {
+                log.Restore(0, 20, 20);
+                log.Epochs.Append(1, 0);
+                log.AddSnapshot(new OffsetAndEpoch(15, 1));
+                voters.Reset(15, Script.Voters(3), 1);
+            }
+        );
+        var diverging = new RaftFetchResponse(ErrorCode.None, 2, 1, -1, 0, new FetchCheck(new OffsetAndEpoch(12, 1), null), null);
+        Assert.Contains(new RefuseLeader(2, 12), script.Answer(2, diverging));
+
+        Assert.True(script.Core.TryDropTail(script.NowMs, 12));
+
+        Assert.Equal([new DeleteSnapshotsAfter(12), new TruncateLog(12)], script.Take().Take(2));
+        Assert.Equal((new OffsetAndEpoch(12, 1), 3), (script.Core.Acknowledged, script.Core.Voters.Current.Count));
     }
 
     [Fact]

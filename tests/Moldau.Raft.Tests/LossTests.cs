@@ -235,6 +235,27 @@ public sealed class LossTests
         Assert.Single(script.Answer(2, new RaftFetchResponse(ErrorCode.None, 2, 1, -1, leaderStart, check, null)).OfType<RefuseLeader>());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_voter_that_learns_of_its_rollback_has_lost_its_promises(bool leads)
+    {
+        Script script = leads ? Leading() : Following();
+        script.Core.RolledBack(script.NowMs);
+        Assert.Contains(script.Take(), effect => effect is PersistElection { HasLostVotes: true });
+        Assert.Equal((false, Promises with { Votes = true }), (script.Core.IsLeader, script.Core.Loss));
+        Assert.False(script.Ask<RaftVoteResponse>(Vote(3, 5, lastEpoch: 4)).Granted);
+        Assert.DoesNotContain(script.After(60_000), effect => effect is SendRequest { Request: RaftVoteRequest });
+    }
+
+    [Fact]
+    public void The_only_voter_goes_on_when_it_learns_of_a_rollback()
+    {
+        Script script = LeadingAlone();
+        script.Core.RolledBack(script.NowMs);
+        Assert.Equal((true, default(ReplicaLoss)), (script.Core.IsLeader, script.Core.Loss));
+    }
+
     /// <summary>Starts replica 1 with ten records of epoch 1.</summary>
     private static Script Damaged(ReplicaLoss loss, ElectionState? election = null, int voters = 3)
     {

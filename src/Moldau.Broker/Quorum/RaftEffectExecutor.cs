@@ -38,10 +38,13 @@ internal sealed class RaftEffectExecutor(
             if (core.TakeEffects() is not { Count: > 0 } effects)
                 return;
             InstallSnapshot? installed = null;
+            MetadataTail? lacking = null;
             foreach (RaftEffect effect in effects)
             {
                 if (effect is InstallSnapshot install)
                     installed = install;
+                else if (effect is RefuseLeader refused)
+                    lacking = await ReadHarmlessTailAsync(refused);
                 else if (!await RunBlockingAsync(effect))
                     Run(effect);
             }
@@ -49,6 +52,8 @@ internal sealed class RaftEffectExecutor(
             // The core must not be called before all of its effects are performed.
             if (installed is not null)
                 await InstallAsync(installed.Id);
+            if (lacking is not null)
+                Drop(lacking);
         }
     }
 
@@ -90,6 +95,9 @@ internal sealed class RaftEffectExecutor(
         {
             case PersistElection persist:
                 await disk.RunAsync(() => promises.Save(persist));
+                return true;
+            case DeleteSnapshotsAfter(var offset):
+                await disk.RunAsync(() => snapshots.DeleteDurablyAfter(offset));
                 return true;
             case BeginSnapshotFetch begin:
                 await disk.RunAsync(() => transfer.Begin(begin.Id));
@@ -139,20 +147,10 @@ internal sealed class RaftEffectExecutor(
                 break;
             // Only the log of another history ends within a batch.
             case TruncateLog(var end) when BatchAt(end) is { IsEmpty: false } batch && new RecordBatchHeader(batch.Span).BaseOffset < end:
-                Run(new RefuseLeader(core.LeaderId, end));
-                break;
+                throw Refusal(new MetadataTail(log, new RefuseLeader(core.LeaderId, end) { MayLackMore = true }));
             case TruncateLog truncate:
                 log.TruncateTo(truncate.EndOffset);
                 break;
-            case RefuseLeader refused:
-                throw new MetadataLogCorruptException(
-                    snapshots.Folder,
-                    $"the metadata of the quorum has gone back in time: its leader, node {refused.LeaderId}, lacks the records that this "
-                        + $"node has from offset {refused.From} on. Either side may be the one that was restored from older copies, or formatted again. "
-                        + "Stop all nodes, and find out which. To keep the metadata of this node, put a copy of this folder on one voter, and start "
-                        + $"that one with {MetadataRecovery.PlanSetting}. Records of the other side may then win, unless you empty its brokers. "
-                        + "To give up all data of this node instead, empty its log directories"
-                );
             case RefuseSecondQuorum second:
                 throw new MetadataLogCorruptException(
                     snapshots.Folder,
@@ -174,6 +172,21 @@ internal sealed class RaftEffectExecutor(
                 throw new InvariantViolationException($"unknown effect {effect.GetType().Name}");
         }
     }
+
+    private async Task<MetadataTail> ReadHarmlessTailAsync(RefuseLeader refused)
+    {
+        MetadataTail tail = await disk.ComputeAsync(() => new MetadataTail(log, refused));
+        return tail.ChangesNothing ? tail : throw Refusal(tail);
+    }
+
+    private void Drop(MetadataTail tail)
+    {
+        if (!core.TryDropTail(clock.NowMs, tail.From))
+            throw Refusal(tail);
+        logger.MetadataTailDropped(tail.From, log.EndOffset - 1);
+    }
+
+    private MetadataLogCorruptException Refusal(MetadataTail tail) => new(snapshots.Folder, tail.Refusal);
 
     private RaftFetchResponse Read(AnswerFetch answer) =>
         ReadLog(answer.FromOffset, answer.MaxBytes) is { IsEmpty: false } batches

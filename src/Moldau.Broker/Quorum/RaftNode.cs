@@ -142,6 +142,8 @@ public sealed class RaftNode
         await AskFirstQuestionsAsync();
         cancellation.ThrowIfCancellationRequested();
         core.Start(NowMs);
+        if (store.IsOlderThanOthers(options.MetadataDirectory))
+            core.RolledBack(NowMs);
         await effects.RunAsync();
         await CompleteStepAsync();
         isRunning = true;
@@ -238,6 +240,15 @@ public sealed class RaftNode
     /// <inheritdoc cref="RaftCore.Introduced"/>
     /// <remarks>Does nothing if the queue is full: the caller asks the voter again.</remarks>
     internal void Introduced(int voterId, bool isKnown) => commands.TryPost(() => core.Introduced(voterId, isKnown));
+
+    /// <inheritdoc cref="RaftCore.RolledBack"/>
+    /// <remarks>Completes when the loss is on the disk.</remarks>
+    internal async Task RolledBackAsync()
+    {
+        commands.PostResult(() => core.RolledBack(NowMs));
+        // The effects of a command are performed before the next command runs.
+        await DescribeAsync();
+    }
 
     /// <inheritdoc cref="RaftMessenger.ReceiveAsync"/>
     /// <remarks>A leader answers the fetches of a <see cref="LogHealing"/> like all others.</remarks>

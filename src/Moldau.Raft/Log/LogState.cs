@@ -97,6 +97,9 @@ public sealed class LogState
     /// <summary>Called when a snapshot is complete on disk.</summary>
     public void AddSnapshot(OffsetAndEpoch id) => snapshots.Add(id);
 
+    /// <summary>Removes the snapshots that end after an offset.</summary>
+    internal void RemoveSnapshotsAfter(long offset) => snapshots.RemoveWhere(id => id.Offset > offset);
+
     /// <summary>Returns whether a snapshot is on disk.</summary>
     public bool HasSnapshot(OffsetAndEpoch id) => snapshots.Contains(id);
 

@@ -45,8 +45,16 @@ internal static partial class HealingMessages
     [LoggerMessage(
         826,
         LogLevel.Warning,
-        "This node has lost moldau.promises, so its metadata log may have reached beyond offset {EndOffset}. It helps to elect no "
-            + "leader until it has caught up with one, or has heard from all other voters. Start those that are down"
+        "This node has lost moldau.promises, or has an older copy of it, so its metadata log may have reached beyond offset {EndOffset}. "
+            + "It helps to elect no leader until it has caught up with one, or has heard from all other voters. Start those that are down"
     )]
     public static partial void PromisesLost(this ILogger logger, long endOffset);
+
+    [LoggerMessage(
+        827,
+        LogLevel.Warning,
+        "The leader of the quorum lacks the offsets {First} to {Last} of this node's metadata log, as after a restore of snapshots that "
+            + "were taken at different times. The records change nothing, and are dropped"
+    )]
+    public static partial void MetadataTailDropped(this ILogger logger, long first, long last);
 }

@@ -57,6 +57,13 @@ internal sealed class SnapshotStore(IFileSystem files, string folder)
     /// <summary>Deletes the snapshots that end below an offset.</summary>
     public void DeleteBefore(long offset) => DeleteWhere(id => id.Offset < offset);
 
+    /// <summary>Deletes the snapshots that end after an offset, so that no crash brings them back. Blocking.</summary>
+    public void DeleteDurablyAfter(long offset)
+    {
+        DeleteWhere(id => id.Offset > offset);
+        files.FlushDirectory(folder);
+    }
+
     /// <summary>Deletes the snapshots that match a rule.</summary>
     public void DeleteWhere(Func<OffsetAndEpoch, bool> rule)
     {
