@@ -4,6 +4,8 @@
   href: README.md
 - name: Concepts
   href: concepts/README.md
+- name: Replication and durability
+  href: concepts/durability.md
 - name: Everyday tasks
   items:
   - name: Command line
@@ -121,6 +123,14 @@
     href: runbooks/backups.md
   - name: Failing over to a mirror
     href: runbooks/failover.md
+  - name: A disk is full or lost
+    href: runbooks/disks.md
+  - name: Restoring volume snapshots
+    href: runbooks/volume-snapshots.md
+  - name: A rolled-back node or a held partition
+    href: runbooks/held-partitions.md
+  - name: Files are corrupt
+    href: runbooks/corruption.md
   - name: Upgrading
     href: runbooks/upgrading.md
   - name: Rolling back to Apache Kafka
@@ -159,6 +169,8 @@
     href: reference/recovery.md
   - name: Corruption and self-healing
     href: reference/corruption.md
+  - name: The fault model
+    href: reference/fault-model.md
   - name: Object storage
     href: reference/object-stores.md
   - name: Tiered storage configs

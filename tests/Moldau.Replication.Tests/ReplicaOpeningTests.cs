@@ -40,7 +40,7 @@ public sealed class ReplicaOpeningTests
     public void No_facts_give_up_an_only_copy_or_reuse_a_known_offset_unreported()
     {
         HashSet<Verdict> reached = [];
-        foreach (ReplicaFacts facts in AllFacts)
+        foreach (ReplicaFacts facts in AllFacts.Concat(AllFacts.Select(static each => each with { IsHeld = true })))
         {
             List<Verdict> steps = Follow(facts);
             reached.UnionWith(steps);
@@ -125,6 +125,7 @@ public sealed class ReplicaOpeningTests
             isReplaced = refills || Does(OpeningAction.PutAside) || Does(OpeningAction.Create);
         return facts switch
         {
+            { IsHeld: true } => steps is [{ Action: OpeningAction.Wait }] ? null : "a held replica is served or changed",
             { Refill: RefillStage.Running } => steps is [{ Action: OpeningAction.Wait }] ? null : "a refill is disturbed",
             { Backup: BackupCopy.NotKept } when refills || Does(OpeningAction.Wait) => "there is no backup",
             { Log: LocalLog.Offline or LocalLog.PerhapsOffline } when !Does(OpeningAction.Refuse) => "an offline log is replaced",

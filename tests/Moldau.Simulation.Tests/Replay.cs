@@ -133,6 +133,7 @@ internal static class Replay
             ["corruption-strict"] = static (seed, lines) => CorruptionScenario.Play(seed, Lie.None, lines, isStrict: true).Hash,
             ["demotion"] = static (seed, lines) => ClusterScenario.PlayWithSlowNodes(seed, lines).Hash,
             ["echo"] = EchoScenario.Play,
+            ["faults"] = Faults.FaultScenario.Play,
             ["groups"] = GroupsScenario.Play,
             ["memory"] = static (seed, lines) => Memory.MemoryScenarios.Play(seed, lines).Hash,
             ["memory-recovery"] = static (seed, lines) => Memory.MemoryScenarios.Play(seed, lines, isRecovery: true).Hash,

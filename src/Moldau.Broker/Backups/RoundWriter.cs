@@ -38,7 +38,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
     public required LeadershipCheck Leadership { get; init; }
 
     /// <summary>Gets what notes the rounds on the disk.</summary>
-    public required BackupWitness Witness { get; init; }
+    public required RoundNote Note { get; init; }
 
     /// <summary>Gets the partitions that this node leads and saves.</summary>
     public IEnumerable<HostedPartition> Led => hosted.All.Where(partition => CutOf(partition, 0) is not null);
@@ -92,7 +92,7 @@ internal sealed class RoundWriter(BackupServices services, MetadataSaver metadat
         lock (gate)
             ended = [.. finished];
         var round = new BackupRound(Completed(header), [.. Changes(cuts, ended, header).Values]);
-        await Witness.NoteAsync(header, state);
+        await Note.NoteAsync(header, state);
         services.RequireRecent("a round", header.TimeMs);
         await services.PutAsync(header.Key, BackupCodec.Encode(round), cancellation);
         state = state.With(round);

@@ -3,7 +3,7 @@ using Moldau.Broker.Controllers;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Peers;
-using Moldau.Broker.Recovery.Tails;
+using Moldau.Broker.Recovery.Starting;
 using Moldau.Broker.Scheduling;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Demoting;
@@ -76,8 +76,8 @@ internal sealed class BrokerLifecycle(
     /// <summary>Gets the epoch of the last registration; null if it is not kept.</summary>
     public PreviousRegistration? Previous { get; init; }
 
-    /// <summary>Gets the comparison of logs with their other replicas, which precedes the first registration; null for none.</summary>
-    public TailRecovery? Tails { get; init; }
+    /// <summary>Gets what finds lost records before the first registration; null for none.</summary>
+    public StartRecovery? Recovery { get; init; }
 
     /// <summary>Gets a function that returns why the quorum does not serve this node, or null if no reason is known.</summary>
     public Func<string?>? QuorumProblem { get; init; }
@@ -99,14 +99,14 @@ internal sealed class BrokerLifecycle(
         registration = request;
         if (Previous is { IsDirectoryUnused: true })
         {
-            await InTimeAsync(Tails!.WaitForMetadataAsync, cancellation);
+            await InTimeAsync(Recovery!.WaitForMetadataAsync, cancellation);
             await Previous.CheckUnusedDirectoryAsync();
         }
 
-        if (Tails is { IsDue: true })
+        if (Recovery is { IsDue: true })
         {
-            await InTimeAsync(Tails.WaitForMetadataAsync, cancellation);
-            await Tails.RunAsync(cancellation);
+            await InTimeAsync(Recovery.WaitForMetadataAsync, cancellation);
+            await Recovery.RunAsync(cancellation);
         }
 
         if (Previous is not null)
@@ -227,7 +227,7 @@ internal sealed class BrokerLifecycle(
         // Usual reasons: the session of the previous run has not expired yet, or the quorum has no leader yet.
         string error = NodeRefusals.Explain((ErrorCode)response.ErrorCode);
         if (response.ErrorCode == (short)ErrorCode.DuplicateBrokerRegistration && !isBeating)
-            Tails?.ServeOthers();
+            Recovery?.ServeOthers();
         // Logged once and not for each of the many retries.
         if (error != lastError)
             node.Logger.RegistrationRefused(node.Options.NodeId, error);

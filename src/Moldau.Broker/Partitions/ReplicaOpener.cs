@@ -108,6 +108,10 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
             case OpeningAction.Wait when verdict == Verdict.BackupUnread:
                 backup!.Read(change);
                 break;
+            case OpeningAction.Wait when verdict == Verdict.Held && store.Find(name) is { } held:
+                // The other replicas will need its tombstones and markers (docs/adr/0017).
+                held.HasReplicaOutOfSync = true;
+                break;
             case OpeningAction.Refill:
                 Refill(change, config);
                 break;

@@ -38,6 +38,9 @@ internal readonly record struct ReplicaRecords(ErrorCode Error, long LogStart = 
     /// <summary>Gets the epoch in which the replica leads; null if it does not lead, or is on an Apache Kafka broker.</summary>
     public LeaderEpoch? LeadsIn { get; init; }
 
+    /// <summary>Gets the log end offset of a replica that leads; null if its broker does not tell.</summary>
+    public long? LeaderEnd { get; init; }
+
     /// <summary>Gets <see cref="Moldau.Replication.PartitionState.InSyncSince"/> of a replica that leads; null if its broker does not tell.</summary>
     public int? InSyncSince { get; init; }
 
@@ -152,6 +155,11 @@ internal sealed class StoredReplicas(LogStore store, IPartitionTable hosted, Met
     {
         var result = new ReplicaRecords(error, log.LogStartOffset, log.HighWatermark) { StartEpoch = log.StartEpoch };
         (LeaderEpoch Epoch, int InSyncSince)? leading = hosted.Find(log.TopicId, log.Partition.Partition)?.Leading;
-        return result with { LeadsIn = leading?.Epoch, InSyncSince = leading?.InSyncSince };
+        return result with
+        {
+            LeadsIn = leading?.Epoch,
+            LeaderEnd = leading is null ? null : log.LogEndOffset.Value,
+            InSyncSince = leading?.InSyncSince,
+        };
     }
 }

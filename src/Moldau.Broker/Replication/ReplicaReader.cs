@@ -113,6 +113,7 @@ internal sealed class ReplicaReader(LeaderConnection connection)
         {
             Records = partition.Records.Memory,
             DamageEnd = partition.ErrorCode == (short)ErrorCode.CorruptMessage ? partition.LastStableOffset : -1,
+            LeaderEnd = partition is { ErrorCode: 0, CurrentLeader.LeaderId: >= 0, LastStableOffset: >= 0 and var logEnd } ? logEnd : null,
             Divergence = partition.DivergingEpoch is { EndOffset: >= 0 } end ? new EpochStart((LeaderEpoch)end.Epoch, end.EndOffset) : null,
             LeadsIn = partition.CurrentLeader.LeaderId == Broker ? (LeaderEpoch)partition.CurrentLeader.LeaderEpoch : null,
             IsUncompared = OwnTags.Fetch.IsUncompared.Int32In(partition.UnknownTags) is { } told ? told != 0 : null,

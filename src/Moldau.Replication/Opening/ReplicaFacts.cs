@@ -106,6 +106,9 @@ public readonly record struct ReplicaFacts
     /// </summary>
     public bool HasReturned { get; init; }
 
+    /// <summary>Gets whether a mark on the disk records a verdict of <see cref="Holding.ReplicaHolding"/>.</summary>
+    public bool IsHeld { get; init; }
+
     /// <summary>Gets whether the log has vanished after a crash, so that it may have had later records than its checkpoint tells.</summary>
     public bool IsEndUnknown { get; init; }
 

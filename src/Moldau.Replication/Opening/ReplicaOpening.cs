@@ -10,6 +10,7 @@ public static class ReplicaOpening
     public static Verdict Decide(in ReplicaFacts facts) =>
         facts switch
         {
+            { IsHeld: true } => Verdict.Held,
             { Refill: RefillStage.Running } => Verdict.RefillRuns,
             { Log: LocalLog.Empty or LocalLog.Records } => WithOwnLog(facts),
             { Log: LocalLog.OtherTopic } => Verdict.OtherTopic,

@@ -61,6 +61,8 @@ public sealed record Verdict(OpeningAction Action, Notice Notice, string Reason)
 
     public static Verdict Intact { get; } = new(OpeningAction.Serve, Notice.None, "has its log");
 
+    public static Verdict Held { get; } = new(OpeningAction.Wait, Notice.None, "is held back, because it may lack acknowledged records");
+
     public static Verdict RefillRuns { get; } = new(OpeningAction.Wait, Notice.None, "is being filled from the backup");
 
     public static Verdict BackupUnread { get; } =

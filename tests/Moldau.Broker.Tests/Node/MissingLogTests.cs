@@ -91,7 +91,7 @@ public sealed class MissingLogTests : TailScenario
             {
                 LogStore store = await OpenEmptyAsync(node, isSameDisk: true);
                 var missing = new MissingLog(node, store, new("t", 0), Cluster.Replica(1, "t")!.TopicId, Registration(0));
-                missing.TryJudge(2, new ReplicaRecords(ErrorCode.None, LogStart: 0, HighWatermark: 5));
+                missing.TryNote(2, new ReplicaRecords(ErrorCode.None, LogStart: 0, HighWatermark: 5));
                 Cluster.Machines[0].Disk.Faults.Rule = static each =>
                     each.Path.StartsWith("/empty/t-0", StringComparison.Ordinal) ? DiskFailure.Full : null;
 
@@ -168,7 +168,7 @@ public sealed class MissingLogTests : TailScenario
             {
                 LogStore store = await OpenEmptyAsync(node, isSameDisk: true);
                 MissingLog missing = MissingLog.FindAll(hasBackup ? WithBackup(node) : node, store).Single();
-                missing.TryJudge(2, new ReplicaRecords(ErrorCode.None, LogStart: 0, committed));
+                missing.TryNote(2, new ReplicaRecords(ErrorCode.None, LogStart: 0, committed));
 
                 Assert.NotNull(await missing.CreateIfNeededAsync());
 

@@ -3,6 +3,7 @@ using Moldau.Broker.Recovery.Tails;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
+using Moldau.Replication.Tails;
 using Moldau.Simulation.Disk;
 using Moldau.Storage;
 
@@ -261,9 +262,10 @@ public sealed class SameRunSnapshotTests : TailScenario
             var tail = new LogTail(log, later, [2]);
             var answer = new ReplicaRecords(ErrorCode.None, LogStart: 0, highWatermark) { Divergence = new(tail.LastEpoch, 2) };
 
-            TailVerdict verdict = tail.Judge(2, answer, hadRoom: true);
+            TailVerdict verdict = TailDecision.Decide(tail.Facts, tail.AnswerOf(2, log.LogEndOffset, answer, hadRoom: true));
+            tail.Note(2, verdict, answer);
 
-            Assert.Equal((lacks ? TailVerdict.Lacking : TailVerdict.Nothing, lacks), (verdict, tail.LacksCommitted));
+            Assert.Equal((lacks ? TailAction.ReportLack : TailAction.Skip, lacks), (verdict.Action, tail.LacksCommitted));
         });
 
     private async Task ReplaceLeaderAsync(int leader, int next)

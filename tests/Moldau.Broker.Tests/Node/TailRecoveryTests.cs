@@ -46,7 +46,7 @@ public sealed class TailRecoveryTests : TailScenario
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_last_broker_in_sync_waits_for_the_others_if_it_has_lost_its_journal(bool isRestarted) =>
+    public void The_last_broker_in_sync_holds_its_partitions_for_the_others_if_it_has_lost_its_journal(bool isRestarted) =>
         Run(async () =>
         {
             Task started = await LoseJournalOfLastInSyncAsync();
@@ -59,9 +59,9 @@ public sealed class TailRecoveryTests : TailScenario
                 await PassAsync(2 * TailLimits.LongWait);
             }
 
-            Assert.False(started.IsCompleted);
-            await Cluster.StartAllAsync(2, 3);
             await started;
+            Assert.Null(Cluster.Replica(1, "t"));
+            await Cluster.StartAllAsync(2, 3);
             await AssertNothingLostAsync(1, 2, 3);
         });
 

@@ -57,9 +57,7 @@ public sealed class MixedSnapshotTests
 
         leader.Start();
 
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        deadline.CancelAfter(ConfluentClient.Patience);
-        Assert.NotEqual(0, await leader.EndedAsync(deadline.Token));
+        await UntilAsync(admin, _ => leader.Log.Contains("holds back 1 of its partitions", StringComparison.Ordinal));
         Assert.Contains("has gone back in time", leader.Log, StringComparison.Ordinal);
     }
 

@@ -5,6 +5,7 @@ using Moldau.Client.Consuming;
 using Moldau.Protocol;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Demoting;
+using Moldau.Simulation.Tests.Faults;
 using Moldau.Simulation.Tests.Ledgers;
 using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
@@ -152,6 +153,7 @@ internal sealed class ClusterScenario
         slowFaults?.End();
         isQuiet = true;
         _ = world.Driver.Scheduler.Start("elect", new LostLeaders(world, cluster).RunAsync);
+        await WithinAsync(Availability.Limit, () => Availability.FindOutage(cluster));
         if (demotions is not null)
             await WithinAsync(LongestProbation, demotions.FindDemoted);
         await WithinAsync(HealingTime, cluster.FindTrouble);

@@ -79,7 +79,7 @@ internal sealed record FileKind(string Name, string Pattern, Stake Stake = Stake
         new("quarantine", @"/moldau\.quarantine\.[^/]*"),
         new(
             "marker",
-            @"/\.lock|/move-complete|/moldau\.(failed-flush|lost-(journal|metadata)|unused|promised|(returned|uncompared)\.[^/]*)"
+            @"/\.lock|/move-complete|/moldau\.(failed-flush|lost-(journal|metadata)|unused|promised|(returned|uncompared|held)\.[^/]*)"
         ),
         new("leftover", @"\.(deleted|cleaned|tmp|part)"),
     ];

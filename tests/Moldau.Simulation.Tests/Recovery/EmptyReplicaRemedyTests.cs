@@ -114,7 +114,8 @@ public sealed class EmptyReplicaRemedyTests
     [InlineData("start")]
     [InlineData("unregister")]
     [InlineData("unclean")]
-    public void The_last_replica_in_sync_that_doubts_its_log_starts_when_the_other_is_back_or_given_up(string remedy) =>
+    [InlineData("accept")]
+    public void The_last_replica_in_sync_that_doubts_its_log_serves_when_the_other_is_back_or_given_up(string remedy) =>
         Play(async incident =>
         {
             await incident.BeginAsync(5, [4, 5]);
@@ -122,8 +123,8 @@ public sealed class EmptyReplicaRemedyTests
             incident.Kill(4);
             incident[4].MayBeDamaged = true;
             incident.Write(4, $"{SavedCluster.Data}/moldau.lost-journal", "");
-            Task started = incident.StartAsync(4);
-            await incident.UntilLoggedAsync("To give up what only they have");
+            await incident.StartAsync(4);
+            Assert.True(incident.HasLogged("To give up what only they have"));
 
             if (remedy == "start")
                 await incident.StartAsync(5);
@@ -131,11 +132,10 @@ public sealed class EmptyReplicaRemedyTests
                 await incident.Cluster.Client.Admin.Cluster.UnregisterBrokerAsync(5);
             else
             {
-                incident[4].Properties["unclean.leader.election.enable"] = "true";
+                incident.GiveUpRecords(4, isByName: remedy == "accept");
                 incident[4].Host.Kill();
             }
 
-            await started;
             await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
         });
 

@@ -11,6 +11,7 @@ using Moldau.Protocol;
 using Moldau.Simulation.Tests.Backups;
 using Moldau.Simulation.Tests.Clients;
 using Moldau.Simulation.Tests.Nodes;
+using Moldau.Simulation.Tests.Rewinds;
 using Moldau.Storage;
 using Moldau.Storage.Files;
 
@@ -68,6 +69,17 @@ internal sealed class Incident(SimulatedWorld world, SimulatedObjectStore store)
 
     /// <summary>Returns whether a node has logged a warning, or refused to start, with a text.</summary>
     public bool HasLogged(string text) => logged.Exists(line => line.Contains(text, StringComparison.Ordinal));
+
+    /// <summary>Gives a node the setting from the last message about a loss, or allows it unclean elections.</summary>
+    public void GiveUpRecords(int id, bool isByName)
+    {
+        if (isByName)
+            this[id].Properties[OperatedCluster.AcceptLoss] = OperatedCluster.AcceptanceIn(
+                logged.Last(static line => line.Contains(OperatedCluster.AcceptLoss + "=", StringComparison.Ordinal))
+            );
+        else
+            this[id].Properties[OperatedCluster.Unclean] = "true";
+    }
 
     public Task UntilLoggedAsync(string text) => Cluster.UntilAsync(() => HasLogged(text));
 

@@ -245,7 +245,7 @@ public sealed class LostDiskRemedyTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_last_leader_is_refused_with_a_snapshot_that_ends_before_the_other_replica_begins(bool hasEpoch) =>
+    public void The_last_leader_is_held_with_a_snapshot_that_ends_before_the_other_replica_begins(bool hasEpoch) =>
         Play(async incident =>
         {
             incident.Cluster = await SavedCluster.StartAsync(incident.World, null!, 4, "moldau.backup.enable=false");
@@ -263,12 +263,12 @@ public sealed class LostDiskRemedyTests
             snapshot.PutBack(SavedCluster.Data);
             await incident.StartAsync(1);
 
-            Task starting = incident.StartAsync(4);
-            await incident.UntilLoggedAsync("has gone back in time");
-            await incident.Cluster.UntilAsync(() => incident[4].Running is null);
-            incident.Delete(4);
-            await starting;
+            await incident.StartAsync(4);
+            Assert.True(incident.HasLogged("has gone back in time"));
+            await incident.StopAsync(4);
             await incident.ElectUncleanlyAsync();
+            await incident.StartAsync(4);
+            await incident.UntilInSyncAsync();
 
             await incident.AssertGoesOnAsync(Numbers(40, 10), 50);
         });

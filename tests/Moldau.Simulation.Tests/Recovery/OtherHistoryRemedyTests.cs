@@ -111,16 +111,18 @@ public sealed class OtherHistoryRemedyTests
             await incident.AssertGoesOnAndIsSavedAsync(30);
         });
 
-    [Fact]
-    public void The_only_replica_that_is_put_back_refuses_until_the_loss_is_accepted() =>
-        Play(static async incident =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_only_replica_that_is_put_back_refuses_until_the_loss_is_accepted(bool isByName) =>
+        Play(async incident =>
         {
             await incident.BeginAsync(3, [1], hasBackup: true);
             await PutBackAsync(incident, 1);
             Task starting = incident.StartAsync(1);
             await incident.UntilLoggedAsync("has later records of lines-0");
 
-            incident[1].Properties[OperatedCluster.Unclean] = "true";
+            incident.GiveUpRecords(1, isByName);
             await starting;
 
             await incident.UntilLoggedAsync("The backup of lines-0 gives up records");

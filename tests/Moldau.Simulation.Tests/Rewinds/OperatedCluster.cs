@@ -25,6 +25,7 @@ internal sealed partial class OperatedCluster
         MetadataFolder = Data + "/__cluster_metadata-0",
         Recover = "moldau.metadata.recover",
         Rewound = "moldau.metadata.rewound",
+        AcceptLoss = "moldau.recovery.accept.loss",
         Unclean = "unclean.leader.election.enable";
 
     private const string ClusterId = "4L6g3nShT-eMCtK--X86sw";
@@ -214,6 +215,37 @@ internal sealed partial class OperatedCluster
         this[id].Properties[Recover] = Consent().Match(plan) is { Success: true } found
             ? found.Groups[1].Value
             : throw new BrokenPromiseException($"no plan in: {plan}");
+
+    /// <summary>Returns the value of <see cref="AcceptLoss"/> that a message names.</summary>
+    public static string AcceptanceIn(string message) => message.Split(AcceptLoss + "=")[1].Split(' ', '"')[0].TrimEnd('.');
+
+    /// <summary>Returns what a running broker reports to the doctor about the replicas that wait for an operator.</summary>
+    public DamageEntry[] HeldBy(int id) =>
+        Array.FindAll(DamageOf(id), static each => each.Problem.Contains("the replica has gone back in time", StringComparison.Ordinal));
+
+    /// <summary>Restarts a broker with the values that it names for held replicas. The setting stays.</summary>
+    public async Task AcceptLossAsync(int id, params DamageEntry[] held)
+    {
+        this[id].Properties[AcceptLoss] = string.Join(',', held.Select(static each => AcceptanceIn(each.Reason)));
+        await StopAsync(id);
+        await StartAsync(id);
+    }
+
+    /// <summary>Lets other replicas lead in place of those that a broker holds, as docs/runbooks/held-partitions.md says.</summary>
+    public async Task ElectOthersAsync(int id)
+    {
+        await StopAsync(id);
+        await UntilAsync(() => Image.Cluster.Broker(id)!.Fenced ? null : $"broker {id} is not fenced");
+        await ElectAsync();
+        await StartAsync(id);
+    }
+
+    /// <summary>Replaces all log directories of a stopped node by a copy.</summary>
+    public void PutBack(int id, DiskCopy copy)
+    {
+        foreach (string directory in this[id].Directories)
+            copy.PutBack(directory);
+    }
 
     /// <summary>Ends the suspension of retention and compaction.</summary>
     public Task ResumeAsync() => ConfigureAsync(new ConfigResource(ConfigResourceType.Broker, ""), Rewound, null);

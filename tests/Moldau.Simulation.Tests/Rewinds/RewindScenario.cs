@@ -230,6 +230,11 @@ internal sealed class RewindScenario
 
         if (refusal is not null && !await RemedyAsync(victim, refusal))
             return ("refused", false);
+        bool isHeld = await HoldsAsync(victim);
+        if (isHeld && IsAlone)
+            return ("held", false);
+        if (isHeld)
+            await cluster.ElectOthersAsync(victim);
         // The replicas of an empty disk that led last wait for an election.
         if (!IsAlone && (refusal is not null || !cluster[victim].Running!.Part<StoragePart>().HadReplicas))
             await cluster.ElectAsync();
@@ -244,7 +249,15 @@ internal sealed class RewindScenario
         }
 
         await cluster.UntilAsync(() => cluster.DamageOf(victim) is [var open, ..] ? $"damage is not repaired: {open}" : null);
-        return (refusal is null ? "whole" : "remedied", true);
+        return (refusal is null && !isHeld ? "whole" : "remedied", true);
+    }
+
+    // A replica that has waited for the others needs an operator if it cannot copy their records.
+    private async Task<bool> HoldsAsync(int id)
+    {
+        int Marks() => cluster[id].Running!.Part<StoragePart>().Store.Held.All.Count();
+        await cluster.UntilAsync(() => Marks() == cluster.HeldBy(id).Length ? null : $"node {id} waits for replicas that are back");
+        return Marks() > 0;
     }
 
     // Returns false if the remedy would give up records.

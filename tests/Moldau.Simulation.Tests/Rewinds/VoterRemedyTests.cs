@@ -223,55 +223,6 @@ public sealed class VoterRemedyTests
             await (areEmptied ? RecoverFromFirstAsync(cluster) : cluster.ContinueWithMetadataOfFirstAsync());
         });
 
-    [Fact]
-    public void The_last_leader_is_refused_with_an_older_directory_and_the_others_lead_once_it_is_emptied() =>
-        Play(Three, isDynamic: false, static async (cluster, business) =>
-        {
-            await business.WorkAsync();
-            DiskCopy backup = await cluster.BackUpAsync(1);
-            await business.WorkAsync();
-            await cluster.StopAsync(2, 3, 1);
-            Array.ForEach([.. cluster[1].Directories], directory => backup.PutBack(directory));
-            await cluster.StartAsync(2, 3);
-            Assert.Contains("has gone back in time", await cluster.RefusalAsync(1), StringComparison.Ordinal);
-            await cluster.ReplaceAsync(1);
-            await cluster.ElectAsync();
-        });
-
-    [Fact]
-    public void A_single_node_starts_with_an_older_data_directory_if_unclean_elections_are_allowed() =>
-        Play(One, isDynamic: true, static async (cluster, business) =>
-        {
-            await business.WorkAsync();
-            DiskCopy backup = await cluster.BackUpAsync(1);
-            await cluster.StopAsync(1);
-            backup.PutBack(SimulatedCluster.Removable);
-            Assert.Contains($"{Unclean}=true", await cluster.RefusalAsync(1), StringComparison.Ordinal);
-            cluster[1].Properties[Unclean] = "true";
-            await cluster.StartAsync(1);
-            cluster[1].Properties.Remove(Unclean);
-            await cluster.BackUpAsync(1);
-        });
-
-    [Fact]
-    public void A_single_node_is_refused_with_an_older_data_directory_until_the_latest_is_back() =>
-        Play(One, isDynamic: true, static async (cluster, business) =>
-        {
-            DiskCopy backup = await cluster.BackUpAsync(1);
-            await business.WorkAsync();
-            await cluster.StopAsync(1);
-            var latest = new DiskCopy(cluster[1].Host.Disk);
-            backup.PutBack(SimulatedCluster.Removable);
-            for (int start = 0; start < 2; start++)
-                Assert.Contains(
-                    $"{SimulatedCluster.Removable} has gone back in time",
-                    await cluster.RefusalAsync(1),
-                    StringComparison.Ordinal
-                );
-            latest.PutBack(SimulatedCluster.Removable);
-            await cluster.StartAsync(1);
-        });
-
     private static Task FormatAsStandaloneAsync(OperatedCluster cluster)
     {
         cluster.Empty(1);

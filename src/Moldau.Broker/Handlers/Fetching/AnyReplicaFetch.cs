@@ -58,8 +58,8 @@ internal sealed class AnyReplicaFetch(StoredReplicas replicas, int nodeId)
         partition.ErrorCode = (short)read.Error;
         partition.HighWatermark = read.HighWatermark;
         partition.LogStartOffset = read.LogStart;
-        // Brokers do not need the last stable offset here. With an error, Kafka sends -1.
-        partition.LastStableOffset = read.DamageEnd;
+        // Brokers do not need the last stable offset here, so the field has one of two other offsets. With an error, Kafka sends -1.
+        partition.LastStableOffset = read.Error == ErrorCode.None ? read.LeaderEnd ?? -1 : read.DamageEnd;
         partition.Records = new RecordBytes(read.Records);
         partition.AbortedTransactions = null;
         if (read.Divergence is { } end)

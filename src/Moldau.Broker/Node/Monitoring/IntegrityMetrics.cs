@@ -1,5 +1,5 @@
 using Moldau.Broker.Metrics;
-using Moldau.Broker.Node.Integrity;
+using Moldau.Broker.Recovery.Reports;
 using Moldau.Insight;
 using static Moldau.Broker.Metrics.MetricFamily;
 

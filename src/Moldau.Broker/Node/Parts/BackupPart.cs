@@ -7,6 +7,7 @@ using Moldau.Broker.Peers;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.Broker.Recovery.Sources;
+using Moldau.Broker.Recovery.Starting;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Broker.Node.Parts;
@@ -24,7 +25,7 @@ internal sealed class BackupPart(NodeContext node, BackupOptions options, Storag
 
     public HistoryGuard History { get; private set; } = null!;
 
-    public BackupWitness Witness { get; private set; } = null!;
+    public BackupComparison Comparison { get; private set; } = null!;
 
     public TopicReturn Returns { get; private set; } = null!;
 
@@ -81,12 +82,13 @@ internal sealed class BackupPart(NodeContext node, BackupOptions options, Storag
         {
             History = History,
         };
-        Witness = new BackupWitness(Services, node.Files, storage.Store, node.Options.MetadataLogDir, node.Metadata, metadata);
+        var note = new RoundNote(Services, node.Files, storage.Store, node.Options.MetadataLogDir);
+        Comparison = new BackupComparison(Services, note, storage.Store, node.Metadata, metadata);
         var writer = new RoundWriter(Services, metadata, storage.Partitions, nodeId, node.IncarnationId)
         {
             Protections = NodeProtections.Of(node.Options),
             Leadership = node.Leadership,
-            Witness = Witness,
+            Note = note,
         };
         var member = new PointMember(Services, writer);
         return new NodeBackup(Services, writer, metadata, node.Session, nodeId)

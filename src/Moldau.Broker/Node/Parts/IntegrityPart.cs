@@ -1,8 +1,8 @@
 using Moldau.Broker.Handlers;
 using Moldau.Broker.Insight;
-using Moldau.Broker.Node.Integrity;
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Recovery;
+using Moldau.Broker.Recovery.Reports;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Security;
@@ -25,7 +25,7 @@ internal sealed class IntegrityPart : NodePart, IIntegrityOrders
         History = new DamageHistory(node.Events, node.Scheduler.Time);
         node.Damage.Changed += History.Add;
         node.Damage.FileDamaged += History.Add;
-        journals = new JournalRecovery(node);
+        journals = new JournalRecovery(node.Options.NodeId, node.IncarnationId, node.Damage);
         node.Damage.FileDamaged += journals.Note;
     }
 

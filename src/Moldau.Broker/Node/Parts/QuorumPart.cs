@@ -6,6 +6,7 @@ using Moldau.Broker.Quorum;
 using Moldau.Broker.Quorum.Membership;
 using Moldau.Broker.Quorum.Network;
 using Moldau.Broker.Quorum.Snapshots;
+using Moldau.Broker.Recovery.Reports;
 using Moldau.Broker.Requests;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
@@ -33,7 +34,7 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
             .. (roles.IsBroker ? Array.Empty<ApiHandler>() : [QuorumHandlerList.CreateFetch(Raft)]),
         ];
 
-    public override IEnumerable<IMetadataObserver> MetadataObservers => [new RewindReport(node, storage.Store)];
+    public override IEnumerable<IMetadataObserver> MetadataObservers => [new RewindReport(node.Options.MetadataLogDir, storage.Store)];
 
     private VoterChangeForwarder Voters => new(Raft, storage.Identity.ClusterId);
 

@@ -2,6 +2,7 @@ using Moldau.Broker.Configuration;
 using Moldau.Broker.Node.Monitoring;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
+using Moldau.Broker.Recovery.Starting;
 using Moldau.Broker.Recovery.Tails;
 
 namespace Moldau.Broker.Node.Parts;
@@ -22,6 +23,7 @@ internal sealed class RegistrationPart(
 {
     private readonly ControllerLifecycle? controller = roles.IsController ? new ControllerLifecycle(node) : null;
     private BrokerLifecycle? broker;
+    private HeldReplicas? held;
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => controller is null ? [] : [controller];
 
@@ -32,39 +34,10 @@ internal sealed class RegistrationPart(
         Task asController = controller?.StartAsync(requests.ForController(), cancellation) ?? Task.CompletedTask;
         if (roles.IsBroker)
         {
-            broker = new BrokerLifecycle(
-                node,
-                node.Controller,
-                () => storage.Store.Directories,
-                new MovedReplicas(storage.Partitions, node.Options.NodeId)
-            )
-            {
-                Previous = new PreviousRegistration(node, storage.Store, () => quorum.Raft.Status)
-                {
-                    IsDirectoryUnused = quorum.Raft.IsDirectoryUnused,
-                },
-                Tails = new TailRecovery(
-                    new TailServices(
-                        node.Options,
-                        node.DynamicConfig,
-                        node.Metadata,
-                        node.Controllers.Active,
-                        storage.Store.Uncompared,
-                        node.Scheduler,
-                        node.Logger
-                    ),
-                    storage.Store,
-                    () => quorum.Raft.Status,
-                    replication!.ConnectTo,
-                    listeners.ServeReplicaReads,
-                    backup?.Witness
-                ),
-                Delays = delays,
-                QuorumProblem = () => quorum.Raft.Problem,
-                BeforeFirstHeartbeat = storage.HadReplicas ? null : InheritAsync,
-            };
+            broker = NewBroker();
             storage.DirectoriesChanged += broker.DirectoriesChanged;
             await broker.StartAsync(requests.ForBroker(storage.Store), cancellation);
+            held!.Wake();
         }
 
         await asController;
@@ -74,11 +47,52 @@ internal sealed class RegistrationPart(
     {
         // A registration that is on its way is not waited for.
         _ = controller?.StopAsync();
+        Task released = held?.StopAsync() ?? Task.CompletedTask;
         if (broker is not null)
             await broker.StopAsync(clean);
         // Before the listeners stop, so that the other nodes are not without a controller while the last requests end.
         if (clean)
             quorum.Resign();
+        await released;
+    }
+
+    private BrokerLifecycle NewBroker()
+    {
+        var services = new TailServices(
+            node.Options,
+            node.DynamicConfig,
+            node.Metadata,
+            node.Controllers.Active,
+            storage.Store.Uncompared,
+            node.Scheduler,
+            node.Logger
+        );
+        var tails = new TailRecovery(services, storage.Store, replication!.ConnectTo);
+        held = new HeldReplicas(services, storage.Store, tails, node.Damage);
+        return new BrokerLifecycle(
+            node,
+            node.Controller,
+            () => storage.Store.Directories,
+            new MovedReplicas(storage.Partitions, node.Options.NodeId)
+        )
+        {
+            Previous = new PreviousRegistration(services, storage.Store, node.IncarnationId, () => quorum.Raft.Status)
+            {
+                IsDirectoryUnused = quorum.Raft.IsDirectoryUnused,
+            },
+            Recovery = new StartRecovery(
+                services,
+                storage.Store,
+                quorum.Raft,
+                tails,
+                held,
+                listeners.ServeReplicaReads,
+                backup?.Comparison
+            ),
+            Delays = delays,
+            QuorumProblem = () => quorum.Raft.Problem,
+            BeforeFirstHeartbeat = storage.HadReplicas ? null : InheritAsync,
+        };
     }
 
     private async Task InheritAsync(CancellationToken cancellation)

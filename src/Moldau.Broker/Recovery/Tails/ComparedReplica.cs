@@ -1,5 +1,7 @@
+using Moldau.Broker.Partitions;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
+using Moldau.Replication.Tails;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Recovery.Tails;
@@ -49,6 +51,9 @@ internal abstract class ComparedReplica
     /// <summary>Gets or sets whether the limits have ended the comparison with a replica that may have more.</summary>
     public bool IsUncompared { get; set; }
 
+    /// <summary>Gets the brokers that were left out without having answered any request.</summary>
+    public List<int> Silent { get; } = [];
+
     /// <summary>Returns whether a broker could lead the partition.</summary>
     public bool IsEligible(int broker) => Witnesses.Contains(broker) && Registration.IsCandidate(broker);
 
@@ -68,13 +73,31 @@ internal abstract class ComparedReplica
     /// <summary>Records that no broker is asked again.</summary>
     public void CloseAll() => open = [];
 
-    /// <summary>Returns whether an error says that a broker has no log of the partition.</summary>
-    protected static bool HasNoLog(ErrorCode error) =>
-        error
-            is ErrorCode.NotLeaderOrFollower
-                or ErrorCode.UnknownTopicId
-                or ErrorCode.UnknownTopicOrPartition
-                or ErrorCode.InconsistentTopicId;
+    /// <summary>Returns a partition as it counts for a comparison. The election of a held replica has given up no records yet.</summary>
+    public static PartitionRegistration BeforeHold(LogStore store, Uuid topicId, int number, PartitionRegistration partition) =>
+        store.Held.Find(topicId, number) is null ? partition : partition with { RecoveryState = LeaderRecoveryState.Recovered };
+
+    /// <summary>Returns the facts of an answer that do not depend on the log of this broker.</summary>
+    protected TailAnswer AnswerOf(int broker, in ReplicaRecords read) =>
+        new()
+        {
+            Outcome = read.Error switch
+            {
+                ErrorCode.None => ReadOutcome.Read,
+                ErrorCode.OffsetOutOfRange => ReadOutcome.OutOfRange,
+                ErrorCode.OffsetMovedToTieredStorage => ReadOutcome.Tiered,
+                ErrorCode.CorruptMessage => ReadOutcome.Damaged,
+                ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownTopicOrPartition => ReadOutcome.NoLog,
+                ErrorCode.UnknownTopicId or ErrorCode.InconsistentTopicId => ReadOutcome.NoLog,
+                _ => ReadOutcome.Failed,
+            },
+            LogStart = read.LogStart,
+            HighWatermark = read.HighWatermark,
+            DivergesAt = read.Divergence?.StartOffset,
+            IsEligible = IsEligible(broker),
+            LeadsIn = read.LeadsIn?.Value,
+            LeaderEnd = read.LeaderEnd,
+        };
 
     protected void Reopen(IEnumerable<int> brokers) => open = [.. open.Union(brokers).OrderBy(RankOf)];
 

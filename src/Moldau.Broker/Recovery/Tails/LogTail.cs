@@ -3,31 +3,13 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Replication;
+using Moldau.Replication.Tails;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Integrity;
 using Moldau.Storage.Repairs;
 
 namespace Moldau.Broker.Recovery.Tails;
-
-/// <summary>Specifies what follows from the answer of a replica.</summary>
-internal enum TailVerdict
-{
-    /// <summary>The replica has to be asked again.</summary>
-    Open,
-
-    /// <summary>The replica has nothing that continues the log.</summary>
-    Nothing,
-
-    /// <summary>The records continue the log.</summary>
-    Append,
-
-    /// <summary>The running leader has no committed record that the log lacks, so that no other replica has one.</summary>
-    Complete,
-
-    /// <summary>The replica has records that the log lacks, and they cannot be copied.</summary>
-    Lacking,
-}
 
 /// <summary>Represents the end of a log while it is compared with the other replicas of its partition.</summary>
 internal sealed class LogTail(PartitionLog log, PartitionRegistration registration, IEnumerable<int> brokers, long committedEnd = 0)
@@ -38,12 +20,14 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
     private readonly List<int> damaged = [];
     private readonly Dictionary<int, long> starts = [];
     private long committedEnd = committedEnd;
+    private long? leaderEnd;
 
     public PartitionLog Log { get; } = log;
 
     /// <summary>Gets whether corruption or an older copy may have taken acknowledged records of which this node does not even know the offsets.</summary>
-    public bool IsEndUnknown =>
-        Log.Directory.HasLostJournal || Log.Directory.IsOutdated || Log.Damage.Any(range => range.To >= Log.LogEndOffset);
+    /// <remarks>As before the comparison: records from one replica do not show where the log has ended.</remarks>
+    public bool WasEndUnknown { get; } =
+        log.Directory.HasLostJournal || log.Directory.IsOutdated || log.Damage.Any(range => range.To >= log.LogEndOffset);
 
     /// <inheritdoc/>
     public override LogDirectory Directory => Log.Directory;
@@ -59,6 +43,20 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
 
     /// <summary>Gets the offset from which neither batches nor the manifest confirm the epochs.</summary>
     public long ProvenEnd => StartOfEnd(Log, Log.Damage.Where(range => Log.MayLackEpochAt(range.From)));
+
+    /// <summary>Gets the facts of the log for <see cref="TailDecision"/>.</summary>
+    public TailFacts Facts =>
+        new()
+        {
+            End = Log.LogEndOffset,
+            IsEndCommitted = Log.HighWatermark == Log.LogEndOffset,
+            LastEpoch = LastEpoch,
+            LatestEpoch = Log.LatestEpoch,
+            LeaderEpoch = Epoch,
+            IsElectionUnclean = Registration.RecoveryState == LeaderRecoveryState.Recovering,
+            IsEpochUnconfirmed = Log.MayLackEpochAt(Log.LogEndOffset.Value - 1),
+            IsAskedWithoutEpoch = AskedWithoutEpoch >= 0,
+        };
 
     // The broker that is asked without the last epoch, and so is the only one to be asked; -1 if there is none.
     private int AskedWithoutEpoch
@@ -118,58 +116,40 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
         damaged.Clear();
     }
 
-    /// <summary>
-    /// Judges the answer of a replica that begins after the end of the log; returns null for any other. Its refusal has compared no epochs,
-    /// so it is asked again from its start. If an unclean election has left it behind, it lacks the latest epoch of the log.
-    /// </summary>
-    public TailVerdict? JudgeLaterStart(int broker, long from, in ReplicaRecords answer)
+    /// <summary>Returns the facts of an answer for <see cref="TailDecision"/>.</summary>
+    /// <param name="broker">The broker that has answered.</param>
+    /// <param name="from">The offset that it was asked for.</param>
+    /// <param name="read">The answer.</param>
+    /// <param name="hadRoom">Whether the response would have had records if there were any.</param>
+    public TailAnswer AnswerOf(int broker, long from, in ReplicaRecords read, bool hadRoom)
     {
-        if (answer.Error == ErrorCode.OffsetOutOfRange && answer.LogStart > from)
+        var batches = new RecordBatchEnumerator(read.Records.Span);
+        bool hasRecords = batches.MoveNext();
+        return AnswerOf(broker, read) with
         {
-            starts[broker] = answer.LogStart;
-            return Registration.RecoveryState == LeaderRecoveryState.Recovering ? TailVerdict.Lacking : TailVerdict.Open;
-        }
-
-        bool hasRecords = answer.Error is ErrorCode.None or ErrorCode.OffsetMovedToTieredStorage or ErrorCode.CorruptMessage;
-        if (from == Log.LogEndOffset || !hasRecords)
-            return null;
-        if (answer.Divergence is null)
-            committedEnd = Math.Max(committedEnd, from);
-        return TailVerdict.Lacking;
+            From = from,
+            LeaderEnd = leaderEnd ?? read.LeaderEnd,
+            HadRoom = hadRoom,
+            DivergesInDamage = MayHaveLostEpoch(read),
+            FirstEpoch = hasRecords ? batches.Current.LeaderEpoch.Value : null,
+            Continues =
+                hasRecords
+                && batches.Current.BaseOffset == Log.LogEndOffset
+                && !FetchedBatches.HaveGap(read.Records, Log.LogEndOffset, isCompacted: false),
+        };
     }
 
-    /// <summary>Judges an answer about the end of the log.</summary>
-    /// <param name="broker">The broker that has answered.</param>
-    /// <param name="answer">The answer.</param>
-    /// <param name="hadRoom">Whether the response would have had records if there were any.</param>
-    public TailVerdict Judge(int broker, in ReplicaRecords answer, bool hadRoom)
+    /// <summary>Records what a verdict has shown to be committed, and how the broker is asked next.</summary>
+    public void Note(int broker, in TailVerdict verdict, in ReplicaRecords read)
     {
-        if (AskedWithoutEpoch < 0 && (MayHaveLostEpoch(answer) || MayHaveWrongEpoch(broker, answer)))
-        {
+        Invariant.That(Open.Contains(broker));
+        committedEnd = Math.Max(committedEnd, verdict.CommittedEnd);
+        if (read.LeadsIn == Epoch)
+            leaderEnd ??= read.LeaderEnd;
+        if (verdict.Action == TailAction.AskFromStart)
+            starts[broker] = read.LogStart;
+        if (verdict.Action == TailAction.AskWithoutEpoch)
             AskedWithoutEpoch = broker;
-            return TailVerdict.Open;
-        }
-
-        if (answer.Error != ErrorCode.None)
-            return JudgeError(answer);
-        if (IsFromBeforeCut(broker, answer))
-            return LacksUpTo(Log.LogEndOffset.Value + 1);
-        var batches = new RecordBatchEnumerator(answer.Records.Span);
-        bool hasRecords = batches.MoveNext();
-        // What a leader has appended in its own epoch is committed only below its high watermark.
-        bool isUncommitted = Log.LogEndOffset >= answer.HighWatermark && (hasRecords ? batches.Current.LeaderEpoch : LastEpoch) == Epoch;
-        bool hasNothing = answer.Divergence is not null || (!hasRecords && hadRoom);
-        if (answer.LeadsIn == Epoch && (isUncommitted || hasNothing))
-            return TailVerdict.Complete;
-        if (!hasRecords)
-            return hasNothing ? TailVerdict.Nothing : TailVerdict.Open;
-        if (batches.Current.LeaderEpoch > Epoch)
-            return TailVerdict.Nothing;
-        committedEnd = Math.Max(committedEnd, answer.HighWatermark);
-        bool fits = batches.Current.BaseOffset == Log.LogEndOffset;
-        return fits && !FetchedBatches.HaveGap(answer.Records, Log.LogEndOffset, isCompacted: false)
-            ? TailVerdict.Append
-            : TailVerdict.Lacking;
     }
 
     // Returns the offset from which all records are damaged.
@@ -181,38 +161,4 @@ internal sealed class LogTail(PartitionLog log, PartitionRegistration registrati
     // The epochs that began among damaged records may be lost with them.
     private bool MayHaveLostEpoch(in ReplicaRecords answer) =>
         answer.Divergence is { } end && end.Epoch == LastEpoch && end.StartOffset >= IntactEnd(Log) && Log.MayLackEpochAt(end.StartOffset);
-
-    // If an eligible replica contradicts an unconfirmed epoch, either that epoch is wrong or its records were never committed.
-    private bool MayHaveWrongEpoch(int broker, in ReplicaRecords answer) =>
-        (answer.Divergence is not null || answer.Error == ErrorCode.OffsetOutOfRange)
-        && IsEligible(broker)
-        && answer.LeadsIn != Epoch
-        && Log.MayLackEpochAt(Log.LogEndOffset.Value - 1);
-
-    // Other records after the divergence were not committed without this replica, unless an unclean election has left their owner behind.
-    private bool IsFromBeforeCut(int broker, in ReplicaRecords answer) =>
-        answer.HighWatermark > answer.Divergence?.StartOffset && LastEpoch < Epoch && (IsEligible(broker) || !MayFollowUncleanElection());
-
-    // The winner stores a later epoch, and commits the end of the log.
-    private bool MayFollowUncleanElection() =>
-        Registration.RecoveryState == LeaderRecoveryState.Recovering
-        || Log.LatestEpoch > LastEpoch
-        || Log.HighWatermark == Log.LogEndOffset;
-
-    private TailVerdict JudgeError(in ReplicaRecords answer) =>
-        answer.Error switch
-        {
-            ErrorCode.OffsetMovedToTieredStorage => LacksUpTo(Log.LogEndOffset.Value + 1),
-            ErrorCode.OffsetOutOfRange => answer.LogStart > Log.LogEndOffset ? TailVerdict.Lacking : TailVerdict.Nothing,
-            ErrorCode.CorruptMessage => answer.HighWatermark > Log.LogEndOffset ? LacksUpTo(answer.HighWatermark) : TailVerdict.Nothing,
-            _ => HasNoLog(answer.Error) ? TailVerdict.Nothing : TailVerdict.Open,
-        };
-
-    private TailVerdict LacksUpTo(long end)
-    {
-        // An epoch without records proves that the log has ended here before, as after an unclean election.
-        if (Log.LatestEpoch == LastEpoch)
-            committedEnd = Math.Max(committedEnd, end);
-        return TailVerdict.Lacking;
-    }
 }

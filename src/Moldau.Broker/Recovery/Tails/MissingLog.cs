@@ -5,6 +5,7 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Replication.Opening;
+using Moldau.Replication.Tails;
 using Moldau.Storage;
 
 namespace Moldau.Broker.Recovery.Tails;
@@ -39,20 +40,18 @@ internal sealed class MissingLog(TailServices node, LogStore store, TopicPartiti
         let name = new TopicPartition(topic.Name, each.Key)
         where each.Value.Replicas.Contains(node.Options.NodeId) && each.Value.IsCandidate(node.Options.NodeId)
         where !store.HasClosedLog(name) && (store.Find(name) is not { } other || GivesWay(other, topic.Id))
-        let missing = new MissingLog(node, store, name, topic.Id, each.Value)
+        let missing = new MissingLog(node, store, name, topic.Id, BeforeHold(store, topic.Id, each.Key, each.Value))
         where missing.Open.Count > 0 && missing.BeginsWithoutTrace()
         select missing;
 
-    /// <summary>Judges the answer of a broker. Returns false if it has to be asked again.</summary>
-    public bool TryJudge(int broker, in ReplicaRecords answer)
+    /// <summary>Records the answer of a broker. Returns false if it has to be asked again.</summary>
+    public bool TryNote(int broker, in ReplicaRecords answer)
     {
-        committedEnd = Math.Max(answer.HighWatermark, answer.LogStart);
-        bool hasRecords = answer.Error is ErrorCode.None or ErrorCode.CorruptMessage or ErrorCode.OffsetMovedToTieredStorage;
-        // A high watermark may be from before a crash, except that of the first leader while it runs.
-        isNeeded = committedEnd > 0 || (hasRecords && !(answer.LeadsIn == Epoch && Registration.LeaderEpoch == 0));
-        if (isNeeded || answer.LeadsIn >= Epoch)
+        TailVerdict verdict = TailDecision.DecideWithoutLog(Epoch, AnswerOf(broker, answer));
+        (isNeeded, committedEnd) = (verdict.Action == TailAction.Append, verdict.CommittedEnd);
+        if (verdict.Action is TailAction.Append or TailAction.Finish)
             CloseAll();
-        else if (answer.Error == ErrorCode.OffsetOutOfRange || HasNoLog(answer.Error))
+        else if (verdict.Action == TailAction.Skip)
             Close(broker);
         return !Open.Contains(broker);
     }

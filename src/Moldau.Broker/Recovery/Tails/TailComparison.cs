@@ -58,6 +58,7 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
         }
 
         await copies;
+        Invariant.That(Array.TrueForAll(tails, static tail => tail.Open.Count == 0));
         Report([], []);
         foreach (LogTail tail in tails.OfType<LogTail>().Where(static tail => tail.IsUncompared && tail.LacksCommitted))
             tail.Lack ??= "a broker with later committed records has stopped answering";
@@ -94,7 +95,7 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
             {
                 if (await source.AskAsync(log.Question, limits, cancellation) is not var (answer, _))
                     Failed(log, source.Problem ?? new BrokerProblem(source.Broker, "no answer in time"));
-                else if (!log.TryJudge(source.Broker, answer))
+                else if (!log.TryNote(source.Broker, answer))
                     Failed(log, source.Problem = new BrokerProblem(source.Broker, $"{answer.Error.KafkaName()} for {log.Name}"));
             }
 
@@ -114,6 +115,8 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
             return;
         leftOut.Enqueue((tail, problem));
         tail.IsUncompared = true;
+        if (!HasAnswered(problem.Broker))
+            tail.Silent.Add(problem.Broker);
         tail.Close(problem.Broker);
     }
 

@@ -5,6 +5,7 @@ using Moldau.Broker.Publishing;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol.Transport;
+using Moldau.Storage;
 using Moldau.Storage.Directories;
 
 namespace Moldau.Broker.Recovery.Tails;
@@ -22,6 +23,12 @@ internal sealed record TailServices(
 {
     /// <summary>Gets whether the broker goes on only when no replica was left out.</summary>
     public bool IsStrict => Options.Values.Get(MoldauKeys.StrictRecoveryEnable);
+
+    /// <summary>Gets whether replicas count only what they have flushed.</summary>
+    public bool IsDurable => Options.Durability == FlushPolicy.Fsync;
+
+    /// <summary>Returns whether a comparison has shown an older copy. Without flushes, a crash may take committed records too.</summary>
+    public bool HasGoneBack(ComparedReplica replica) => replica.LacksCommitted && (IsDurable || IsStrict);
 
     /// <summary>Returns the other registered brokers of a partition for which this one could be elected.</summary>
     public int[] WitnessesOf(PartitionRegistration partition) =>

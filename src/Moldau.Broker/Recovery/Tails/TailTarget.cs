@@ -7,6 +7,7 @@ using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Transport;
 using Moldau.Replication;
+using Moldau.Replication.Tails;
 using Moldau.Storage;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Recovery;
@@ -101,50 +102,68 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
 
             if (await question.Answer is not var (answer, hadRoom))
                 return Failed(source.Problem ?? new BrokerProblem(source.Broker, "no answer in time"));
-            if (tail.JudgeLaterStart(source.Broker, next.From, answer) is { } later)
-            {
-                if (later == TailVerdict.Lacking)
-                    Lacks(source.Broker);
-                continue;
-            }
-
-            ReplicaRecords read = await CompleteAsync(answer, source.Broker, hadRoom);
-            if (read.Error == ErrorCode.CorruptMessage)
-                tail.Postpone(source.Broker);
-            TailVerdict verdict = tail.Judge(source.Broker, read, hadRoom);
-            if (read.LogStart >= 0)
-                answers[source.Broker] = read with { Records = default };
-            if (verdict == TailVerdict.Lacking && await TryAllowGapsAsync(read.Records, source.Broker))
-                verdict = TailVerdict.Append;
-            if (verdict == TailVerdict.Append && tail.TakesEpochs)
-                verdict = await ReadEpochsAsync(source, read.Records, cancellation);
-            switch (verdict)
-            {
-                case TailVerdict.Append
-                    when offeredBy != source.Broker && await IsOtherHistoryAsync(source, read.IsUncompared is true, cancellation):
-                    answers.Remove(source.Broker);
-                    tail.Close(source.Broker);
-                    break;
-                case TailVerdict.Nothing:
-                    tail.Close(source.Broker);
-                    break;
-                case TailVerdict.Append:
-                    (isFreshCopy, offeredBy, isOfferUncompared) = (IsFreshCopyOf(source.Broker), source.Broker, read.IsUncompared is true);
-                    return RepairRead.Of(read.Records);
-                case TailVerdict.Lacking:
-                    Lacks(source.Broker);
-                    break;
-                case TailVerdict.Complete:
-                    tail.CloseAll();
-                    break;
-                case TailVerdict.Open when read.Error != ErrorCode.None:
-                    return Failed(source.Problem = new BrokerProblem(source.Broker, $"{read.Error.KafkaName()} for {tail.Log.Partition}"));
-                case TailVerdict.Open when limits.IsTimeOver:
-                    return Failed(new BrokerProblem(source.Broker, "its responses had no room for the records"));
-            }
+            (TailVerdict verdict, ReplicaRecords read) = await JudgeAsync(source.Broker, next.From, answer, hadRoom);
+            if (verdict.Action == TailAction.Append)
+                verdict = verdict with { Action = await CheckHistoryAsync(source, read, cancellation) };
+            if (CarryOut(verdict, source, read) is { } result)
+                return result;
         }
 
         return tail.Open.Contains(source.Broker) ? RepairRead.Unreachable("it is not its turn") : RepairRead.Absent("it has no more");
+    }
+
+    private async Task<(TailVerdict, ReplicaRecords)> JudgeAsync(int broker, long from, ReplicaRecords answer, bool hadRoom)
+    {
+        bool beginsLater = TailDecision.BeginsLater(tail.Facts, tail.AnswerOf(broker, from, answer, hadRoom));
+        ReplicaRecords read = beginsLater ? answer : await CompleteAsync(answer, broker, hadRoom);
+        TailVerdict verdict = TailDecision.Decide(tail.Facts, tail.AnswerOf(broker, from, read, hadRoom));
+        tail.Note(broker, verdict, read);
+        if (beginsLater)
+            return (verdict, read);
+        if (read.Error == ErrorCode.CorruptMessage)
+            tail.Postpone(broker);
+        if (read.LogStart >= 0)
+            answers[broker] = read with { Records = default };
+        bool isCompacted = verdict.Action == TailAction.ReportLack && await TryAllowGapsAsync(read.Records, broker);
+        return (isCompacted ? verdict with { Action = TailAction.Append } : verdict, read);
+    }
+
+    // Records that fit by their offsets are appended only if those before them are the same in both logs.
+    private async Task<TailAction> CheckHistoryAsync(TailSource source, ReplicaRecords read, CancellationToken cancellation)
+    {
+        if (tail.TakesEpochs && await ReadEpochsAsync(source, read.Records, cancellation) is not TailAction.Append and var action)
+            return action;
+        if (offeredBy == source.Broker || !await IsOtherHistoryAsync(source, read.IsUncompared is true, cancellation))
+            return TailAction.Append;
+        answers.Remove(source.Broker);
+        return TailAction.Skip;
+    }
+
+    // Returns null if the broker's turn goes on, or it has no more.
+    private RepairRead? CarryOut(TailVerdict verdict, TailSource source, in ReplicaRecords read)
+    {
+        switch (verdict.Action)
+        {
+            case TailAction.Append:
+                (isFreshCopy, offeredBy, isOfferUncompared) = (IsFreshCopyOf(source.Broker), source.Broker, read.IsUncompared is true);
+                return RepairRead.Of(read.Records);
+            case TailAction.Skip:
+                tail.Close(source.Broker);
+                break;
+            case TailAction.ReportLack:
+                tail.Lack ??= $"broker {source.Broker} {verdict.Reason}";
+                tail.Close(source.Broker);
+                break;
+            case TailAction.Finish:
+                tail.CloseAll();
+                break;
+            case TailAction.AskAgain or TailAction.AskWithoutEpoch when read.Error != ErrorCode.None:
+                return Failed(source.Problem = new BrokerProblem(source.Broker, $"{read.Error.KafkaName()} for {tail.Log.Partition}"));
+            case TailAction.AskAgain or TailAction.AskWithoutEpoch when limits.IsTimeOver:
+                return Failed(new BrokerProblem(source.Broker, "its responses had no room for the records"));
+        }
+
+        return null;
     }
 
     // As a follower does. The log needs the settings of its topic, or its gaps would be damage.
@@ -159,7 +178,7 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
     }
 
     // Asks where the epochs of a replica begin among the damaged records, from that of its next batch down to the last proven one.
-    private async Task<TailVerdict> ReadEpochsAsync(TailSource source, ReadOnlyMemory<byte> next, CancellationToken cancellation)
+    private async Task<TailAction> ReadEpochsAsync(TailSource source, ReadOnlyMemory<byte> next, CancellationToken cancellation)
     {
         long from = tail.ProvenEnd;
         LeaderEpoch proven = tail.EpochBefore(from),
@@ -174,21 +193,21 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
             {
                 var reply = await source.AskAsync(question with { LastEpoch = epoch - 1 }, limits, cancellation);
                 if (reply?.Read.Divergence is not { } end)
-                    return reply?.Read.Error is ErrorCode.None or ErrorCode.OffsetOutOfRange ? TailVerdict.Nothing : TailVerdict.Open;
+                    return reply?.Read.Error is ErrorCode.None or ErrorCode.OffsetOutOfRange ? TailAction.Skip : TailAction.AskAgain;
                 start = end;
             }
 
             // A replica that has no earlier epoch names the start of its first one again.
             if (start.StartOffset >= later)
-                return TailVerdict.Append;
+                return TailAction.Append;
             if (start.StartOffset < from && proven != LeaderEpoch.None)
-                return TailVerdict.Nothing;
+                return TailAction.Skip;
             if (start.StartOffset < tail.Log.LogEndOffset)
                 offeredEpochs.Insert(0, new EpochStart(epoch, Math.Max(start.StartOffset, from)));
             (epoch, later) = (start.Epoch, start.StartOffset);
         }
 
-        return epoch == proven ? TailVerdict.Append : TailVerdict.Nothing;
+        return epoch == proven ? TailAction.Append : TailAction.Skip;
     }
 
     private bool IsFreshCopyOf(int broker) => isFreshCopy && (!HasGrown || broker == offeredBy);
@@ -231,12 +250,6 @@ internal sealed class TailTarget(TailServices node, LogTail tail, TailLimits lim
     {
         failed(problem);
         return RepairRead.Unreachable(problem.Text);
-    }
-
-    private void Lacks(int broker)
-    {
-        tail.Lack ??= $"broker {broker} has later records, but not the next ones";
-        tail.Close(broker);
     }
 
     private RepairRead GiveUp(string reason)

@@ -56,6 +56,16 @@ public static class MoldauKeys
         )
     );
 
+    public static readonly ConfigKey<IReadOnlyList<string>?> RecoveryAcceptLoss = Section.List(
+        "moldau.recovery.accept.loss",
+        null,
+        null,
+        Low(
+            ReadOnly,
+            "Lets this broker serve partitions that it holds back because they may lack acknowledged records. The value lists the partitions and ends with the code from the broker's message, as in `orders-0,orders-3@1a2b3c4d`. It covers no other partition and no later incident."
+        )
+    );
+
     public static readonly ConfigKey<long> ScrubIntervalMs = Section.Long(
         "moldau.scrub.interval.ms",
         86_400_000,

@@ -1,10 +1,9 @@
 using Moldau.Broker.Insight;
-using Moldau.Broker.Recovery;
 using Moldau.Insight;
 using Moldau.Protocol;
 using Moldau.Storage.Integrity;
 
-namespace Moldau.Broker.Node.Integrity;
+namespace Moldau.Broker.Recovery.Reports;
 
 /// <summary>Counts what has happened to damage since the start of the node.</summary>
 internal readonly record struct DamageCounts(long Found, long Repaired);

@@ -1,8 +1,7 @@
-using Moldau.Broker.Recovery;
 using Moldau.Insight;
 using Moldau.Storage.Integrity;
 
-namespace Moldau.Broker.Node.Integrity;
+namespace Moldau.Broker.Recovery.Reports;
 
 /// <summary>Describes damage as events, and as entries of the node's report.</summary>
 internal static class DamageTexts

@@ -1,9 +1,8 @@
-using Moldau.Broker.Recovery;
 using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.Storage;
 
-namespace Moldau.Broker.Node.Integrity;
+namespace Moldau.Broker.Recovery.Reports;
 
 /// <summary>Reads the damage of a node and the progress of its scrubber, for reports and metrics. Touches no disk. Thread-safe.</summary>
 internal sealed class IntegrityReporter(LogStore store, DamageTable table, DamageHistory history, TimeProvider time)

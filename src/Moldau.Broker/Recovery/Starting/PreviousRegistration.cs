@@ -1,10 +1,12 @@
 using Moldau.Broker.Quorum;
+using Moldau.Broker.Recovery.Tails;
 using Moldau.Metadata.Image;
+using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Storage;
 using Moldau.Storage.Checkpoints;
 
-namespace Moldau.Broker.Node;
+namespace Moldau.Broker.Recovery.Starting;
 
 /// <summary>
 /// Keeps the epoch of the broker's registration in its log directories, and finds it after a crash. A broker that sends the epoch of its
@@ -14,7 +16,7 @@ namespace Moldau.Broker.Node;
 /// A crash can come between the registration and its answer. The directories then have the incarnation id only, and the metadata have the
 /// epoch.
 /// </remarks>
-internal sealed class PreviousRegistration(NodeContext node, LogStore store, Func<QuorumStatus> quorum)
+internal sealed class PreviousRegistration(TailServices node, LogStore store, Uuid incarnation, Func<QuorumStatus> quorum)
 {
     /// <summary>
     /// The time after which a broker registers with the metadata that it has, and perhaps as one that may have lost records.
@@ -54,10 +56,10 @@ internal sealed class PreviousRegistration(NodeContext node, LogStore store, Fun
     }
 
     /// <summary>Called before the first registration.</summary>
-    public Task BeginAsync() => store.BeginRunAsync(node.IncarnationId);
+    public Task BeginAsync() => store.BeginRunAsync(incarnation);
 
     /// <summary>Called when a registration was accepted.</summary>
-    public Task EndAsync(long brokerEpoch) => store.EndRunAsync(brokerEpoch, node.IncarnationId);
+    public Task EndAsync(long brokerEpoch) => store.EndRunAsync(brokerEpoch, incarnation);
 
     /// <summary>
     /// Returns the epoch of the last registration; -1 if records may have been lost since, and null while the metadata are too old to tell.

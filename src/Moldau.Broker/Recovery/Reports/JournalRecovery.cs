@@ -5,13 +5,13 @@ using Moldau.Protocol;
 using Moldau.Storage;
 using Moldau.Storage.Integrity;
 
-namespace Moldau.Broker.Node.Integrity;
+namespace Moldau.Broker.Recovery.Reports;
 
 /// <summary>
 /// Reports a damaged journal as repaired once each replica of its log directory has been in the ISR together with another one, and so has
 /// all acknowledged records again. Thread-safe.
 /// </summary>
-internal sealed class JournalRecovery(NodeContext node) : IMetadataObserver
+internal sealed class JournalRecovery(int nodeId, Uuid incarnation, DamageTable damage) : IMetadataObserver
 {
     private const string Remedy = "all replicas of its log directory have caught up with other replicas";
 
@@ -50,9 +50,9 @@ internal sealed class JournalRecovery(NodeContext node) : IMetadataObserver
         lock (gate)
         {
             // Before the registration of this run, the ISRs are those from before the crash.
-            if (directories.Count == 0 || image.Cluster.Broker(node.Options.NodeId) is not { Fenced: false } broker)
+            if (directories.Count == 0 || image.Cluster.Broker(nodeId) is not { Fenced: false } broker)
                 return;
-            if (broker.IncarnationId != node.IncarnationId)
+            if (broker.IncarnationId != incarnation)
                 return;
             directories.ForEach(each => each.Behind.RemoveAll(partition => IsComplete(image, partition)));
             repaired = [.. directories.Where(static each => each.Behind.Count == 0).SelectMany(static each => each.Files)];
@@ -60,7 +60,7 @@ internal sealed class JournalRecovery(NodeContext node) : IMetadataObserver
         }
 
         foreach (DamagedFile file in repaired)
-            node.Damage.Report(file with { IsRepaired = true, Remedy = Remedy });
+            damage.Report(file with { IsRepaired = true, Remedy = Remedy });
     }
 
     private static bool IsIn(LogDirectory directory, string path) =>
@@ -69,6 +69,6 @@ internal sealed class JournalRecovery(NodeContext node) : IMetadataObserver
     // A replica that was deleted or has moved to another broker needs nothing.
     private bool IsComplete(MetadataImage image, TopicPartition partition) =>
         image.Topics.Find(partition.Topic)?.Partition(partition.Partition) is not { } known
-        || !known.Replicas.Contains(node.Options.NodeId)
-        || (known.Isr.Contains(node.Options.NodeId) && known.Isr.Any(id => id != node.Options.NodeId));
+        || !known.Replicas.Contains(nodeId)
+        || (known.Isr.Contains(nodeId) && known.Isr.Any(id => id != nodeId));
 }

@@ -6,13 +6,13 @@ using Moldau.Metadata.Image;
 using Moldau.Storage;
 using Moldau.Storage.Integrity;
 
-namespace Moldau.Broker.Node;
+namespace Moldau.Broker.Recovery.Reports;
 
 /// <summary>
 /// Reports the metadata log as damaged, to the log, the metrics and the doctor, from a recovery that has given up metadata until the
 /// operator has checked what remains.
 /// </summary>
-internal sealed class RewindReport(NodeContext node, LogStore store) : IMetadataObserver
+internal sealed class RewindReport(string metadataDirectory, LogStore store) : IMetadataObserver
 {
     private string? reported;
 
@@ -21,7 +21,7 @@ internal sealed class RewindReport(NodeContext node, LogStore store) : IMetadata
         string? rewind = TopicSettings.RewindOf(image);
         if (rewind == reported)
             return;
-        LogDirectory directory = store.AllDirectories.First(each => each.Path == node.Options.MetadataLogDir);
+        LogDirectory directory = store.AllDirectories.First(each => each.Path == metadataDirectory);
         directory.Report(
             new DamagedFile(
                 Path.Join(directory.Path, RaftNode.Partition.ToString()),

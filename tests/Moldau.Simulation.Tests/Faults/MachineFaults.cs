@@ -1,0 +1,64 @@
+using Moldau.Simulation.Tests.Nodes;
+
+namespace Moldau.Simulation.Tests.Faults;
+
+/// <summary>Causes the faults of processes, machines and the network. Each method completes when its fault has ended.</summary>
+internal sealed class MachineFaults(FaultScenario run)
+{
+    // Longer than the sessions of brokers.
+    private const int SecondsMax = 20;
+
+    public Task KillAsync() =>
+        KillAsync([.. run.Cluster.Ids.OrderBy(_ => run.Random.Next()).Take(1 + run.Random.Below(run.Cluster.Ids.Length))]);
+
+    public Task StopControllersAsync() => KillAsync(run.Cluster.Cluster.ControllerIds);
+
+    public async Task CutPowerAsync()
+    {
+        await run.UnderLoadAsync();
+        foreach (SimulatedNode node in run.Cluster.Cluster.Nodes)
+            node.Host.PowerCut();
+    }
+
+    public async Task FreezeAsync()
+    {
+        SimulatedHost host = (await run.UnderLoadAsync()).Host;
+        host.Pause();
+        await run.PauseAsync(SecondsMax);
+        host.Resume();
+    }
+
+    public async Task CutOffAsync()
+    {
+        SimulatedNode node = await run.UnderLoadAsync();
+        (bool isMute, bool isDeaf) = run.Random.Pick([(true, true), (true, false), (false, true)]);
+        foreach (SimulatedNode other in run.Cluster.Cluster.Nodes.Except([node]))
+        {
+            if (isMute)
+                run.World.Network.Block(node.Host, other.Host);
+            if (isDeaf)
+                run.World.Network.Block(other.Host, node.Host);
+        }
+
+        await run.PauseAsync(SecondsMax);
+        run.World.Network.Heal();
+    }
+
+    public async Task MoveClockAsync()
+    {
+        SimulatedHost host = (await run.UnderLoadAsync()).Host;
+        // A leader refuses timestamps that are more than an hour ahead of its clock.
+        TimeSpan jump = run.Random.Between(TimeSpan.FromMinutes(-50), TimeSpan.FromMinutes(60));
+        host.MoveClock(jump);
+        await run.PauseAsync(SecondsMax);
+        host.MoveClock(-jump);
+    }
+
+    private async Task KillAsync(IReadOnlyList<int> ids)
+    {
+        await run.UnderLoadAsync();
+        await run.Cluster.KillAsync(ids);
+        await run.PauseAsync(SecondsMax);
+        run.Cluster.Launch(ids);
+    }
+}
