@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
+using Moldau.Replication.Registering;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Cleaning;
 using Moldau.Storage.Directories;
@@ -65,8 +66,12 @@ public sealed class LogStore
     /// </summary>
     public IEnumerable<PartitionLog> Logs => LogsWhere(static _ => true);
 
+    /// <summary>Gets whether the broker registers as one that has lost nothing, and why.</summary>
+    public ClaimVerdict Claim => RegistrationClaim.Decide(LastRunFacts with { Sign = FirstLoss?.Sign ?? LossSign.None });
+
     /// <summary>Gets the broker epoch of the last run; -1 if records that it has acknowledged may be missing.</summary>
-    public long PreviousBrokerEpoch => MayHaveLostRecords ? -1 : Math.Max(LastRegistration?.BrokerEpoch ?? -1, CleanBrokerEpoch);
+    public long PreviousBrokerEpoch =>
+        Claim.Basis == ClaimBasis.None ? -1 : Math.Max(LastRegistration?.BrokerEpoch ?? -1, CleanBrokerEpoch);
 
     /// <summary>
     /// Gets the incarnation ids of runs that may have registered after <see cref="PreviousBrokerEpoch"/>, and have lost nothing either.
@@ -74,27 +79,32 @@ public sealed class LogStore
     public IReadOnlyList<Uuid> UnansweredRuns =>
         LastRegistration is { } last && CleanBrokerEpoch < 0 && (last.Runs.Count > 1 || last.BrokerEpoch < 0) ? last.Runs : [];
 
-    /// <summary>Gets or sets the last registration if everything that was acknowledged since is there; otherwise null.</summary>
-    internal BrokerEpochFile? LastRegistration { get; set; }
+    /// <summary>Gets the last registration if everything that was acknowledged since is there; otherwise null.</summary>
+    internal BrokerEpochFile? LastRegistration => Claim.Basis == ClaimBasis.RecordedRun ? LastRun.Newest(this) : null;
+
+    /// <summary>Gets or sets the facts about the last run. Set when all logs are open.</summary>
+    internal RegistrationFacts LastRunFacts { get; set; }
 
     /// <summary>Gets checks of files that others keep in the directories. The scrubber runs each once in a pass, on a thread that may block.</summary>
     public ConcurrentQueue<Action> FileChecks { get; } = new();
 
-    /// <summary>Gets whether the start has found corruption that may have cost acknowledged records.</summary>
-    public bool MayHaveLostRecords => directories.Exists(static directory => directory.MayHaveLostRecords);
+    /// <summary>Gets a sign that acknowledged records may be missing, and the log or directory that shows it; null if there is none.</summary>
+    public (LossSign Sign, string Subject)? FirstLoss =>
+        directories.SelectMany(static each => each.Runs.Signs).ToArray() is [var first, ..] ? (first.Key, first.Value) : null;
 
     internal long NowMs => Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    // -1 unless all directories were closed cleanly.
-    private long CleanBrokerEpoch => Directories.Count == 0 ? -1 : Directories.Min(static directory => directory.PreviousBrokerEpoch);
+    /// <summary>Gets the broker epoch of the last run; -1 unless all directories were closed cleanly.</summary>
+    internal long CleanBrokerEpoch =>
+        Directories.Count == 0 ? -1 : Directories.Min(static directory => directory.Findings.CleanBrokerEpoch);
 
     /// <summary>
     /// Gets whether no tail is in doubt: the last run has registered and stopped cleanly, and its recovery points have shown no loss.
     /// </summary>
     public bool WasClosedComplete =>
         CleanBrokerEpoch >= 0
-        && !MayHaveLostRecords
-        && Logs.All(static log => log.Directory.HadRecoveryPoints || log.Partition == WellKnown.ClusterMetadata);
+        && FirstLoss is null
+        && Logs.All(static log => log.Directory.Findings.HadRecoveryPoints || log.Partition == WellKnown.ClusterMetadata);
 
     /// <summary>Gets or sets the listener for appends, flushes and failures. Set it before logs are used.</summary>
     public ILogListener Listener
@@ -313,7 +323,7 @@ public sealed class LogStore
     }
 
     /// <summary>Gets whether topic names that differ only in case share a folder in any of the directories.</summary>
-    public bool IgnoresCase => Directories.Any(static directory => directory.IgnoresCase);
+    public bool IgnoresCase => Directories.Any(static directory => directory.Findings.IgnoresCase);
 
     /// <summary>
     /// Creates the log of a partition, in the given directory or the one with the fewest logs. The first flush makes it durable. Blocking.
@@ -471,22 +481,14 @@ public sealed class LogStore
     }
 
     /// <summary>Records that acknowledged records may be missing. Called before <see cref="BeginRunAsync"/>, which makes that durable.</summary>
-    public void AdmitLoss()
-    {
-        LastRegistration = null;
-        directories.ForEach(static directory => directory.MayHaveLostRecords = true);
-    }
+    public void AdmitLoss(LossSign sign, TopicPartition partition) =>
+        directories.ForEach(each => each.Runs.Add(sign, partition.ToString()));
 
     /// <summary>Returns the directories that lack a run which the metadata has registered with them, and admits their loss.</summary>
     public IReadOnlyList<LogDirectory> FindOutdated(long brokerEpoch, Uuid incarnation, IReadOnlyCollection<Uuid> registered)
     {
-        LogDirectory[] outdated =
-        [
-            .. Directories.Where(each => registered.Contains(each.Id) && LastRun.Lacks(each, brokerEpoch, incarnation)),
-        ];
-        Array.ForEach(outdated, static directory => directory.IsOutdated = true);
-        if (outdated.Length > 0)
-            AdmitLoss();
+        LogDirectory[] outdated = [.. Directories.Where(each => registered.Contains(each.Id) && each.Runs.Lacks(brokerEpoch, incarnation))];
+        Array.ForEach(outdated, static directory => directory.Runs.Add(LossSign.OlderCopy, directory.Path));
         return outdated;
     }
 
@@ -494,14 +496,14 @@ public sealed class LogStore
     public bool IsOlderThanOthers(string path) =>
         Directories.FirstOrDefault(each => each.Path == path) is { } directory
         && Directories.Any(other =>
-            other.RecordedRuns is { Runs: [var run, ..] } last
+            other.Findings.RecordedRuns is { Runs: [var run, ..] } last
             && last.Directories.Contains(directory.Id)
-            && LastRun.Lacks(directory, last.BrokerEpoch, run)
+            && directory.Runs.Lacks(last.BrokerEpoch, run)
         );
 
     /// <summary>Returns the directories that the broker has used, and has since registered without.</summary>
     public IEnumerable<LogDirectory> FindReturned(long brokerEpoch, Uuid incarnation, IReadOnlyCollection<Uuid> registered) =>
-        Directories.Where(each => !registered.Contains(each.Id) && LastRun.Lacks(each, brokerEpoch, incarnation));
+        Directories.Where(each => !registered.Contains(each.Id) && each.Runs.Lacks(brokerEpoch, incarnation));
 
     /// <summary>Stores the epoch of the broker when its registration was accepted.</summary>
     public Task EndRunAsync(long brokerEpoch, Uuid incarnation) => LastRun.SaveAsync(this, brokerEpoch, [incarnation]);

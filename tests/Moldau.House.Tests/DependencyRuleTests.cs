@@ -38,7 +38,7 @@ public sealed class DependencyRuleTests
         ["Moldau.ObjectStores"] = ["Moldau.Runtime", "Moldau.Storage"],
         ["Moldau.ObjectStores.S3"] = ["Moldau.ObjectStores"],
         ["Moldau.ObjectStores.Azure"] = ["Moldau.ObjectStores"],
-        ["Moldau.Storage"] = ["Moldau.Protocol", "Moldau.Runtime"],
+        ["Moldau.Storage"] = ["Moldau.Protocol", "Moldau.Replication", "Moldau.Runtime"],
         ["Moldau.Simulation"] = ["Moldau.Protocol", "Moldau.Runtime", "Moldau.Storage", "Moldau.ObjectStores"],
         ["Moldau.Client"] = ["Moldau.Protocol", "Moldau.Runtime", "Moldau.Security"],
         ["Moldau.Client.Hosting"] = ["Moldau.Client"],

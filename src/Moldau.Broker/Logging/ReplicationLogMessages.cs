@@ -162,4 +162,7 @@ internal static partial class ReplicationLogMessages
         "Follower of {Partition}: the offsets {From} to {To} have come back with a volume, and the leader does not have these records. They are kept in {Folder}, which 'moldau log dump --records' prints"
     )]
     public static partial void ReturnedRecordsKept(this ILogger logger, string partition, long from, long to, string folder);
+
+    [LoggerMessage(815, LogLevel.Information, "This broker registers as one that may have lost records, because {Reason}")]
+    public static partial void LossAdmitted(this ILogger logger, string reason);
 }

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Replication.Registering;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Inspection;
 using Moldau.Storage.Manifests;
@@ -88,7 +89,7 @@ internal sealed class InterruptedMoves(LogStore store)
         else if (allOnline)
         {
             // Records may be missing although the stop was clean: the broker must not register as one that has lost nothing.
-            copy.Directory.PreviousBrokerEpoch = -1;
+            copy.Directory.Runs.Add(LossSign.MoveAbandoned, copy.Folder);
             if (store.Options.WaitsForMetadata)
                 store.AbandonedCopies.Add(copy);
             else

@@ -2,6 +2,7 @@ using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
+using Moldau.Replication.Registering;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
@@ -48,6 +49,7 @@ public sealed class LogDirectory
         Housekeeping = new Housekeeping(store, this);
         Watch = new DiskWatch(store, this);
         Quarantine = new Quarantine(this);
+        Runs = new RunRecord(this);
     }
 
     /// <summary>Gets the path of the folder.</summary>
@@ -113,17 +115,22 @@ public sealed class LogDirectory
     /// <summary>Gets the place for damaged bytes.</summary>
     public Quarantine Quarantine { get; }
 
-    /// <summary>
-    /// Gets or sets whether the start has found corruption that may have cost acknowledged records. The broker then registers as one that
-    /// is possibly incomplete.
-    /// </summary>
-    internal bool MayHaveLostRecords { get; set; }
+    /// <summary>Gets what the last run has left here. Set once, when the directory is opened.</summary>
+    public StartFindings Findings
+    {
+        get;
+        internal set
+        {
+            Invariant.That(ReferenceEquals(field, StartFindings.None));
+            field = value;
+        }
+    } = StartFindings.None;
 
-    /// <summary>Gets whether the journal was corrupt or missing since the broker last registered, so that any log may have lost its end.</summary>
-    public bool HasLostJournal { get; internal set; }
+    /// <summary>Gets the record of the broker's runs, and the signs of a loss.</summary>
+    internal RunRecord Runs { get; }
 
-    /// <summary>Gets or sets whether the checkpoints may still be those of another program.</summary>
-    internal bool HasForeignCheckpoints { get; set; }
+    /// <summary>Gets whether the journal was corrupt or missing at this start, or at one that did not register. Any log may have lost its end.</summary>
+    public bool HasLostJournal => Findings.HadLostJournal || Runs.Signs.ContainsKey(LossSign.JournalDamaged);
 
     /// <summary>Gets all log directories of the node, including this one.</summary>
     public IReadOnlyList<LogDirectory> OfSameNode => store.AllDirectories;
@@ -132,14 +139,10 @@ public sealed class LogDirectory
     /// Gets the latest broker epoch that the directory had recorded at the start; -1 if there is none. The hidden marker of a clean stop
     /// outlives <c>rm -r *</c>, so it counts only beside checkpoints. The same holds for a void registration.
     /// </summary>
-    public long RecordedBrokerEpoch =>
-        Math.Max(
-            (HadRecoveryPoints ? RecordedRuns : LastRegistration) is { } last && last.Directories.Contains(Id) ? last.BrokerEpoch : -1,
-            HadRecoveryPoints ? PreviousBrokerEpoch : -1
-        );
+    public long RecordedBrokerEpoch => Runs.BrokerEpoch;
 
     /// <summary>Gets whether the directory is an older copy: the broker has run with it since, and it has no record of that.</summary>
-    public bool IsOutdated { get; internal set; }
+    public bool IsOutdated => Runs.Signs.ContainsKey(LossSign.OlderCopy);
 
     internal Cleaning.LogCleaner Cleaner => store.LogCleaner;
 
@@ -194,32 +197,8 @@ public sealed class LogDirectory
     /// <summary>Gets or sets the lock on the folder, released when the store closes.</summary>
     internal IDisposable? FolderLock { get; set; }
 
-    /// <summary>Gets whether the last run ended cleanly.</summary>
-    public bool WasClean { get; internal set; }
-
-    /// <summary>Gets or sets whether the volume ignores case in names.</summary>
-    internal bool IgnoresCase { get; set; }
-
-    /// <summary>Gets or sets whether the directory has never contained logs.</summary>
-    internal bool IsNew { get; set; }
-
-    /// <summary>Gets or sets whether the last run has left a <see cref="MarkerFile.FailedFlush"/>.</summary>
-    internal bool HasFailedBefore { get; set; }
-
-    /// <summary>Gets or sets the broker epoch of the last run; -1 unless it ended cleanly.</summary>
-    internal long PreviousBrokerEpoch { get; set; } = -1;
-
-    /// <summary>Gets or sets the last registration that was stored here; null if there is none.</summary>
-    internal BrokerEpochFile? LastRegistration { get; set; }
-
-    /// <summary>Gets or sets the content of <c>moldau.broker-epoch</c>, even if it is void or the high watermarks are missing.</summary>
-    internal BrokerEpochFile? RecordedRuns { get; set; }
-
     /// <summary>Gets whether the last run stored a high watermark only when the records below it were durable.</summary>
-    internal bool HasDurableWatermarks => LastRegistration is not null && FlushPolicy == FlushPolicy.Fsync;
-
-    /// <summary>Gets or sets whether the start has found recovery points, which tell where the logs ended at a clean stop.</summary>
-    internal bool HadRecoveryPoints { get; set; }
+    internal bool HasDurableWatermarks => Runs.Registration is not null && FlushPolicy == FlushPolicy.Fsync;
 
     /// <summary>Gets or sets whether a high watermark has changed since the last checkpoint.</summary>
     internal bool HighWatermarksChanged { get; set; }

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Replication.Registering;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Files;
 using Moldau.Storage.Inspection;
@@ -17,6 +18,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     private readonly List<FoundLog> work = [];
     private readonly LastRun lastRun = new();
     private readonly OrderedDictionary<LogDirectory, StoredCheckpoints> checkpoints = [];
+    private readonly HashSet<LogDirectory> unused = [];
     private int opened;
 
     /// <summary>Gets all directories. Failed ones are offline.</summary>
@@ -51,10 +53,13 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         await Task.WhenAll(Directories.Select(OpenAllAsync));
         NoteOffline();
         DoubtCleanStop();
-        store.LastRegistration = store.MayHaveLostRecords ? null : lastRun.Find(store);
+        store.LastRunFacts = lastRun.FactsOf(store);
         // Durable before the other signs of the loss disappear: this run may end before it registers.
-        Change(_ => store.LastRegistration is null, LastRun.Void);
-        Change(static directory => directory.HasFailedBefore, directory => MarkerFile.FailedFlush.Remove(store.Files, directory.Path));
+        Change(_ => store.LastRegistration is null, static directory => directory.Runs.Void());
+        Change(
+            static directory => directory.Findings.HasFailedBefore,
+            directory => MarkerFile.FailedFlush.Remove(store.Files, directory.Path)
+        );
         Array.ForEach(replays, Checkpoint);
         foreach (LogDirectory directory in Directories.Where(static directory => !directory.IsOffline))
             LogMessages.DirectoryOpened(
@@ -62,8 +67,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
                 directory.Path,
                 work.Count(item => item.Directory == directory),
                 store.NowMs - began,
-                directory.WasClean ? "after a clean stop"
-                    : directory.IsNew ? "in a new directory"
+                directory.Findings.WasClean ? "after a clean stop"
+                    : unused.Contains(directory) ? "in a new directory"
                     : "after an unclean stop"
             );
     }
@@ -119,12 +124,12 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     private void DoubtCleanStop()
     {
         if (
-            !Directories.TrueForAll(static each => each is { WasClean: true, IsOffline: false })
+            !Directories.TrueForAll(static each => each is { Findings.WasClean: true, IsOffline: false })
             || lastRun.FindIncomplete(store) is not { } partition
         )
             return;
         LogMessages.LogVanished(store.Logger, partition);
-        Directories.ForEach(static directory => directory.MayHaveLostRecords = true);
+        store.AdmitLoss(LossSign.LogVanished, partition);
     }
 
     private async Task<JournalReplay[]> ReplayJournalsAsync()
@@ -141,7 +146,7 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         LogDirectory directory = replay.Directory;
         if (!directory.IsOffline && replay.HasLostFolders)
             directory.Attempt(directory.Checkpoints.WriteHighWatermarks);
-        if (!directory.IsOffline && directory.MayHaveLostRecords && replay.Ends.Count > 0)
+        if (!directory.IsOffline && directory.Runs.Signs.Count > 0 && replay.Ends.Count > 0)
             directory.Attempt(directory.Checkpoints.WriteGuardedRecoveryPoints);
         Change(each => each == directory && replay.HasStoredEnds, _ => ProvenEndFile.Remove(store.Files, directory.Path));
     }
@@ -221,12 +226,13 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     // only compete for the processors. Each batch of logs tells what to expect of the next.
     private async Task OpenAllAsync(LogDirectory directory)
     {
-        bool flushes = !directory.WasClean;
+        bool flushes = !directory.Findings.WasClean;
         foreach (FoundLog[] some in work.Where(item => item.Directory == directory).Chunk(Limits.RecoveryBatchLogs))
         {
             await OpenAsync(directory, some, flushes ? Limits.ConcurrentSmallFlushes : Limits.ConcurrentRecoveries);
             flushes =
-                !directory.WasClean && some.Count(log => store.Find(log.Partition) is { IsFirstAppendSlow: false }) > some.Length / 100;
+                !directory.Findings.WasClean
+                && some.Count(log => store.Find(log.Partition) is { IsFirstAppendSlow: false }) > some.Length / 100;
         }
     }
 
@@ -286,25 +292,23 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         }
     }
 
+    private StoredCheckpoints ReadFindings(LogDirectory directory)
+    {
+        var found = StartFindings.Read(store.Files, directory.Path);
+        Array.ForEach(store.Marks, marks => marks.Load(directory));
+        long cleanEpoch = found.WasClean ? TakeCleanShutdown(directory) : -1;
+        // A killed node may have created, renamed and deleted folders that are only in the page cache. The flushes of this run have to
+        // cover them.
+        if (!found.WasClean)
+            directory.NameRemoved();
+        var stored = new StoredCheckpoints(directory);
+        directory.Findings = found with { CleanBrokerEpoch = cleanEpoch, HadRecoveryPoints = stored.HasRecoveryPoints };
+        return stored;
+    }
+
     private void List(LogDirectory directory)
     {
-        // The lock file exists, in lower case only.
-        directory.IgnoresCase = store.Files.FileExists(Path.Join(directory.Path, ".LOCK"));
-        directory.HasFailedBefore = MarkerFile.FailedFlush.Exists(store.Files, directory.Path);
-        directory.HasLostJournal = MarkerFile.LostJournal.Exists(store.Files, directory.Path);
-        LastRun.Read(directory);
-        Array.ForEach(store.Marks, marks => marks.Load(directory));
-        directory.WasClean = CleanShutdownFile.Exists(store.Files, directory.Path);
-        if (directory.WasClean)
-            TakeCleanShutdown(directory);
-        else
-        {
-            // A killed node may have created, renamed and deleted folders that are only in the page cache. The flushes of this run have to
-            // cover them.
-            directory.NameRemoved();
-        }
-
-        var stored = new StoredCheckpoints(directory);
+        StoredCheckpoints stored = ReadFindings(directory);
         lastRun.AddCommitted(stored.Committed);
         if (!directory.HasMetadataOnly)
             checkpoints.Add(directory, stored);
@@ -326,8 +330,8 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
         }
 
         FoundLog[] own = [.. work.Where(item => item.Directory == directory)];
-        directory.IsNew =
-            !directory.WasClean && directory.Checkpointed.Values.All(static named => named.Count == 0) && !own.Any(HasSegments);
+        if (!directory.Findings.WasClean && directory.Checkpointed.Values.All(static named => named.Count == 0) && !own.Any(HasSegments))
+            unused.Add(directory);
         directory.Space.Measure();
         if (directory.Space.IsLow)
             ReclaimSpace(directory, own);
@@ -353,13 +357,13 @@ internal sealed class StoreOpening(LogStore store, IProgress<RecoveryProgress>? 
     }
 
     // The existence of the marker tells that the stop was clean. Without its epoch the broker may count as possibly incomplete.
-    private void TakeCleanShutdown(LogDirectory directory)
+    private long TakeCleanShutdown(LogDirectory directory)
     {
         string path = Path.Join(directory.Path, CleanShutdownFile.Name);
         if (!CleanShutdownFile.TryRead(store.Files, directory.Path, out long epoch))
             FileHealing.Run(directory, path, "it has no broker epoch", "removed, as at every start", () => store.Files.DeleteFile(path));
-        directory.PreviousBrokerEpoch = epoch;
         CleanShutdownFile.Remove(store.Files, directory.Path);
+        return epoch;
     }
 
     /// <summary>Opens a log and adds it to the store. Blocking.</summary>

@@ -17,13 +17,14 @@ internal sealed class StoredCheckpoints
     public StoredCheckpoints(LogDirectory directory)
     {
         this.directory = directory;
-        directory.HasForeignCheckpoints = OffsetCheckpointFile.AreForeign(directory.Files, directory.Path);
         recoveryPoints = CheckpointCheck.Open(directory, OffsetCheckpointFile.RecoveryPoint);
         starts = CheckpointCheck.Open(directory, OffsetCheckpointFile.LogStart);
         watermarks = CheckpointCheck.OpenHighWatermarks(directory, recoveryPoints).ToLookup(static each => each.Partition);
         cleaned = CheckpointCheck.Open(directory, OffsetCheckpointFile.Cleaner);
-        directory.HadRecoveryPoints = recoveryPoints.Count > 0;
     }
+
+    /// <summary>Gets whether any log has a recovery point.</summary>
+    public bool HasRecoveryPoints => recoveryPoints.Count > 0;
 
     /// <summary>Gets the high watermarks of the logs that had committed records.</summary>
     public IEnumerable<CheckpointEntry> Committed => watermarks.SelectMany(static same => same).Where(static each => each.Offset > 0);
@@ -37,10 +38,10 @@ internal sealed class StoredCheckpoints
     {
         CheckpointEntry own = watermarks[partition].DefaultIfEmpty().MaxBy(each => (!each.TopicId.IsOtherThan(topicId), each.Offset));
         (long recoveryPoint, long start) = (recoveryPoints.GetValueOrDefault(partition), starts.GetValueOrDefault(partition));
-        return new LogCheckpoints(directory.WasClean, recoveryPoint, start, own.Offset, cleaned.GetValueOrDefault(partition, -1))
+        return new LogCheckpoints(directory.Findings.WasClean, recoveryPoint, start, own.Offset, cleaned.GetValueOrDefault(partition, -1))
         {
             ProvenEnd = directory.HasDurableWatermarks ? own.Offset : 0,
-            IsForeign = directory.HasForeignCheckpoints,
+            IsForeign = directory.Findings.HadForeignCheckpoints,
             TopicId = own.TopicId,
             Committed = own.TopicId.IsOtherThan(topicId)
                 ? 0

@@ -58,7 +58,7 @@ public sealed class VanishedLogs
     public void AddDisplacedBy(PartitionLog other)
     {
         // Without a topic id, it is certain only if the checkpoints reach beyond the folder.
-        var checkpoints = new LogCheckpoints(other.Directory.WasClean, 0, 0, other.HighWatermark, -1) { Committed = 0 };
+        var checkpoints = new LogCheckpoints(other.Directory.Findings.WasClean, 0, 0, other.HighWatermark, -1) { Committed = 0 };
         if (Find(other.Partition) is null)
             Add(other.Directory, other.Partition, checkpoints, isExplained: !other.Damage.Any(range => range.To >= other.LogEndOffset));
     }

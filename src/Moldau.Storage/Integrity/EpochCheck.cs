@@ -61,7 +61,7 @@ internal static class EpochCheck
             // Before anybody relies on an epoch that may have ended within the damage.
             foreach (LogSegment segment in damagedSegments)
                 SegmentInspection.Run(log, segment);
-            if (!isLate || log.Directory.WasClean)
+            if (!isLate || log.Directory.Findings.WasClean)
                 Heal(log, problem ?? Contradicted, "rebuilt from the log", built.Entries);
         }
     }

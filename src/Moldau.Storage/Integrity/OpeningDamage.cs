@@ -1,3 +1,4 @@
+using Moldau.Replication.Registering;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Logs;
 using Moldau.Storage.Manifests;
@@ -51,7 +52,7 @@ internal sealed class OpeningDamage(IReadOnlyList<KnownDamage> remembered)
         foreach (DamagedRange range in damage.Ranges.Where(range => HasUnconfirmedEpoch(range, log.End.Offset)))
             damage.DoubtfulEpochs = new OffsetRange(range.From, range.To).With(damage.DoubtfulEpochs);
         if (damage.Ranges.Any(IsNewLoss))
-            log.Directory.MayHaveLostRecords = true;
+            log.Directory.Runs.Add(LossSign.RecordsDamaged, log.Folder);
         damage.Opening = null;
         lock (log.Gate)
             damage.Save();

@@ -21,7 +21,7 @@ internal static class SnapshotCheck
             return producers;
         log.Recovery.RemoveSnapshot(offset);
         // A crash may have torn one that was written at the recovery point or above it.
-        if (log.Damage.Opening is not null && !log.Directory.WasClean && offset >= log.Recovery.ConfirmedPoint)
+        if (log.Damage.Opening is not null && !log.Directory.Findings.WasClean && offset >= log.Recovery.ConfirmedPoint)
             log.Files.DeleteFile(path);
         else
             FileHealing.Run(log, path, Damaged, Replayed, () => log.Files.DeleteFile(path));

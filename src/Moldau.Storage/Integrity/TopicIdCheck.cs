@@ -1,5 +1,6 @@
 using System.Numerics;
 using Moldau.Protocol;
+using Moldau.Replication.Registering;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
@@ -26,7 +27,7 @@ internal static class TopicIdCheck
         if (known is null && damage is not null && !isTorn)
         {
             // The log may be renamed to -stray, and the node must not lead with an empty one.
-            log.Directory.MayHaveLostRecords = true;
+            log.Directory.Runs.Add(LossSign.TopicUnknown, log.Folder);
             log.Directory.Report(new DamagedFile(damage.Path, damage.Reason, false, "the topic of the log is unknown"));
         }
         else if (known is not null && isTorn)

@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Replication.Registering;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Inspection;
@@ -35,15 +36,16 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
         {
             HasStoredEnds = ProvenEndFile.Exist(directory.Files, directory.Path);
             // After a clean stop, another program has recovered the logs.
-            if (HasStoredEnds && !directory.WasClean)
+            if (HasStoredEnds && !directory.Findings.WasClean)
             {
                 Ends = ProvenEndFile.Read(directory.Files, directory.Path);
-                directory.MayHaveLostRecords |= directory.HasLostJournal;
+                if (directory.Findings.HadLostJournal)
+                    directory.Runs.Add(LossSign.JournalDamaged, directory.Path);
             }
 
             if (JournalContent.Read(directory.Files, directory.Path) is not { } content)
                 return;
-            var restore = new JournalRestore(directory.Files, directory.Path, content, directory.WasClean, Ends);
+            var restore = new JournalRestore(directory.Files, directory.Path, content, directory.Findings.WasClean, Ends);
             await directory.RunBlocking<TopicPartition>([.. content.Partitions], Limits.ConcurrentSmallFlushes, partition =>
                 restore.Run(partition, logs[partition].Select(static log => log.Folder))
             );
@@ -62,10 +64,10 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
         {
             LogMessages.JournalStale(directory.Logger, directory.Path, restore.Stale.Count, restore.Stale[0]);
             // The other program may have ended before it registered. The controller would then still believe that nothing is lost.
-            ForgetRegistration();
+            directory.Runs.Distrust();
         }
 
-        if (!directory.WasClean && restore.Damage.Count > 0)
+        if (!directory.Findings.WasClean && restore.Damage.Count > 0)
             NoteCorruption(restore.Damage);
         else if (restore.Stale.Exists(Ends.ContainsKey) || HasLostFolders)
             directory.Attempt(StoreEnds);
@@ -85,8 +87,8 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
             directory.Report(new DamagedFile(file.Key, where + first.Problem + others, IsRepaired: false, Remedy));
         }
 
-        directory.MayHaveLostRecords = directory.HasLostJournal = true;
-        ForgetRegistration();
+        directory.Runs.Add(LossSign.JournalDamaged, directory.Path);
+        directory.Runs.Distrust();
         MarkerFile.LostJournal.Write(directory.Files, directory.Path);
         StoreEnds();
     }
@@ -95,11 +97,5 @@ internal sealed class JournalReplay(LogDirectory directory, ILookup<TopicPartiti
     {
         HasStoredEnds = true;
         ProvenEndFile.Write(directory.Files, directory.Path, Ends);
-    }
-
-    private void ForgetRegistration()
-    {
-        directory.LastRegistration = null;
-        LastRun.Void(directory);
     }
 }

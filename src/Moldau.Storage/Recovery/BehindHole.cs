@@ -1,4 +1,5 @@
 using Moldau.Protocol;
+using Moldau.Replication.Registering;
 using Moldau.Storage.Checkpoints;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Files;
@@ -96,7 +97,7 @@ public static class BehindHole
         catch (DiskException missing) when (log.Directory.StaysOnlineAfter(missing))
         {
             LogMessages.BehindHoleDropped(log.Directory.Logger, log.Partition, runs[0].From, runs[^1].To - 1, missing.Message);
-            log.Directory.MayHaveLostRecords = true;
+            log.Directory.Runs.Add(LossSign.BatchesDropped, log.Folder);
             log.Files.DeleteFile(Path.Join(log.Folder, NameOf(runs) + SegmentNames.Temporary));
         }
     }

@@ -1,5 +1,6 @@
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
+using Moldau.Replication.Registering;
 using Moldau.Storage.Directories;
 using Moldau.Storage.Epochs;
 using Moldau.Storage.Files;
@@ -143,7 +144,7 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             segment.Transactions.WriteIfPossible();
         }
 
-        if (header.LastOffset >= durableEnd && (CountsOnFlushes || log.Directory.HasFailedBefore))
+        if (header.LastOffset >= durableEnd && (CountsOnFlushes || log.Directory.Findings.HasFailedBefore))
             rewriteFrom ??= batch.Position;
         NextOffset = header.LastOffset + 1;
         log.Recovery.BytesSinceSnapshot += header.SizeInBytes;
@@ -200,8 +201,12 @@ internal sealed class SegmentRecovery(LogState log, LogCheckpoints checkpoints, 
             return tail.Position;
         log.Directory.Quarantine.Keep(log.Partition, tail.FileName, new FileRegion(file, tail.Position, bytes));
         // No power cut leaves such bytes, so that they may have been acknowledged. How many offsets they had is not known.
-        if (tail.Kind is DamageKind.Checksum or DamageKind.Epoch && log.Partition != WellKnown.ClusterMetadata)
-            log.Directory.MayHaveLostRecords |= log.Directory.HasDurableWatermarks;
+        if (
+            tail.Kind is DamageKind.Checksum or DamageKind.Epoch
+            && log.Partition != WellKnown.ClusterMetadata
+            && log.Directory.HasDurableWatermarks
+        )
+            log.Directory.Runs.Add(LossSign.LastBatchDamaged, log.Folder);
         return tail.Position;
     }
 }

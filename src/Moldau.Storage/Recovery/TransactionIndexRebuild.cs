@@ -26,7 +26,8 @@ internal sealed class TransactionIndexRebuild(LogState log)
         AbortedTransaction[] aborted = AbortedIn(segment, segment == log.Active ? long.MaxValue : log.NextOffsetOf(segment));
         // A crash may tear the index of a segment that reaches beyond the recovery point, or interrupt the renames of its files.
         bool wasDurable =
-            log.Directory.WasClean || (!isMissing && segment != log.Active && log.NextOffsetOf(segment) <= log.Recovery.ConfirmedPoint);
+            log.Directory.Findings.WasClean
+            || (!isMissing && segment != log.Active && log.NextOffsetOf(segment) <= log.Recovery.ConfirmedPoint);
         if (!isMissing || aborted.Length > 0)
             Replace(segment, aborted, isDamage: wasDurable);
     }

@@ -148,7 +148,7 @@ public sealed class BehindHoleTests
 
         await using TestStore store = await TestStore.Open(disk, "/data");
 
-        Assert.Equal((2, true), (store["t", 0].LogEndOffset.Value, store.Logs.MayHaveLostRecords));
+        Assert.Equal((2, true), (store["t", 0].LogEndOffset.Value, store.Logs.FirstLoss.HasValue));
         Assert.DoesNotContain(disk.Damage.ListFiles(), static path => path.Contains("hole", StringComparison.Ordinal));
     }
 

@@ -102,7 +102,7 @@ public sealed class JournalDamageTests
 
         Assert.Contains(report.Findings, finding => finding.IsDamage && finding.Damage.Path == path);
         Assert.Contains(reports.Files, file => file.Path == path && !file.IsRepaired);
-        Assert.Equal((-1, true), (store.PreviousBrokerEpoch, store.MayHaveLostRecords));
+        Assert.Equal((-1, true), (store.PreviousBrokerEpoch, store.FirstLoss.HasValue));
         Assert.Empty(store.UnansweredRuns);
     }
 

@@ -32,7 +32,13 @@ internal sealed class MetadataInspection
 
     private MetadataInspection(IFileSystem files, RaftNodeOptions options, LogDirectory directory, PromiseStore promises)
     {
-        (this.files, this.options, this.directory, this.promises, wasClean) = (files, options, directory, promises, directory.WasClean);
+        (this.files, this.options, this.directory, this.promises, wasClean) = (
+            files,
+            options,
+            directory,
+            promises,
+            directory.Findings.WasClean
+        );
         OffsetAndEpoch[] ids = [.. SnapshotNames.In(files, Folder)];
         snapshots = new SnapshotSurvey(files, Folder, ids);
         epochs = LeaderEpochCheckpointFile.Read(files, Folder, out _);

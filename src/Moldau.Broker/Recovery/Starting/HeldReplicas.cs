@@ -4,6 +4,7 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Replication.Holding;
+using Moldau.Replication.Registering;
 using Moldau.Storage;
 using Moldau.Storage.Directories;
 
@@ -130,7 +131,7 @@ internal sealed class HeldReplicas(TailServices node, LogStore store, TailRecove
             return;
         // The broker leaves the ISR, so that any other member is elected first.
         if (mark is null)
-            store.AdmitLoss();
+            store.AdmitLoss(LossSign.ReplicaHeld, replica.Name);
         await Scheduler.RunBlockingOn(directory.Path, () =>
             store.Held.MarkIn(directory, replica.TopicId, replica.Name.Partition, note.ToString())
         );

@@ -5,6 +5,7 @@ using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
+using Moldau.Replication.Registering;
 using Moldau.Storage;
 using Moldau.Storage.Repairs;
 
@@ -78,6 +79,8 @@ internal sealed class StartRecovery(
         if (backup is not null)
             await CompareWithAsync(backup, compared, cancellation);
         held.Overrides.ReportUse();
+        if (store.Claim is { Basis: ClaimBasis.None } claim)
+            node.Logger.LossAdmitted(store.FirstLoss is { } loss ? $"{claim.Reason} ({loss.Subject})" : claim.Reason);
     }
 
     // The folder of an earlier topic may have been put in the place of a log, and a stray or deleted one may seem to explain its absence.
@@ -90,8 +93,8 @@ internal sealed class StartRecovery(
         IEnumerable<TopicPartition> vanished = store.Vanished.Partitions.Where(name =>
             IsCountedOn(name, id => store.Vanished.IsOf(name, id))
         );
-        if (displaced.Concat(vanished).Any())
-            store.AdmitLoss();
+        foreach (TopicPartition name in displaced.Concat(vanished))
+            store.AdmitLoss(LossSign.LogVanished, name);
     }
 
     private bool IsCountedOn(TopicPartition name, Predicate<Uuid> isTopic) =>
@@ -116,12 +119,13 @@ internal sealed class StartRecovery(
     }
 
     private bool IsDamaged(ComparedReplica[] replicas) =>
-        store.MayHaveLostRecords
+        store.FirstLoss is not null
         // An earlier start may have found the damage, and ended before it registered.
         || (node.IsDurable && store.PreviousBrokerEpoch < 0 && store.UnansweredRuns.Count == 0)
         || replicas.OfType<LogTail>().Any(static tail => tail.Log.Damage.Count > 0)
         // A stop normally marks all directories, so one without the mark may be a snapshot of the running node.
-        || store.Directories.Where(static each => each.RecordedBrokerEpoch >= 0).DistinctBy(static each => each.WasClean).Count() > 1;
+        || store.Directories.Where(static each => each.RecordedBrokerEpoch >= 0).DistinctBy(static each => each.Findings.WasClean).Count()
+            > 1;
 
     // A replica that has left the ISR meanwhile lacks records as any other follower does.
     private void AdmitLosses(ComparedReplica[] all)
@@ -133,7 +137,7 @@ internal sealed class StartRecovery(
         if (lacking.Length == 0)
             return;
         node.Logger.TailsIncomplete(lacking.Length, lacking[0].Name.ToString(), lacking[0].Lack!);
-        store.AdmitLoss();
+        store.AdmitLoss(LossSign.LacksRecords, lacking[0].Name);
     }
 
     private async Task CompareWithAsync(BackupComparison saved, ComparedReplica[] compared, CancellationToken cancellation)
