@@ -171,6 +171,8 @@
     href: reference/corruption.md
   - name: The fault model
     href: reference/fault-model.md
+  - name: Moldau's own files and tagged fields
+    href: reference/files-and-tags.md
   - name: Object storage
     href: reference/object-stores.md
   - name: Tiered storage configs
