@@ -48,7 +48,7 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
             );
         foreach (IGrouping<object?, T> disk in appends.GroupBy(static each => each.Partition?.Disk))
         {
-            AppendBacklog? backlog = disk.First().Partition?.Backlog;
+            AppendBacklog? backlog = disk.First().Partition?.Writer.Backlog;
             long bytes = disk.Sum(static each => (long)each.Bytes);
             await (backlog?.ReserveAsync(bytes) ?? Task.CompletedTask);
             try

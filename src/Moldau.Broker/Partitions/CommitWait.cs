@@ -43,14 +43,14 @@ internal static class CommitWait
             }
 
             // Checked after the waiter was added, because an earlier change did not wake it.
-            if (partition.CommitOf(offset, epoch) is { } result)
+            if (partition.Writer.CommitOf(offset, epoch) is { } result)
                 return result;
-            if (needsReplicas && !partition.HasEnoughAfterAppend)
+            if (needsReplicas && !partition.Replicas.HasEnoughAfterAppend)
                 return ErrorCode.NotEnoughReplicasAfterAppend;
             if (needsStanding && partition.Standing == Standing.Doubtful)
                 return ErrorCode.NotLeaderOrFollower;
             if (waiter is not null && !await purgatory.WaitAsync(waiter, deadline, cancellation))
-                return partition.CommitOf(offset, epoch) ?? ErrorCode.RequestTimedOut;
+                return partition.Writer.CommitOf(offset, epoch) ?? ErrorCode.RequestTimedOut;
             waiter?.Recycle();
         }
     }

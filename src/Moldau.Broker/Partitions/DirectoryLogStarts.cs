@@ -31,6 +31,6 @@ internal sealed class DirectoryLogStarts(List<IPartition> partitions)
     private void PersistAll()
     {
         for (int i = 0; i < errors.Length; i++)
-            errors[i] = partitions[i].PersistLogStart();
+            errors[i] = partitions[i].Writer.PersistLogStart();
     }
 }

@@ -117,14 +117,14 @@ internal sealed class IsrChangeSender(
         {
             Interlocked.Increment(ref failures);
             logger.IsrChangeRefused(partition.Name.ToString(), error.KafkaName());
-            if (partition.IsrRefused(change, error))
+            if (partition.Replicas.IsrRefused(change, error))
                 return false;
             // Records may have waited for a replica that may not join.
-            partition.ReviewFollowers();
+            partition.Replicas.ReviewFollowers();
             return true;
         }
 
-        partition.IsrAccepted(
+        partition.Replicas.IsrAccepted(
             change,
             (LeaderEpoch)answer.LeaderEpoch,
             answer.PartitionEpoch,

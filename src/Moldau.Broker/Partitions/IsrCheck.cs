@@ -20,7 +20,7 @@ internal sealed class IsrCheck(IPartitionTable partitions, BrokerChannel brokers
     {
         if (partitions.Find(partition.Topic, partition.Partition) is not HostedPartition hosted || hosted.Leadership != (nodeId, epoch))
             return $"this broker does not lead {partition}";
-        if (hosted.InSyncFollowers() is not { } followers)
+        if (hosted.Replicas.InSyncFollowers() is not { } followers)
             return $"the ISR of {partition} is below min.insync.replicas";
         Task<string?>[] answers = [.. followers.Select(follower => FindDoubtAsync(follower, partition, epoch))];
         foreach (Task<string?> answer in answers)

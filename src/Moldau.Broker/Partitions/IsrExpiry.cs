@@ -18,7 +18,7 @@ internal static class IsrExpiry
             _ =>
             {
                 foreach (HostedPartition partition in partitions.All)
-                    partition.ReviewFollowers();
+                    partition.Replicas.ReviewFollowers();
                 return Task.CompletedTask;
             }
         );

@@ -7,11 +7,11 @@ namespace Moldau.Broker.Partitions;
 /// <summary>Reads a log: on the caller's thread if the page cache has the indexes, and otherwise on those of its directory.</summary>
 internal static class LocalReads
 {
-    /// <inheritdoc cref="IPartition.ReadAsync"/>
+    /// <inheritdoc cref="PartitionReader.ReadAsync"/>
     public static ValueTask<PartitionRead> ReadAsync(PartitionLog log, in ReadRange range) =>
         TryRead(log, range, mayBlock: false, out PartitionRead read) ? new(read) : new(ReadFromDiskAsync(log, range));
 
-    /// <inheritdoc cref="IPartition.ReadBlocking"/>
+    /// <inheritdoc cref="PartitionReader.ReadBlocking"/>
     public static PartitionRead ReadBlocking(PartitionLog log, in ReadRange range)
     {
         Invariant.That(TryRead(log, range, mayBlock: true, out PartitionRead read));

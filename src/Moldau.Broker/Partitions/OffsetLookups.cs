@@ -37,7 +37,7 @@ internal static class OffsetLookups
 {
     private static readonly FoundOffset Unreachable = new(TierAccess.Unreachable, null);
 
-    /// <inheritdoc cref="IPartition.FindOffsetAsync"/>
+    /// <inheritdoc cref="PartitionReader.FindOffsetAsync"/>
     public static ValueTask<FoundOffset> FindAsync(
         PartitionLog log,
         IRemotePart? remote,

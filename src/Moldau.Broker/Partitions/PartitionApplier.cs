@@ -304,7 +304,7 @@ internal sealed class PartitionApplier(
         bool countsFlushedOnly = options.Durability == FlushPolicy.Fsync;
         return new HostedPartition(name, change.TopicId, log, new BrokerId(options.NodeId), countsFlushedOnly, replication)
         {
-            MinInSyncReplicas = minInSync,
+            Replicas = { MinInSyncReplicas = minInSync },
             IsOfRegistry = RegistryTopic.IsGuarded(name.Topic, options.Values),
             // Also if an earlier attempt or run has created the log, and the controller does not know yet.
             IsReplacement = log.LogEndOffset == Offset.Zero && opener.Survey.IsDirectoryGone(change.After!),
@@ -354,8 +354,8 @@ internal sealed class PartitionApplier(
             foreach (HostedPartition partition in topic)
             {
                 partition.Log.Config = config;
-                if (mayLowerMinInSync || minInSync > partition.MinInSyncReplicas)
-                    partition.MinInSyncReplicas = minInSync;
+                if (mayLowerMinInSync || minInSync > partition.Replicas.MinInSyncReplicas)
+                    partition.Replicas.MinInSyncReplicas = minInSync;
             }
         }
     }

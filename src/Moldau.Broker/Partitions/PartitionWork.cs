@@ -18,13 +18,13 @@ internal static class PartitionWork
         DirectoryThreads threads
     )
     {
-        if (!partition.IsAppendSlow)
+        if (!partition.Writer.IsAppendSlow)
             return Append();
         AppendResult result = default;
         await partition.RunBlockingAsync(threads, () => result = Append());
         return result;
 
-        AppendResult Append() => partition.Append(records, origin, produceVersion, guard: null, transactionVersion);
+        AppendResult Append() => partition.Writer.Append(records, origin, produceVersion, guard: null, transactionVersion);
     }
 
     /// <summary>Examines the bytes of a read.</summary>
@@ -44,7 +44,7 @@ internal static class PartitionWork
     public static async Task<ErrorCode> PersistLogStartAsync(this IPartition partition, DirectoryThreads threads)
     {
         ErrorCode error = ErrorCode.None;
-        await partition.RunBlockingAsync(threads, () => error = partition.PersistLogStart());
+        await partition.RunBlockingAsync(threads, () => error = partition.Writer.PersistLogStart());
         return error;
     }
 }

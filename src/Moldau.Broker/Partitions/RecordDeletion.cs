@@ -34,7 +34,7 @@ internal static class RecordDeletion
     // The leadership is checked last: a replica that no longer leads has forgotten the others, and reports its own start as the lowest.
     private static ErrorCode? OutcomeOf(IPartition partition, long start, LeaderEpoch epoch)
     {
-        bool isReached = partition.LowestLogStart >= start;
+        bool isReached = partition.Replicas.LowestLogStart >= start;
         if (partition.IsGone || partition.CheckLeader(epoch) != ErrorCode.None)
             return ErrorCode.NotLeaderOrFollower;
         return isReached ? ErrorCode.None : null;

@@ -116,7 +116,7 @@ internal sealed class ReplicaSuspension(
             foreach ((HostedPartition partition, PartitionRegistration registration) in led)
             {
                 if (starts.TryGetValue(partition.Name, out long start) && !partition.Log.Directory.IsBlocked)
-                    partition.LeaderReported(partition.HighWatermark, start, new LeaderEpoch(registration.LeaderEpoch));
+                    partition.Follower.LeaderReported(partition.HighWatermark, start, new LeaderEpoch(registration.LeaderEpoch));
             }
         }
     }
@@ -154,7 +154,10 @@ internal sealed class ReplicaSuspension(
             // The answers took a while.
             if (others > 0 && HandsOver(partition, registration) && Report(partition, registration, Uuid.LostDirectory) > 0)
                 logger.DamagedLeaderResigns(partition.Name.ToString());
-            if (others >= Math.Clamp(partition.MinInSyncReplicas, 1, registration.Replicas.Length) && !partition.Log.CanStoreRecords)
+            if (
+                others >= Math.Clamp(partition.Replicas.MinInSyncReplicas, 1, registration.Replicas.Length)
+                && !partition.Log.CanStoreRecords
+            )
                 count += Report(partition, registration, Uuid.LostDirectory);
         }
 

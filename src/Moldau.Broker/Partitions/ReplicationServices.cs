@@ -11,8 +11,8 @@ namespace Moldau.Broker.Partitions;
 /// Represents what the partitions of a node need to replicate: the other brokers, the clock, and the way to change an ISR.
 /// </summary>
 /// <param name="Brokers">The status of the other brokers.</param>
-/// <param name="RequestIsr">Requests a change of the ISR from the controller, which answers with <see cref="HostedPartition.IsrAccepted"/>
-/// or <see cref="HostedPartition.IsrRefused"/>.</param>
+/// <param name="RequestIsr">Requests a change of the ISR from the controller, which answers with <see cref="PartitionReplicas.IsrAccepted"/>
+/// or <see cref="PartitionReplicas.IsrRefused"/>.</param>
 /// <param name="Time">The clock; null if there are no other replicas, since nothing depends on the time then.</param>
 /// <param name="LagMs"><c>replica.lag.time.max.ms</c>.</param>
 internal sealed record ReplicationServices(

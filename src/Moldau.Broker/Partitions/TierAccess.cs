@@ -19,7 +19,7 @@ internal static class TierAccess
     /// <summary>Returns whether a log has records that only the tier has.</summary>
     public static bool HasColdRecords(this PartitionLog log) => log.LocalStartOffset > log.LogStartOffset;
 
-    /// <inheritdoc cref="IPartition.ReadTierAsync"/>
+    /// <inheritdoc cref="PartitionReader.ReadTierAsync"/>
     public static async ValueTask<PartitionRead> ReadAsync(
         PartitionLog log,
         IRemotePart? remote,

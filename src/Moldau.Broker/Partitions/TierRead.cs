@@ -21,7 +21,7 @@ internal sealed class TierRead : IDisposable
     public TierRead(IPartition partition, ReadRange range, Watchers watchers)
     {
         Range = range;
-        reading = partition.ReadTierAsync(range, abandoned.Token).AsTask();
+        reading = partition.Reader.ReadTierAsync(range, abandoned.Token).AsTask();
         if (!reading.IsCompleted)
             _ = WakeAsync(watchers);
     }

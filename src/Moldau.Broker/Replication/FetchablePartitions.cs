@@ -100,7 +100,7 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
                 if (readyAt > now)
                     next = Math.Min(next, readyAt);
                 else if (
-                    followed.Partition.FollowerPosition is { } position
+                    followed.Partition.Follower.FollowerPosition is { } position
                     && position.LeaderEpoch == followed.Epoch
                     && (followed.MayFetchAhead(position.LogEnd) || (!isAhead && MayTell(followed, position)))
                 )
@@ -167,7 +167,8 @@ internal sealed class FetchablePartitions(bool countsFlushedOnly, ReplicationThr
         }
     }
 
-    private static long BytesAheadMax(FollowedPartition followed) => Math.Min(ReplicaBytesAheadMax, followed.Partition.Backlog.BytesMax);
+    private static long BytesAheadMax(FollowedPartition followed) =>
+        Math.Min(ReplicaBytesAheadMax, followed.Partition.Writer.Backlog.BytesMax);
 
     // Checked for the very offset that is sent, since another fetcher may have appended until now if the number of fetchers was changed.
     private bool MayTell(FollowedPartition followed, in FollowerPosition position)

@@ -209,9 +209,9 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         if (Truncations.StartInDamagedEnd(records, partition.Log) is { } overlap)
             return await TruncateAsync(followed, overlap);
         if (partition.Log.LogEndOffset == Offset.Zero)
-            partition.CopyBegins(followed.Epoch);
+            partition.Follower.CopyBegins(followed.Epoch);
         if (
-            !partition.IsFreshCopy
+            !partition.Follower.IsFreshCopy
             && IsBehind(followed, data)
             && FetchedBatches.HaveGap(records, partition.Log.LogEndOffset, partition.Log.Config.Compact)
             && await Truncations.MayMissDeletionsAsync(partition.Log, scheduler)
@@ -225,17 +225,17 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
             partition.Log.IsCatchingUp = IsFarBehind(partition, data);
             if (partition.Log.IsAppendSlow)
                 await scheduler.RunBlockingOn(partition.Log.Directory.Path, () =>
-                    error = partition.AppendAsFollower(records, followed.Epoch)
+                    error = partition.Follower.AppendAsFollower(records, followed.Epoch)
                 );
             else
-                error = partition.AppendAsFollower(records, followed.Epoch);
+                error = partition.Follower.AppendAsFollower(records, followed.Epoch);
         }
 
         // A full volume does not take the records, but gets space if the leader has deleted others.
         if (error != ErrorCode.None && (error != ErrorCode.KafkaStorageError || partition.Log.Directory.IsOffline))
             return error;
         Offset before = partition.Log.LogStartOffset;
-        partition.LeaderReported(data.HighWatermark, data.LogStartOffset, followed.Epoch);
+        partition.Follower.LeaderReported(data.HighWatermark, data.LogStartOffset, followed.Epoch);
         if (partition.Log.FlushOnAppend && partition.Log.LogStartOffset > before)
             SaveStart(followed);
         if (partition.ReturnMark is { } mark && partition.Log.LogEndOffset >= data.HighWatermark)
@@ -263,7 +263,7 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         {
             logger.ReplicaCopiedAfresh(followed.ToString(), followed.Leader, log.LogEndOffset, leaderStart);
             // The end goes first: a crash while all segments are removed could leave the later ones without the earlier ones.
-            ErrorCode error = await ChangeAsync(followed, log.LogStartOffset, followed.Partition.TruncateAsFollower);
+            ErrorCode error = await ChangeAsync(followed, log.LogStartOffset, followed.Partition.Follower.TruncateAsFollower);
             if (error != ErrorCode.None)
                 return error;
         }
@@ -314,7 +314,7 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         bool isCleaned = CutRecords.IsMarked(followed.Partition) && start < to && to < new LocalPart(log).CleanedTo;
         Offset cut = isCleaned ? start : to;
         followed.MustAskLeader |= followed.CanAskLeader && cut > 0 && cut <= start;
-        return ChangeAsync(followed, isUnknown ? cut : to, (_, epoch) => followed.Partition.TruncateAsFollower(cut, epoch));
+        return ChangeAsync(followed, isUnknown ? cut : to, (_, epoch) => followed.Partition.Follower.TruncateAsFollower(cut, epoch));
     }
 
     private async Task<ErrorCode> RestartAsync(FollowedPartition followed, Offset start)
@@ -322,9 +322,9 @@ internal sealed class FetchedDataApplier(CutRecords cuts, IScheduler scheduler, 
         PartitionLog log = followed.Partition.Log;
         if (log.LogStartOffset < log.LogEndOffset)
             logger.ReplicaRestarted(followed.ToString(), followed.Leader, log.LogEndOffset, start);
-        ErrorCode error = await ChangeAsync(followed, start, followed.Partition.RestartAsFollower);
+        ErrorCode error = await ChangeAsync(followed, start, followed.Partition.Follower.RestartAsFollower);
         if (error == ErrorCode.None)
-            followed.Partition.CopyBegins(followed.Epoch);
+            followed.Partition.Follower.CopyBegins(followed.Epoch);
         followed.MustAskLeader |= followed.CanAskLeader && start > 0;
         return error;
     }

@@ -128,7 +128,7 @@ internal sealed class ReplicaFetcherPool(
     private void Update(ReplicaKey key)
     {
         FollowerPosition? position = partitions.TryGet(key.TopicId, key.Partition, out HostedPartition? hosted)
-            ? hosted.FollowerPosition
+            ? hosted.Follower.FollowerPosition
             : null;
         if (followed.TryGetValue(key, out (FollowedPartition Partition, ReplicaFetcher Fetcher) current))
         {

@@ -112,11 +112,11 @@ internal sealed class TierStarts(Func<Uuid, int, TieredPartition?> find, CutReco
                     return ErrorCode.FencedLeaderEpoch;
                 if (isUnknown || unrepaired is not null)
                     cuts.KeepFrom(followed, unrepaired ?? logStart, isLastCopy: !isUnknown);
-                return followed.Partition.RestartAsFollower(start, followed.Epoch);
+                return followed.Partition.Follower.RestartAsFollower(start, followed.Epoch);
             });
             if (error == ErrorCode.None)
             {
-                followed.Partition.CopyBegins(followed.Epoch);
+                followed.Partition.Follower.CopyBegins(followed.Epoch);
                 followed.MustAskLeader |= followed.CanAskLeader && logStart > 0;
                 partition.Counts.Starts.Succeeded();
                 partition.Services.Logger.StartedFromTier(partition.Name, followed.Leader, segment.EndOffset + 1);

@@ -146,12 +146,12 @@ internal sealed class DeadLetterQueue(
     private async Task<PartitionRead> ReadOriginalsAsync(IPartition partition, long first, CancellationToken cancellation)
     {
         ReadRange range = DeadLetterOriginals.RangeOf(partition, first);
-        PartitionRead read = await partition.ReadAsync(range);
+        PartitionRead read = await partition.Reader.ReadAsync(range);
         if (read.Error != ErrorCode.OffsetMovedToTieredStorage)
             return read;
         using var timeout = new CancellationTokenSource(TierTime, scheduler.Time);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-        read = await partition.ReadTierAsync(range, over.Token);
+        read = await partition.Reader.ReadTierAsync(range, over.Token);
         if (read.Error != ErrorCode.None)
             cancellation.ThrowIfCancellationRequested();
         return read;

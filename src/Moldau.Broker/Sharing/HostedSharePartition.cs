@@ -67,7 +67,7 @@ internal sealed class HostedSharePartition(
     public ErrorCode LoadError { get; private set; }
 
     /// <summary>Gets whether the share partition has to be replaced by a new one.</summary>
-    public bool HasEnded => hasEnded || log.CommitOf(0, leaderEpoch) == ErrorCode.NotLeaderOrFollower;
+    public bool HasEnded => hasEnded || log.Writer.CommitOf(0, leaderEpoch) == ErrorCode.NotLeaderOrFollower;
 
     /// <summary>Gets whether the state is there, so that records can be read.</summary>
     public bool IsLoaded

@@ -30,7 +30,7 @@ internal sealed class ShareLogReader(IPartition partition, ShareSettings group)
     )
     {
         var range = new ReadRange(window.First, End, maxBytes, Aborted: group.ReadsCommitted ? AbortedLookup.OnDemand : AbortedLookup.None);
-        PartitionRead read = await partition.ReadAsync(range);
+        PartitionRead read = await partition.Reader.ReadAsync(range);
         if (read.Error != ErrorCode.OffsetMovedToTieredStorage)
             tier.Drop();
         else if (tier.TryRead(range) is { } cold)
@@ -63,7 +63,7 @@ internal sealed class ShareLogReader(IPartition partition, ShareSettings group)
     }
 
     /// <summary>Returns the number of bytes that can be read from an offset on.</summary>
-    public long BytesFrom(long offset) => offset < End ? partition.BytesBetween(offset, End) : 0;
+    public long BytesFrom(long offset) => offset < End ? partition.Reader.BytesBetween(offset, End) : 0;
 
     /// <summary>Returns where the group begins in a partition that it has not read yet, or why the log cannot be searched.</summary>
     public async Task<(ErrorCode Error, long Offset)> FindStartAsync(IScheduler scheduler, TimeSpan tierTimeout)
@@ -74,7 +74,7 @@ internal sealed class ShareLogReader(IPartition partition, ShareSettings group)
             return (ErrorCode.None, partition.HighWatermark);
         long sinceMs = Math.Max(0, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds() - backMs);
         using var timeout = new CancellationTokenSource(tierTimeout, scheduler.Time);
-        (ErrorCode error, TimestampedOffset? found) = await partition.FindOffsetAsync(
+        (ErrorCode error, TimestampedOffset? found) = await partition.Reader.FindOffsetAsync(
             sinceMs,
             new DirectoryThreads(scheduler),
             timeout.Token

@@ -15,7 +15,7 @@ internal sealed class ShareStateCheck(Func<ShareStateRequest, Task<ShareStateAns
 {
     /// <summary>Returns where the epoch of a leader begins, which the state keeps for the check of the next one.</summary>
     public static EpochOrigin? OriginOf(IPartition log, LeaderEpoch leaderEpoch) =>
-        log.EndOffsetForEpoch(new LeaderEpoch(leaderEpoch.Value - 1)) is { } former
+        log.Reader.EndOffsetForEpoch(new LeaderEpoch(leaderEpoch.Value - 1)) is { } former
             ? new(former.StartOffset > log.LogStartOffset ? former.Epoch.Value : -1, former.StartOffset)
             : null;
 
@@ -28,7 +28,7 @@ internal sealed class ShareStateCheck(Func<ShareStateRequest, Task<ShareStateAns
         if (
             answer is not { Error: ErrorCode.None, State: { LeaderEpoch: >= 0, StartOffset: >= 0 } summary }
             || summary.LeaderEpoch >= leaderEpoch
-            || log.EndOffsetForEpoch(new LeaderEpoch(summary.LeaderEpoch)) is not { StartOffset: >= 0 and var epochEnd } found
+            || log.Reader.EndOffsetForEpoch(new LeaderEpoch(summary.LeaderEpoch)) is not { StartOffset: >= 0 and var epochEnd } found
         )
             return answer.Error;
         // Only the whole state has the records after the start: those that were processed, released or rejected.
@@ -43,7 +43,7 @@ internal sealed class ShareStateCheck(Func<ShareStateRequest, Task<ShareStateAns
         // A log without the epoch has at most the records before it in common with the one that the group has read.
         if (found.Epoch != summary.LeaderEpoch && summary.Origin is { } origin)
         {
-            EpochStart? former = log.EndOffsetForEpoch(new LeaderEpoch(origin.FormerEpoch));
+            EpochStart? former = log.Reader.EndOffsetForEpoch(new LeaderEpoch(origin.FormerEpoch));
             epochEnd = Math.Min(origin.Offset, former?.StartOffset ?? epochEnd);
             if (former?.Epoch.Value != origin.FormerEpoch && Math.Min(end, epochEnd) > log.LogStartOffset)
                 logger.ShareStartInDoubt(key.GroupId, log.Name.ToString(), end, log.LogStartOffset);

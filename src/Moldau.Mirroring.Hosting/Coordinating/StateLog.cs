@@ -42,7 +42,9 @@ internal sealed class StateLog(MirrorHost host, IPartition partition, LeaderEpoc
             foreach (StateRecord record in records)
                 batch.Append(nowMs, Encoding.UTF8.GetBytes(record.Key), record.Value);
             AppendResult result = default;
-            await partition.RunBlockingAsync(host.Threads, () => result = partition.AppendCopied(batch.Build(), epoch, WriteMode.Mirror));
+            await partition.RunBlockingAsync(host.Threads, () =>
+                result = partition.Writer.AppendCopied(batch.Build(), epoch, WriteMode.Mirror)
+            );
             Check(result.Error);
             Check(await host.CommitAsync(partition, replayedTo + records.Count, epoch, cancellation));
             (state, replayedTo) = (records.Aggregate(state, static (known, record) => known.Replay(record)), replayedTo + records.Count);
@@ -85,7 +87,9 @@ internal sealed class StateLog(MirrorHost host, IPartition partition, LeaderEpoc
 
     private ErrorCode ReplayNext(long end)
     {
-        using PartitionRead read = partition.ReadBlocking(new ReadRange(replayedTo, end, Limits.FetchBytesMin) { IsValidated = true });
+        using PartitionRead read = partition.Reader.ReadBlocking(
+            new ReadRange(replayedTo, end, Limits.FetchBytesMin) { IsValidated = true }
+        );
         if (read.Error != ErrorCode.None || read.Records.Length == 0)
             return read.Error == ErrorCode.None ? ErrorCode.CorruptMessage : read.Error;
         try

@@ -193,12 +193,12 @@ internal sealed class MirrorWorker(MirrorHost host) : BackgroundLoop(host.Schedu
             ErrorCode[] errors =
             [
                 .. disk.Select(static each =>
-                    each.Start is { } start ? each.Copy.Partition.TrimCopied(start, each.Copy.Epoch) : ErrorCode.None
+                    each.Start is { } start ? each.Copy.Partition.Writer.TrimCopied(start, each.Copy.Epoch) : ErrorCode.None
                 ),
             ];
             foreach (((PartitionCopy copy, long? start), ErrorCode raised) in disk.Zip(errors))
             {
-                ErrorCode error = start is null || raised != ErrorCode.None ? raised : copy.Partition.PersistLogStart();
+                ErrorCode error = start is null || raised != ErrorCode.None ? raised : copy.Partition.Writer.PersistLogStart();
                 if (error != ErrorCode.None)
                     copy.Failed($"the log here cannot be trimmed: {error.KafkaName()}");
                 if (copy.Partition.Config.WriteMode == WriteMode.Sealed && !Seal(copy))

@@ -119,7 +119,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         // Each response for it would stay in memory until the disk answers.
         if (partition.IsHanging)
             return (CopyNeed.Nothing, logEnd);
-        bool isAhead = committed < logEnd && partition.BytesBetween(committed, logEnd) >= Limits.UncommittedBytes;
+        bool isAhead = committed < logEnd && partition.Reader.BytesBetween(committed, logEnd) >= Limits.UncommittedBytes;
         lock (gate)
         {
             if (!ReferenceEquals(connection, continuity.Connection) || sourceEpoch != continuity.SourceEpoch)
@@ -313,7 +313,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
                 next = next with { ResumesAt = resumesAt };
             gap = Math.Clamp(next.ResumesAt - logEnd ?? 0, 0, int.MaxValue);
             bool isWritten = open.Count == 0 && gap == 0,
-                isSealed = isWritten && partition.CommitOf(logEnd, epoch) == ErrorCode.None;
+                isSealed = isWritten && partition.Writer.CommitOf(logEnd, epoch) == ErrorCode.None;
             if (Change(next.IsSealed == isSealed ? next : next with { IsSealed = isSealed }) || isWritten)
                 return IsSaved && isSealed;
             appending++;
@@ -348,7 +348,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
                     position is null ? "its position has not been read yet"
                     : partition.IsHanging ? "its disk here does not answer"
                     : problem is not null ? problem.Value.Reason
-                    : committed < partition.LogEndOffset && !partition.HasEnoughAfterAppend ? "too few replicas are in sync here"
+                    : committed < partition.LogEndOffset && !partition.Replicas.HasEnoughAfterAppend ? "too few replicas are in sync here"
                     : null,
             };
         }
@@ -373,7 +373,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     private bool IsCurrent(long logEnd) => position is not null && IsSaved && appending == 0 && logEnd == partition.LogEndOffset;
 
     private List<ProducerInfo> OpenTransactions() =>
-        [.. partition.ActiveProducers().Where(static each => each.CurrentTransactionStartOffset >= 0)];
+        [.. partition.Writer.ActiveProducers().Where(static each => each.CurrentTransactionStartOffset >= 0)];
 
     // After an unclean election here, the log may end with records of an earlier leader than the one that has described their offsets.
     private CopyPosition Fitted(CopyPosition recorded)
@@ -383,7 +383,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         bool Fits(SourceEpoch entry) =>
             entry.RecordedIn == 0
             || Math.Max(entry.Offset, partition.LogStartOffset) >= partition.LogEndOffset
-            || partition.EndOffsetForEpoch(new LeaderEpoch(entry.RecordedIn - 1))?.StartOffset != partition.LogEndOffset;
+            || partition.Reader.EndOffsetForEpoch(new LeaderEpoch(entry.RecordedIn - 1))?.StartOffset != partition.LogEndOffset;
     }
 
     private bool Append(in FetchedPartition fetched, FetchedRun run, long logEnd, long? tombstoneMs)
@@ -451,7 +451,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
             return false;
         }
 
-        using PartitionRead here = partition.ReadBlocking(new ReadRange(last, last + 1, MaxBytes: 1) { IsValidated = true });
+        using PartitionRead here = partition.Reader.ReadBlocking(new ReadRange(last, last + 1, MaxBytes: 1) { IsValidated = true });
         if (here.Error is not (ErrorCode.None or ErrorCode.OffsetOutOfRange or ErrorCode.OffsetMovedToTieredStorage))
         {
             Failed($"the last copied record cannot be read here: {here.Error.KafkaName()}");
@@ -517,7 +517,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         {
             foreach (ReadOnlyMemory<byte> batches in appends)
             {
-                if (partition.AppendCopied(batches, epoch, mode) is { Error: not ErrorCode.None } refused)
+                if (partition.Writer.AppendCopied(batches, epoch, mode) is { Error: not ErrorCode.None } refused)
                     return $"the log here refuses the records: {refused.Reason ?? refused.Error.KafkaName()}";
             }
 

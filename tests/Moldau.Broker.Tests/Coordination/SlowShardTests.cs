@@ -97,7 +97,7 @@ public sealed class SlowShardTests
                 (ErrorCode)(await AtOnceAsync(cluster, () => cluster.AskAsync(1, again, 4))).ErrorCode
             );
 
-            await cluster.UntilAsync(() => !cluster.Replica(1, TopicNames.TransactionState, 1)!.IsInSync(3));
+            await cluster.UntilAsync(() => !cluster.Replica(1, TopicNames.TransactionState, 1)!.Replicas.IsInSync(3));
             Assert.Equal(ErrorCode.CoordinatorNotAvailable, (ErrorCode)(await AtOnceAsync(cluster, () => waiting)).ErrorCode);
             Assert.Equal(
                 ErrorCode.CoordinatorNotAvailable,
@@ -138,9 +138,9 @@ public sealed class SlowShardTests
             var describe = new DescribeTransactionsRequest { TransactionalIds = [Healthy, Sick] };
             Assert.Equal(["CompleteCommit", "PrepareCommit"], await StatesAsync());
 
-            await cluster.UntilAsync(() => !cluster.Replica(1, topic, 1)!.IsInSync(3));
+            await cluster.UntilAsync(() => !cluster.Replica(1, topic, 1)!.Replicas.IsInSync(3));
             cluster.Machines[2].Resume();
-            await cluster.UntilAsync(() => cluster.Replica(1, topic, 1)!.IsInSync(3));
+            await cluster.UntilAsync(() => cluster.Replica(1, topic, 1)!.Replicas.IsInSync(3));
             await PassAsync(cluster, 1000);
             Assert.Equal(["CompleteCommit", "CompleteCommit"], await StatesAsync());
 

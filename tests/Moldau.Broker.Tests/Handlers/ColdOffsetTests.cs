@@ -64,7 +64,7 @@ public sealed class ColdOffsetTests
         {
             tier.Error = ErrorCode.KafkaStorageError;
             Assert.Equal(["KafkaStorageError"], await ListAsync(world, 0));
-            Assert.Equal(ErrorCode.None, world.Node.Services.Partitions.Of(new TopicPartition("t", 0))!.DeleteRecords(3));
+            Assert.Equal(ErrorCode.None, world.Node.Services.Partitions.Of(new TopicPartition("t", 0))!.Writer.DeleteRecords(3));
             Assert.Equal(["3"], await ListAsync(world, 0));
             Assert.Equal(["3"], await ListAsync(world, -6));
             tier.HighestOffset = -1;

@@ -131,16 +131,16 @@ public sealed class ReplicatedPartitionTests
     public async Task A_write_is_not_confirmed_if_the_ISR_has_shrunk_below_the_minimum_since()
     {
         await using LedPartition led = await LedPartition.CreateAsync(1, 2);
-        led.Partition.MinInSyncReplicas = 2;
+        led.Partition.Replicas.MinInSyncReplicas = 2;
         Task<ProduceResponse> write = ProduceAsync(led);
         Assert.False(write.IsCompleted);
         led.Control(1, 0, 1);
         Assert.False(write.IsCompleted);
-        led.Partition.MinInSyncReplicas = 1;
+        led.Partition.Replicas.MinInSyncReplicas = 1;
         Assert.Equal(ErrorCode.None, (ErrorCode)(await write).Responses[0].PartitionResponses[0].ErrorCode);
 
         led.Control(1, 0, 1, 2);
-        led.Partition.MinInSyncReplicas = 2;
+        led.Partition.Replicas.MinInSyncReplicas = 2;
         write = ProduceAsync(led);
         // The write resumes at the end of the scope. On another thread it could be answered before the ISR has shrunk.
         using (ActionQueue.Open())
@@ -248,7 +248,7 @@ public sealed class ReplicatedPartitionTests
         led.Append("a");
         led.Append("b", "c");
         FakeTier tier = FakeTier.Take(led.Partition, led.Scheduler);
-        Assert.Equal(ErrorCode.None, led.Partition.DeleteRecords(1));
+        Assert.Equal(ErrorCode.None, led.Partition.Writer.DeleteRecords(1));
         FetchResponse response = await FetchAsync(led, version, static request =>
         {
             request.ReplicaId = 2;

@@ -229,7 +229,7 @@ public sealed class WriteModeTests
     private static Task CopyAsync(NodeWorld world, byte[] batch) => world.Machine.Process!.Scheduler.Start("copy", async () =>
         {
             HostedPartition partition = Partition(world);
-            Assert.Equal(ErrorCode.None, partition.AppendCopied(batch, new LeaderEpoch(0), WriteMode.Mirror).Error);
+            Assert.Equal(ErrorCode.None, partition.Writer.AppendCopied(batch, new LeaderEpoch(0), WriteMode.Mirror).Error);
             while (partition.HighWatermark < partition.LogEndOffset)
                 await world.Machine.Process!.Scheduler.Delay(TimeSpan.FromMilliseconds(1));
         });

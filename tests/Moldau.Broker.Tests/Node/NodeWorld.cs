@@ -142,7 +142,7 @@ internal sealed class NodeWorld : IDisposable
         {
             Assert.True(Node.Services.Partitions.TryGet(topicId, 0, out HostedPartition? partition));
             byte[] marker = ControlBatch.EndTxnMarker((ProducerId)1, 0, committed: true, 0, Now(), Offset.Zero, LeaderEpoch.None);
-            Assert.Equal(ErrorCode.None, partition.Append(marker, AppendOrigin.Coordinator, 13).Error);
+            Assert.Equal(ErrorCode.None, partition.Writer.Append(marker, AppendOrigin.Coordinator, 13).Error);
             partition.Appended();
             while (partition.HighWatermark < partition.Log.LogEndOffset)
                 await Machine.Process!.Scheduler.Delay(TimeSpan.FromMilliseconds(1));

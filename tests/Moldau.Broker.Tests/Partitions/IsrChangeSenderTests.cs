@@ -31,7 +31,7 @@ public sealed class IsrChangesTests
         Assert.Equal(5, requests.Count);
         AlterPartitionRequest.PartitionData data = requests[4].Topics[0].Partitions[0];
         Assert.Equal([(1, 11L), (2, -1L)], data.NewIsrWithEpochs.Select(member => (member.BrokerId, member.BrokerEpoch)));
-        Assert.True(led.Partition.HasEnoughInSync(2));
+        Assert.True(led.Partition.Replicas.HasEnoughInSync(2));
     }
 
     [Theory]
@@ -55,7 +55,7 @@ public sealed class IsrChangesTests
         led.Fetch(2, 0);
         led.Append("a");
         led.Fence(2);
-        led.Partition.ReviewFollowers();
+        led.Partition.Replicas.ReviewFollowers();
         Assert.Equal(0, led.Partition.HighWatermark);
         var controller = new ScriptedController(static request => Answer((AlterPartitionRequest)request, ErrorCode.IneligibleReplica));
         new IsrChangeSender(controller, 1, static () => 11, led.Scheduler, NullLogger.Instance).Request(

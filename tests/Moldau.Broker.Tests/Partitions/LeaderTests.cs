@@ -37,7 +37,7 @@ public sealed class LeaderTests
         led.Append("a", "b", "c");
         led.Control(1, 6, 1);
         led.Append("d");
-        Assert.Equal(ErrorCode.None, led.Partition.DeleteRecords(2));
+        Assert.Equal(ErrorCode.None, led.Partition.Writer.DeleteRecords(2));
         Read(led, 1, 5, out ErrorCode error);
         Assert.Equal(ErrorCode.OffsetOutOfRange, error);
     }
@@ -67,8 +67,8 @@ public sealed class LeaderTests
         await using LedPartition led = await LedPartition.CreateAsync(1);
         led.Fetch(2, 0);
         Assert.Equal([1, 2], Assert.Single(led.Changes).Isr.Select(member => member.Broker.Value));
-        led.Partition.IsrAccepted(led.Changes[0], new LeaderEpoch(0), 1, [new BrokerId(1), new BrokerId(2)]);
-        Assert.True(led.Partition.HasEnoughInSync(2));
+        led.Partition.Replicas.IsrAccepted(led.Changes[0], new LeaderEpoch(0), 1, [new BrokerId(1), new BrokerId(2)]);
+        Assert.True(led.Partition.Replicas.HasEnoughInSync(2));
     }
 
     [Fact]
@@ -76,10 +76,10 @@ public sealed class LeaderTests
     {
         await using LedPartition led = await LedPartition.CreateAsync(1, 2);
         led.Append("a");
-        led.Partition.ReviewFollowers();
+        led.Partition.Replicas.ReviewFollowers();
         Assert.Empty(led.Changes);
         led.Scheduler.Advance(LedPartition.LagMs + 1);
-        led.Partition.ReviewFollowers();
+        led.Partition.Replicas.ReviewFollowers();
         Assert.Equal([1], Assert.Single(led.Changes).Isr.Select(member => member.Broker.Value));
     }
 
@@ -92,7 +92,7 @@ public sealed class LeaderTests
         led.Disk.Faults.FailWrite();
         Assert.Equal(ErrorCode.KafkaStorageError, led.Append("b").Error);
         led.Scheduler.Advance(LedPartition.LagMs + 1);
-        led.Partition.ReviewFollowers();
+        led.Partition.Replicas.ReviewFollowers();
         Assert.Empty(led.Changes);
     }
 
@@ -124,10 +124,10 @@ public sealed class LeaderTests
         await using LedPartition led = await LedPartition.CreateAsync(1);
         using var purgatory = new Purgatory(led.Scheduler.Time);
         led.Fetch(2, 0);
-        led.Partition.IsrRefused(Assert.Single(led.Changes), ErrorCode.IneligibleReplica);
+        led.Partition.Replicas.IsrRefused(Assert.Single(led.Changes), ErrorCode.IneligibleReplica);
         ValueTask<ErrorCode> wait = led.Partition.WaitForCommitAsync(1, led.Append("a").LeaderEpoch, purgatory, long.MaxValue, default);
         Assert.Equal(0, led.Partition.HighWatermark);
-        led.Metadata.BrokersChanged += led.Partition.ReviewFollowers;
+        led.Metadata.BrokersChanged += led.Partition.Replicas.ReviewFollowers;
         led.Fence(2);
         Assert.Equal(1, led.Partition.HighWatermark);
         Assert.Equal(ErrorCode.None, await wait);
@@ -176,14 +176,14 @@ public sealed class LeaderTests
         led.Partition.Log.TruncateTo((Offset)1, 1);
         led.Control(1, 2, 1);
         Assert.Equal(1, led.Partition.HighWatermark);
-        Assert.Equal(ErrorCode.FencedLeaderEpoch, led.Partition.TruncateAsFollower((Offset)0, new LeaderEpoch(1)));
+        Assert.Equal(ErrorCode.FencedLeaderEpoch, led.Partition.Follower.TruncateAsFollower((Offset)0, new LeaderEpoch(1)));
         Assert.Equal(1, led.Append("c").BaseOffset.Value);
         Assert.Equal(2, led.Partition.HighWatermark);
     }
 
     private static ErrorCode Append(LedPartition led, int epoch) =>
         led
-            .Partition.Append(
+            .Partition.Writer.Append(
                 Batches.Of(led.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(), "a"),
                 new AppendContext(new LeaderEpoch(epoch), AppendOrigin.Coordinator, 9)
             )

@@ -155,17 +155,17 @@ internal sealed class LedPartition : IAsyncDisposable
                 },
             }
         );
-        Partition.ReviewFollowers();
+        Partition.Replicas.ReviewFollowers();
     }
 
     public AppendResult Append(params string[] values) =>
-        Partition.Append(Batches.Of(Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(), values), AppendOrigin.Client, 9);
+        Partition.Writer.Append(Batches.Of(Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(), values), AppendOrigin.Client, 9);
 
     /// <summary>Records a fetch of a follower, as if it had been read.</summary>
     public ErrorCode Fetch(int follower, long offset, long logStart = 0)
     {
         (BrokerId _, LeaderEpoch epoch) = Partition.Leadership;
-        return Partition.FollowerFetched(
+        return Partition.Replicas.FollowerFetched(
             new FollowerFetch(new BrokerId(follower), (Offset)offset, (Offset)logStart, Partition.Log.LogEndOffset, -1),
             epoch
         );

@@ -177,7 +177,7 @@ public sealed class PartitionChangesTests
                 Leader = 2,
             }
         );
-        Assert.Equal((0L, 1), (cluster.PartitionOf(1).HighWatermark, cluster.PartitionOf(1).MinInSyncReplicas));
+        Assert.Equal((0L, 1), (cluster.PartitionOf(1).HighWatermark, cluster.PartitionOf(1).Replicas.MinInSyncReplicas));
     }
 
     private static PartitionRecord PartitionOn1(Uuid topic) =>

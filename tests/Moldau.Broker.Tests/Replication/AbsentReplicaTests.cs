@@ -189,7 +189,7 @@ public sealed class AbsentReplicaTests
         /// <summary>Commits the producer's next transaction when a replica is in sync, and checks what a consumer finds there.</summary>
         public async Task AssertCompleteAsync(int node)
         {
-            await cluster.UntilAsync(() => On(2).IsInSync(node) && On(node).Log.LogEndOffset == On(2).Log.LogEndOffset);
+            await cluster.UntilAsync(() => On(2).Replicas.IsInSync(node) && On(node).Log.LogEndOffset == On(2).Log.LogEndOffset);
             await WriteAsync("committed", "value", inTransaction: true);
             await MarkAsync(commit: true);
             await cluster.UntilAsync(() => On(node).HighWatermark == On(Leader).Log.LogEndOffset);

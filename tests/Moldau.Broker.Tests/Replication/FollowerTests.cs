@@ -150,7 +150,7 @@ public sealed class FollowerTests
         cluster.Elect(1, 0, 1, 2);
         cluster.Append(1, 0, "b", "c", "d");
         cluster.WaitFor(() => cluster.PartitionOf(1).HighWatermark == 4);
-        Assert.Equal(ErrorCode.None, cluster.PartitionOf(1).DeleteRecords(3));
+        Assert.Equal(ErrorCode.None, cluster.PartitionOf(1).Writer.DeleteRecords(3));
         cluster.Start(3);
         cluster.WaitFor(() => cluster.PartitionOf(3).HighWatermark == 4);
         Assert.Equal((3L, "d"), ((long)cluster.PartitionOf(3).Log.LogStartOffset, Assert.Single(cluster.ValuesOf(3))));
@@ -164,7 +164,7 @@ public sealed class FollowerTests
         cluster.CreateTopic(1, 1, 2);
         cluster.AppendBatches(1, 0, ["a", "b", "c", "d"], ["e"]);
         cluster.WaitFor(() => cluster.PartitionOf(1).HighWatermark == 5);
-        Assert.Equal(ErrorCode.None, cluster.PartitionOf(1).DeleteRecords(2));
+        Assert.Equal(ErrorCode.None, cluster.PartitionOf(1).Writer.DeleteRecords(2));
         cluster.Publish(
             new PartitionChangeRecord
             {

@@ -169,7 +169,7 @@ internal sealed class ReplicaCluster : IDisposable
                 foreach (string[] values in batches)
                 {
                     byte[] batch = Batches.Of(machines[leader - 1].Process!.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds(), values);
-                    Assert.Equal(ErrorCode.None, PartitionOf(leader, partition).Append(batch, AppendOrigin.Client, 9).Error);
+                    Assert.Equal(ErrorCode.None, PartitionOf(leader, partition).Writer.Append(batch, AppendOrigin.Client, 9).Error);
                 }
 
                 return Task.CompletedTask;

@@ -43,7 +43,7 @@ public sealed class ReplicaFetcherTests
                 foreach (FollowedPartition partition in partitions)
                     fetcher.Add(partition);
                 // The fetcher finds the unflushed record and requests a flush, which ends during the call.
-                partitions[1].Partition.AppendAsFollower(Batches.Of(0, "a"), new LeaderEpoch(0));
+                partitions[1].Partition.Follower.AppendAsFollower(Batches.Of(0, "a"), new LeaderEpoch(0));
                 fetcher.Wake();
                 (int[] fetched, int maxWaitMs) = await asked;
                 Assert.Equal([1], fetched);

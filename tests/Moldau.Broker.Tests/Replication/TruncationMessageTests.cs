@@ -49,7 +49,7 @@ public sealed class TruncationMessageTests
         cluster.Elect(1, 0, 1, 2);
         cluster.Append(1, 0, "b", "c", "d");
         cluster.WaitFor(() => cluster.PartitionOf(1).HighWatermark == 4);
-        Assert.Equal(ErrorCode.None, cluster.PartitionOf(1).DeleteRecords(3));
+        Assert.Equal(ErrorCode.None, cluster.PartitionOf(1).Writer.DeleteRecords(3));
         cluster.Start(3);
         cluster.WaitFor(() => cluster.PartitionOf(3).HighWatermark == 4);
         Assert.Contains("begins again at offset 3", Assert.Single(Messages(cluster)));

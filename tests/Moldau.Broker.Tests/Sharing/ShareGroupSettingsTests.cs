@@ -67,7 +67,7 @@ public sealed class ShareGroupSettingsTests
                         LeaderEpoch.None
                     );
                     foreach (byte[] batch in (byte[][])[Batches.Of(options, world.Now(), "v"), marker])
-                        Assert.Equal(ErrorCode.None, partition.Append(batch, AppendOrigin.Coordinator, 13).Error);
+                        Assert.Equal(ErrorCode.None, partition.Writer.Append(batch, AppendOrigin.Coordinator, 13).Error);
                 }
 
                 partition.Appended();

@@ -343,7 +343,7 @@ public sealed class TierRepairTests
     private Task AppendAsync(byte[] batch) =>
         OnNodeAsync(() =>
         {
-            Assert.Equal(ErrorCode.None, Partition.Append(batch, AppendOrigin.Coordinator, 13).Error);
+            Assert.Equal(ErrorCode.None, Partition.Writer.Append(batch, AppendOrigin.Coordinator, 13).Error);
             Partition.Appended();
             return Task.CompletedTask;
         });

@@ -165,11 +165,11 @@ public sealed class MirrorTopicBackupTests
             using var record = new RecordBatchBuilder(options with { BaseOffset = (Offset)offset, LeaderEpoch = epoch });
             record.Append(nowMs, Encoding.UTF8.GetBytes("key"), Encoding.UTF8.GetBytes("value"));
             foreach (byte[] batch in GapBatch.Fill(partition.LogEndOffset, offset, [new(epoch, 0)], []).Append(record.BuildArray()))
-                Assert.Equal(ErrorCode.None, partition.AppendCopied(batch, epoch, WriteMode.Mirror).Error);
+                Assert.Equal(ErrorCode.None, partition.Writer.AppendCopied(batch, epoch, WriteMode.Mirror).Error);
         }
 
         while (partition.HighWatermark < End)
             await leader.Host.Process!.Scheduler.Delay(TimeSpan.FromMilliseconds(10));
-        Assert.Equal(ErrorCode.None, partition.TrimCopied(Start, epoch));
+        Assert.Equal(ErrorCode.None, partition.Writer.TrimCopied(Start, epoch));
     }
 }

@@ -111,7 +111,7 @@ internal sealed class AimedFaults(
         SimulatedNode[] ends = [leader],
             others = [cluster.Nodes[follower - 1]];
         Separate(ends, others, world.Network.Block);
-        await UntilAsync(() => leader.Boots != boots || !led.IsInSync(follower));
+        await UntilAsync(() => leader.Boots != boots || !led.Replicas.IsInSync(follower));
         long committed = led.HighWatermark;
         await UntilAsync(() => leader.Boots != boots || led.HighWatermark > committed, LongestPause);
         Crash(leader);

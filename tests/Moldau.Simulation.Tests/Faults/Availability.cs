@@ -19,7 +19,7 @@ internal static class Availability
             from each in topic.Partitions
             let broker = each.Value.HasLeader ? cluster.Nodes[each.Value.Leader - 1].Running : null
             let leader = broker?.Part<StoragePart>().Partitions.Of(new(topic.Name, each.Key))
-            where leader?.Leading is null || each.Value.Isr.Length < Math.Min(leader.MinInSyncReplicas, each.Value.Replicas.Length)
+            where leader?.Leading is null || each.Value.Isr.Length < Math.Min(leader.Replicas.MinInSyncReplicas, each.Value.Replicas.Length)
             select $"{topic.Name}-{each.Key} takes no writes: leader {each.Value.Leader}, in sync {string.Join(',', each.Value.Isr)}";
         return outages.FirstOrDefault();
     }

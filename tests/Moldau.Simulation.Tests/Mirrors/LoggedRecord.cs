@@ -31,7 +31,7 @@ internal sealed record LoggedRecord(long Offset, Content Content, int Epoch, lon
         List<LoggedRecord> records = [];
         while (from < end)
         {
-            using PartitionRead read = log.ReadBlocking(new ReadRange(from, end, 1 << 20, Aborted: lookup));
+            using PartitionRead read = log.Reader.ReadBlocking(new ReadRange(from, end, 1 << 20, Aborted: lookup));
             if (read.Error != ErrorCode.None)
                 return null;
             if (read.Records.Length == 0)

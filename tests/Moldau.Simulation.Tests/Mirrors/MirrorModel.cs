@@ -325,7 +325,7 @@ internal sealed class MirrorModel(MirrorSetup setup, Site source, Site destinati
         if (
             log.Config.WriteMode == WriteMode.Clients
             && !MayHaveLost
-            && log.ActiveProducers().Any(each => each.CurrentTransactionStartOffset >= 0 && !OwnProducers.Contains(each.ProducerId))
+            && log.Writer.ActiveProducers().Any(each => each.CurrentTransactionStartOffset >= 0 && !OwnProducers.Contains(each.ProducerId))
         )
             throw new BrokenPromiseException($"{partition} is writable, and a copied transaction is open");
         foreach (

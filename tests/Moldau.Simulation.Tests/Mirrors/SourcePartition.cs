@@ -85,7 +85,7 @@ internal sealed class SourcePartition(Uuid topicId)
 
     private List<LoggedRecord> Inherited(HostedPartition leader, int epoch)
     {
-        var before = epoch == 0 ? null : leader.EndOffsetForEpoch(new LeaderEpoch(epoch - 1));
+        var before = epoch == 0 ? null : leader.Reader.EndOffsetForEpoch(new LeaderEpoch(epoch - 1));
         int length = (int)(before is { } known ? known.StartOffset : leader.LogStartOffset);
         List<LoggedRecord> inherited =
             length == 0 ? [] : histories.Last(each => each.Key <= (before?.Epoch ?? epoch) && each.Value.Count >= length).Value[..length];

@@ -8,7 +8,7 @@ internal static class ReplicaAuditor
     /// <summary>Holds the state of a replica against the records that it serves.</summary>
     public static void Check(string name, HostedPartition replica, IEnumerable<FetchedRecord> records)
     {
-        HashSet<long> producers = [.. replica.ActiveProducers().Select(static each => each.ProducerId.Value)];
+        HashSet<long> producers = [.. replica.Writer.ActiveProducers().Select(static each => each.ProducerId.Value)];
         // Retention may have moved the start since the records were read.
         foreach (FetchedRecord record in records.Where(each => each.Offset >= replica.LogStartOffset))
         {

@@ -16,15 +16,15 @@ internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpo
     private readonly LeaderEpoch since = new(firstEpoch);
 
     // No record is below 0, so that only the leadership decides.
-    public bool IsLed => !partition.IsOffline && partition.CommitOf(0, since) == ErrorCode.None;
+    public bool IsLed => !partition.IsOffline && partition.Writer.CommitOf(0, since) == ErrorCode.None;
 
     public bool IsInDoubt => partition.Standing == Standing.Doubtful;
 
-    public bool HasEnoughReplicas => partition.HasEnoughAfterAppend;
+    public bool HasEnoughReplicas => partition.Replicas.HasEnoughAfterAppend;
 
     public int BatchBytesMax => partition.Config.MaxMessageBytes;
 
-    public bool HasOtherReplicas => partition.HasOtherReplicas;
+    public bool HasOtherReplicas => partition.Replicas.HasOtherReplicas;
 
     public long SizeInBytes => partition.SizeInBytes;
 
@@ -48,10 +48,10 @@ internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpo
             LeaderEpoch epoch = partition.Leadership.Epoch;
             if (!IsLed)
                 return new CoordinatorAppend(ErrorCode.NotLeaderOrFollower, Offset.None);
-            if (!partition.HasEnoughInSync(partition.MinInSyncReplicas))
+            if (!partition.Replicas.HasEnoughInSync(partition.Replicas.MinInSyncReplicas))
                 return new CoordinatorAppend(ErrorCode.NotEnoughReplicas, Offset.None);
             var context = new AppendContext(epoch, AppendOrigin.Coordinator, ProduceVersion);
-            AppendResult result = partition.Append(batch, context with { Guard = guard, TransactionVersion = transactionVersion });
+            AppendResult result = partition.Writer.Append(batch, context with { Guard = guard, TransactionVersion = transactionVersion });
             if (result.Error != ErrorCode.NotLeaderOrFollower || partition.Leadership.Epoch == epoch)
                 return new CoordinatorAppend(result.Error, result.BaseOffset);
         }
@@ -78,7 +78,9 @@ internal sealed class PartitionCoordinatorLog(IPartition partition, int firstEpo
 
     private CoordinatorRead Copy(long start, int bytesMax)
     {
-        using PartitionRead read = partition.ReadBlocking(new ReadRange(start, partition.LogEndOffset, bytesMax) { IsValidated = true });
+        using PartitionRead read = partition.Reader.ReadBlocking(
+            new ReadRange(start, partition.LogEndOffset, bytesMax) { IsValidated = true }
+        );
         try
         {
             return new CoordinatorRead(read.Error, read.Error == ErrorCode.None ? read.Records.ToMemory() : default, read.LogStart);

@@ -19,7 +19,7 @@ internal sealed class StateLogPruning(IPartitionTable partitions, IScheduler sch
         var prune = (PruneStateLog)(object)question;
         if (partitions.Find(TopicNames.ShareGroupState, prune.Partition) is not { } hosted)
             return new Outcome<TAnswer>(ErrorCode.NotLeaderOrFollower, default);
-        ErrorCode error = hosted.DeleteRecords(prune.BeforeOffset);
+        ErrorCode error = hosted.Writer.DeleteRecords(prune.BeforeOffset);
         if (error == ErrorCode.None)
             error = await hosted.PersistLogStartAsync(threads);
         return new Outcome<TAnswer>(error, default);

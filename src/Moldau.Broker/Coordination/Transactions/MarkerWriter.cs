@@ -36,7 +36,7 @@ internal sealed class MarkerWriter(
             return error;
         if (hosted!.Config.WriteMode != WriteMode.Clients)
             return await SkipAsync(hosted, end.Producer);
-        if (!hosted.HasEnoughInSync(hosted.MinInSyncReplicas))
+        if (!hosted.Replicas.HasEnoughInSync(hosted.Replicas.MinInSyncReplicas))
             return ErrorCode.NotEnoughReplicas;
         byte[] marker = ShardWriter.MarkerOf(end, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds());
         AppendResult appended = await hosted.AppendAsync(marker, AppendOrigin.Coordinator, ProduceVersion, end.Version, threads);
@@ -55,7 +55,7 @@ internal sealed class MarkerWriter(
     // No client has written to a mirror topic, so its transaction needs no marker. But a later leader may have been promoted.
     private async Task<ErrorCode> SkipAsync(IPartition hosted, ProducerId producer) =>
         !await leadership.LeadsAsync(hosted.Name, hosted.Leadership, CancellationToken.None) ? ErrorCode.NotLeaderOrFollower
-        : hosted.ActiveProducers().Any(copied => copied.ProducerId == producer) ? ErrorCode.PolicyViolation
+        : hosted.Writer.ActiveProducers().Any(copied => copied.ProducerId == producer) ? ErrorCode.PolicyViolation
         : ErrorCode.None;
 
     // Apache Kafka's transaction coordinator does not expect the errors of other coordinators, and stops sending markers.

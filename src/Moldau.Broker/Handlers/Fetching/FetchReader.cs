@@ -70,7 +70,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         if (Admit(target, origin, out LeaderEpoch epoch) is not { } partition)
             return ValueTask.CompletedTask;
         long readableEnd = ReadableEnd(partition, origin.Isolation);
-        if (origin.Rack is { } rack && partition.FollowerInRack(rack, origin.Listener, target.FetchOffset) is { } near)
+        if (origin.Rack is { } rack && partition.Replicas.FollowerInRack(rack, origin.Listener, target.FetchOffset) is { } near)
         {
             target.Result = Succeeded(partition, readableEnd);
             target.Result.PreferredReplica = near;
@@ -92,7 +92,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             SkipsGaps = origin.Isolation != FetchIsolation.LogEnd,
         };
         var begun = new BegunRead(partition, epoch, readableEnd, HasNegativeSize: bytes < 0);
-        ValueTask<PartitionRead> reading = partition.ReadAsync(range);
+        ValueTask<PartitionRead> reading = partition.Reader.ReadAsync(range);
         if (!reading.IsCompletedSuccessfully)
             return CompleteAsync(target, origin, begun, reading);
         Complete(target, origin, begun, reading.Result);
@@ -140,7 +140,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         epoch = error == ErrorCode.None && !origin.IsFollower ? partition!.Leadership.Epoch : LeaderEpoch.None;
         if (error == ErrorCode.None)
             error = origin.IsFollower
-                ? partition!.CheckFollower(origin.ReplicaId, target.CurrentLeaderEpoch, out epoch)
+                ? partition!.Replicas.CheckFollower(origin.ReplicaId, target.CurrentLeaderEpoch, out epoch)
                 : partition!.CheckLeader(target.CurrentLeaderEpoch, origin.LeaderOnly);
         if (error == ErrorCode.None)
             return partition;
@@ -217,7 +217,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     // A node that is cut off, or whose metadata log hangs with the disk, does not learn of new leaders. A consumer that has waited for
     // records in vain may find some at another node. Without a successor it comes back, and continues.
     private static bool MayHaveSuccessor(IPartition partition) =>
-        partition.HasOtherReplicas && (partition.IsHanging || partition.Standing != Standing.Current);
+        partition.Replicas.HasOtherReplicas && (partition.IsHanging || partition.Standing != Standing.Current);
 
     // An id without a topic is answered as such.
     private ErrorCode Check(Access access, FetchTarget target, bool byId, IPartition? partition)
@@ -231,7 +231,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
 
     // A follower that is in sync is never delayed, or the throttle would remove it from the ISR (KIP-73).
     private bool MustWait(IPartition partition, int follower) =>
-        throttle is not null && throttle.IsDelayed(partition.Name) && !partition.IsInSync(follower);
+        throttle is not null && throttle.IsDelayed(partition.Name) && !partition.Replicas.IsInSync(follower);
 
     // The rest of the result is sent, so that the follower learns the high watermark.
     private static void Withhold(FetchTarget target)
@@ -250,7 +250,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             (Offset)leaderEnd,
             origin.BrokerEpoch
         );
-        ErrorCode error = partition.FollowerFetched(fetch, epoch);
+        ErrorCode error = partition.Replicas.FollowerFetched(fetch, epoch);
         if (error == ErrorCode.None)
         {
             // The fetch may have committed records.
@@ -280,7 +280,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     private static bool HasDiverged(FetchTarget target, IPartition partition, long readableEnd)
     {
         if (
-            partition.EndOffsetForEpoch((LeaderEpoch)target.LastFetchedEpoch) is not { } end
+            partition.Reader.EndOffsetForEpoch((LeaderEpoch)target.LastFetchedEpoch) is not { } end
             || target.FetchOffset < partition.LogStartOffset
         )
         {

@@ -75,7 +75,7 @@ internal sealed class FetchWait(Purgatory purgatory, TierTimeouts? timeouts = nu
         for (FetchTarget? target = plan.First; target is not null; target = target.Next)
         {
             IPartition? partition = target.Result.Source;
-            (origin.Isolation == FetchIsolation.LogEnd ? partition?.FollowerWatchers : partition?.Watchers)?.Add(waiter);
+            (origin.Isolation == FetchIsolation.LogEnd ? partition?.Replicas.FollowerWatchers : partition?.Watchers)?.Add(waiter);
         }
 
         return waiter;
@@ -102,7 +102,7 @@ internal sealed class FetchWait(Purgatory purgatory, TierTimeouts? timeouts = nu
             if (end != target.Result.CountedTo)
             {
                 target.Result.CountedTo = end;
-                target.Result.Available = Math.Min(target.MaxBytes, partition.BytesBetween(target.FetchOffset, end));
+                target.Result.Available = Math.Min(target.MaxBytes, partition.Reader.BytesBetween(target.FetchOffset, end));
             }
 
             bytes += target.Result.Available;

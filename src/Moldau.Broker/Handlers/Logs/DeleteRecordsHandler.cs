@@ -90,14 +90,14 @@ internal sealed class DeleteRecordsHandler(PartitionFinder partitions, Purgatory
             ErrorCode error = logStarts.ErrorOf(i);
             if (error == ErrorCode.None)
                 error = await partition.WaitForLogStartAsync(partition.LogStartOffset, purgatory, deadline);
-            Answer(deletions[i].Answer, error, partition.LowestLogStart);
+            Answer(deletions[i].Answer, error, partition.Replicas.LowestLogStart);
         }
     }
 
     private static bool TryAdvanceLogStart(Deletion deletion, bool isFlushed)
     {
         long before = deletion.Partition.LogStartOffset;
-        ErrorCode error = deletion.Partition.DeleteRecords(deletion.Offset);
+        ErrorCode error = deletion.Partition.Writer.DeleteRecords(deletion.Offset);
         // The offset is valid but not committed yet, because the flush took too long.
         if (
             error == ErrorCode.OffsetOutOfRange

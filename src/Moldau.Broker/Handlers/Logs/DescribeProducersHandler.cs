@@ -48,7 +48,7 @@ internal sealed class DescribeProducersHandler(PartitionFinder partitions)
         answer.ErrorCode = (short)error;
         if (error != ErrorCode.None)
             return;
-        foreach (ProducerInfo producer in hosted!.ActiveProducers())
+        foreach (ProducerInfo producer in hosted!.Writer.ActiveProducers())
         {
             DescribeProducersResponse.ProducerState state = answer.ActiveProducers.Add();
             state.ProducerId = producer.ProducerId;

@@ -145,7 +145,7 @@ internal sealed class ListOffsetsHandler(
         // Read before the end, which may pass the start of the epoch meanwhile.
         bool isEndKnown = context.Request.ReplicaId != Consumer || hosted.HasCommittedEpochStart;
         long end = EndFor(hosted, context.Request);
-        (ErrorCode error, TimestampedOffset? result) = await hosted.FindOffsetAsync(timestamp, threads, cancellation);
+        (ErrorCode error, TimestampedOffset? result) = await hosted.Reader.FindOffsetAsync(timestamp, threads, cancellation);
         bool dependsOnEnd =
             timestamp is not (Earliest or EarliestLocal) && (timestamp == Latest || result is null || result.Value.Offset >= end);
         if (error == ErrorCode.None && dependsOnEnd && !isEndKnown)
@@ -158,7 +158,7 @@ internal sealed class ListOffsetsHandler(
         if (context.Version >= FirstVersionWithEpoch)
             answer.LeaderEpoch = found.LeaderEpoch;
         if (timestamp == Latest && OwnTags.ListOffsets.LastEpoch.In(context.Request.UnknownTags) is not null)
-            answer.UnknownTags = [OwnTags.ListOffsets.LastEpoch.WithInt32(hosted.EpochBefore(end))];
+            answer.UnknownTags = [OwnTags.ListOffsets.LastEpoch.WithInt32(hosted.Reader.EpochBefore(end))];
     }
 
     private static long EndFor(IPartition hosted, ListOffsetsRequest request) =>

@@ -35,7 +35,7 @@ internal sealed class OffsetForLeaderEpochHandler(PartitionFinder partitions, Le
                 if (error == ErrorCode.None && !await IsCertainAsync(hosted!, asked.LeaderEpoch, context.Cancellation))
                     error = ErrorCode.NotLeaderOrFollower;
                 partition.ErrorCode = (short)error;
-                if (error != ErrorCode.None || hosted!.EndOffsetForEpoch((LeaderEpoch)asked.LeaderEpoch) is not { } end)
+                if (error != ErrorCode.None || hosted!.Reader.EndOffsetForEpoch((LeaderEpoch)asked.LeaderEpoch) is not { } end)
                     continue;
                 partition.LeaderEpoch = end.Epoch;
                 partition.EndOffset = end.StartOffset;

@@ -42,7 +42,7 @@ internal sealed class OffsetVerification(
         if (!isLed)
             return (ErrorCode.NotCoordinator, default);
         // Coordinators write without sequence numbers.
-        ErrorCode error = hosted!.BeginVerification(claim.Producer, claim.Epoch, sequence: -1, adds, out VerificationGuard guard);
+        ErrorCode error = hosted!.Writer.BeginVerification(claim.Producer, claim.Epoch, sequence: -1, adds, out VerificationGuard guard);
         if (error == ErrorCode.KafkaStorageError)
             error = CoordinatorErrors.NoMemory;
         if (error == ErrorCode.None && guard != VerificationGuard.None)

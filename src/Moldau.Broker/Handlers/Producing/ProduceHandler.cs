@@ -183,11 +183,11 @@ internal sealed class ProduceHandler(
             return true;
         }
 
-        if (!mayBlock && hosted!.IsAppendSlow)
+        if (!mayBlock && hosted!.Writer.IsAppendSlow)
             return false;
         // Before the append, which may compress the batch with the codec of the topic.
         CompressionType codec = UnvalidatedBatch.CodecOf(data.Records.Memory.Span);
-        AppendResult result = hosted!.Append(
+        AppendResult result = hosted!.Writer.Append(
             MemoryMarshal.AsMemory(data.Records.Memory),
             AppendOrigin.Client,
             context.Version,
@@ -279,7 +279,7 @@ internal sealed class ProduceHandler(
             return error;
         if (data.Records.IsNull)
             return ErrorCode.InvalidRecord;
-        if (hosted!.CheckProducer(context.Request.TransactionalId, data.Records.Memory.Span) is not ErrorCode.None and var objection)
+        if (hosted!.Writer.CheckProducer(context.Request.TransactionalId, data.Records.Memory.Span) is not ErrorCode.None and var objection)
             return objection;
         if (UnvalidatedBatch.IsTransactional(data.Records.Memory.Span))
         {
@@ -291,7 +291,7 @@ internal sealed class ProduceHandler(
                 return unverified;
         }
 
-        bool hasEnoughReplicas = context.Request.Acks != -1 || hosted!.HasEnoughInSync(hosted.MinInSyncReplicas);
+        bool hasEnoughReplicas = context.Request.Acks != -1 || hosted!.Replicas.HasEnoughInSync(hosted.Replicas.MinInSyncReplicas);
         return hasEnoughReplicas ? ErrorCode.None : ErrorCode.NotEnoughReplicas;
     }
 
@@ -382,7 +382,7 @@ internal sealed class ProduceHandler(
             }
 
             // The records are committed, but the ISR has shrunk below min.insync.replicas since the append.
-            if (error == ErrorCode.None && !partition.HasEnoughAfterAppend)
+            if (error == ErrorCode.None && !partition.Replicas.HasEnoughAfterAppend)
                 error = ErrorCode.NotEnoughReplicasAfterAppend;
             if (error == ErrorCode.None)
                 continue;
@@ -433,7 +433,7 @@ internal sealed class ProduceHandler(
         public List<PostponedAppend>? Postponed { get; set; }
 
         /// <summary>
-        /// Gets whether one of the partitions has a replica on an Apache Kafka broker (<see cref="IPartition.HasKafkaReplica"/>).
+        /// Gets whether one of the partitions has a replica on an Apache Kafka broker (<see cref="PartitionReplicas.HasKafkaReplica"/>).
         /// </summary>
         public bool HasKafkaReplica { get; private set; }
 
@@ -444,7 +444,7 @@ internal sealed class ProduceHandler(
         public void Add(in Appended append)
         {
             appends.Add(append);
-            HasKafkaReplica |= append.Partition.HasKafkaReplica;
+            HasKafkaReplica |= append.Partition.Replicas.HasKafkaReplica;
         }
 
         public void Clear()

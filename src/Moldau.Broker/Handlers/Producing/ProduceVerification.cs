@@ -85,7 +85,7 @@ internal sealed class ProduceVerification(PartitionFinder partitions, Transactio
     // Returns whether the coordinator has to be asked.
     private static bool Begin(IPartition hosted, in TransactionalBatch batch, bool adds, VerifiedPartitions verified)
     {
-        ErrorCode error = hosted.BeginVerification(batch.Producer, batch.Epoch, batch.Sequence, adds, out VerificationGuard guard);
+        ErrorCode error = hosted.Writer.BeginVerification(batch.Producer, batch.Epoch, batch.Sequence, adds, out VerificationGuard guard);
         if (error != ErrorCode.None)
             verified.Refuse(hosted.Name, error);
         else if (guard != VerificationGuard.None)

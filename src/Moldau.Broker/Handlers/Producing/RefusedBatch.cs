@@ -50,7 +50,7 @@ internal static class RefusedBatch
             // Otherwise the batch is too large when it is decompressed, or compressed with the codec of the topic.
             ErrorCode.MessageTooLarge when bytes > config.MaxMessageBytes => ("max.message.bytes", Text(config.MaxMessageBytes)),
             ErrorCode.RecordListTooLarge => ("segment.bytes", Text(config.SegmentBytes)),
-            ErrorCode.NotEnoughReplicas => ("min.insync.replicas", Text(partition.MinInSyncReplicas)),
+            ErrorCode.NotEnoughReplicas => ("min.insync.replicas", Text(partition.Replicas.MinInSyncReplicas)),
             // With both limits, the reason has the range.
             ErrorCode.InvalidTimestamp when config.TimestampBeforeMaxMs == long.MaxValue => (
                 "message.timestamp.after.max.ms",

@@ -101,7 +101,7 @@ internal sealed class PartitionMetrics(PartitionTable partitions, MetadataCache 
     {
         // A partition with fewer replicas than min.insync.replicas accepts writes when all are in sync.
         private readonly int minInSync =
-            Registration?.Leader == NodeId ? Math.Min(Hosted.MinInSyncReplicas, Registration!.Replicas.Length) : 0;
+            Registration?.Leader == NodeId ? Math.Min(Hosted.Replicas.MinInSyncReplicas, Registration!.Replicas.Length) : 0;
 
         public LabelSet Labels { get; } = new(MetricLabel.Of(Hosted.Name));
 

@@ -69,7 +69,9 @@ internal sealed class PartitionSurvey(NodeContext node, PartitionTable hosted)
                     .. partition.Replicas.Except(partition.Isr).Where(id => demotions.Covers(partition, id) && image.Cluster.IsActive(id)),
                 ];
                 int[] lagging =
-                    partition.Leader == node.Options.NodeId ? [.. demoted.Where(id => hosted.Of(name)?.KeepsUp(id, withinMs) != true)] : [];
+                    partition.Leader == node.Options.NodeId
+                        ? [.. demoted.Where(id => hosted.Of(name)?.Replicas.KeepsUp(id, withinMs) != true)]
+                        : [];
                 int hoped = partition.Isr.Length + demoted.Length;
                 if (hoped - lagging.Length >= enough)
                     continue;

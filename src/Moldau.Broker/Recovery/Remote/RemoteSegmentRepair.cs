@@ -145,7 +145,7 @@ internal sealed class RemoteSegmentRepair(
         }
 
         damage.Locate(staged.Damage);
-        if (services.Claim.IsReadOnly && partition.Hosted.HasOtherReplicas)
+        if (services.Claim.IsReadOnly && partition.Hosted.Replicas.HasOtherReplicas)
             damage.List(
                 staged.Damage.DefaultIfEmpty(damage.Whole).Select(range => damage.EntryOf(range, DamageState.Waiting, NoSharedStore))
             );

@@ -183,7 +183,7 @@ internal sealed class PartitionRepair(HostedPartition partition, RepairServices 
     {
         if (all is [var first, ..] && await DropStartAsync(first))
             return;
-        bool mayChange = NowMs - foundMs < LostAfterMs && partition.HasOtherReplicas;
+        bool mayChange = NowMs - foundMs < LostAfterMs && partition.Replicas.HasOtherReplicas;
         // A range has one state: it is not lost while any of its records may come.
         DamagedRange[] waiting = [.. Log.Damage.Where(range => all.Exists(each => !each.IsCertain && range.Overlaps(each.From, each.To)))];
         all.RemoveAll(each => each.IsCertain && (mayChange || waiting.Any(range => range.Overlaps(each.From, each.To))));

@@ -63,9 +63,9 @@ internal sealed class TierLookups(IScheduler scheduler)
     private async Task<ReadOnlyMemory<byte>> ReadAsync(IPartition partition, long offset, CancellationToken cancellation)
     {
         var range = new ReadRange(offset, partition.HighWatermark, ReadBytes);
-        PartitionRead local = await partition.ReadAsync(range);
+        PartitionRead local = await partition.Reader.ReadAsync(range);
         using PartitionRead read =
-            local.Error == ErrorCode.OffsetMovedToTieredStorage ? await partition.ReadTierAsync(range, cancellation) : local;
+            local.Error == ErrorCode.OffsetMovedToTieredStorage ? await partition.Reader.ReadTierAsync(range, cancellation) : local;
         ReadOnlyMemory<byte> batches = default;
         try
         {
