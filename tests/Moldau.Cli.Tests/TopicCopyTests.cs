@@ -78,14 +78,14 @@ public sealed class TopicCopyTests(MoldauCli cli)
         await WriteAsync(source, 0, 2);
         (await cli.RunAsync("topic", "copy", source, copy)).Succeeded();
         await WriteAsync(source, 2, 8);
-        (await cli.RunAsync("topic", "trim", source, "--before", "5", "--yes")).Succeeded();
+        (await cli.RunAsync("topic", "trim", source, "--before", "5")).Succeeded();
 
         Finished overtaken = await cli.RunAsync("topic", "copy", source, copy);
         Assert.Equal((1, $"copied 5 records of {source} to {copy}"), (overtaken.ExitCode, overtaken.Output.Trim()));
         Assert.Contains("deleted the offsets 2 to 4", overtaken.Errors, StringComparison.Ordinal);
         (await cli.RunAsync("topic", "copy", source, copy)).Succeeded();
 
-        (await cli.RunAsync("topic", "delete", source, "--yes")).Succeeded();
+        (await cli.RunAsync("topic", "delete", source)).Succeeded();
         await WriteAsync(source, 100, 15);
         Finished recreated = await cli.RunAsync("topic", "copy", source, copy);
         Assert.Equal((1, 7), (recreated.ExitCode, (await ReadAsync(copy)).Length));
