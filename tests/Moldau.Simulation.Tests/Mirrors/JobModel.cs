@@ -24,7 +24,6 @@ internal sealed class JobModel(SimulatedProcess process, MirrorModel model, Site
 
     private readonly SiteWriter feeder = new(new SiteClient(process, source), model, "old-feeder", WriterKind.Plain),
         job = new(new SiteClient(process, source), model, "old-job", process.Random.Pick([WriterKind.Plain, WriterKind.Transactional]));
-    private readonly SiteMember restarted = new(new SiteClient(process, destination), Group);
     private int processed,
         schemaId;
 
@@ -69,17 +68,18 @@ internal sealed class JobModel(SimulatedProcess process, MirrorModel model, Site
     /// <summary>Checks the offset of the job for ever.</summary>
     public async Task WatchAsync()
     {
+        var client = new SiteClient(process, destination);
         while (true)
         {
             await process.Scheduler.Delay(TimeSpan.FromSeconds(1));
-            await CheckOutputAsync();
+            await CheckOutputAsync(client);
         }
     }
 
     /// <summary>Checks that a job which started at the destination now would leave no input without its output.</summary>
-    public async Task CheckOutputAsync()
+    public async Task CheckOutputAsync(SiteClient client)
     {
-        long next = (await restarted.OffsetsAsync([Input])).GetValueOrDefault(Input);
+        long next = (await new SiteMember(client, Group).OffsetsAsync([Input])).GetValueOrDefault(Input);
         if (next == 0 || model.MayHaveLost || Read(Output) is not { } log)
             return;
         // The markers in the log decide, since a new leader does not know the high watermark at once.

@@ -156,7 +156,7 @@ internal sealed class MirrorScenario
         if (await ObserveAsync() is { } settled)
             await human.VerifyAsync(settled);
         await EndAsync(human);
-        await job.CheckOutputAsync();
+        await job.CheckOutputAsync(new SiteClient(process, destination));
         await WriteAfterwardsAsync();
         await SettleAsync(human);
     }
