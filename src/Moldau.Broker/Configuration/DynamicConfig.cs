@@ -46,6 +46,21 @@ internal sealed class DynamicConfig(NodeOptions atStart, ILogger logger) : IMeta
     /// </summary>
     public void CheckChanges(Func<ConfigValues, Task<string?>> check) => checks.Add(check);
 
+    /// <summary>Gets or sets the function that reads the keystores and truststores of the listeners again.</summary>
+    public Func<Task> ReloadCertificates { get; set; } = static () => Task.CompletedTask;
+
+    /// <summary>
+    /// Returns whether a change gives a key of a listener's truststore the value that it has from the file. That is how Kafka is told to
+    /// read the truststore again. The controllers cannot tell it from a change of who is trusted, so it is not sent to them.
+    /// </summary>
+    public bool RestatesTruststore(ConfigChange change) =>
+        change is { Operation: ConfigOperation.Set, Value: { } value }
+        && ListenerPrefix.TryGetKey(change.Name, out ConfigKey? key)
+        && key.Name.StartsWith("ssl.truststore.", StringComparison.Ordinal)
+        && cached?.Broker.ContainsKey(change.Name) != true
+        && key.Normalize(value)
+            == (new ListenerValues(current.Values, ListenerPrefix.ListenerOf(change.Name)!).Text(key.Name) ?? key.DefaultText);
+
     /// <summary>Returns why the dynamic configuration of this broker must not be changed; null if it may be.</summary>
     /// <param name="changes">The changes.</param>
     /// <param name="replacesAll">Whether keys that are not among the changes are deleted.</param>
@@ -54,7 +69,7 @@ internal sealed class DynamicConfig(NodeOptions atStart, ILogger logger) : IMeta
         ConfigLayers now = cached?.Layers ?? new ConfigLayers(file);
         // The controller may be one of Apache Kafka, which stores these changes.
         string? refusal = changes
-            .Where(change => IsNew(change, now))
+            .Where(change => IsNew(change, now) && !RestatesTruststore(change))
             .Select(static change => DynamicKeys.LoginObjection(change.Name))
             .FirstOrDefault(static reason => reason is not null);
         if (refusal is not null)

@@ -38,6 +38,7 @@ internal sealed class TlsListeners(NodeContext node) : IAcceptedStores
             if (listeners.Count == 1)
             {
                 node.DynamicConfig.CheckChanges(CheckAsync);
+                node.DynamicConfig.ReloadCertificates = () => node.Scheduler.RunBlocking(Renew);
                 node.DynamicConfig.WhenChanged(next => _ = node.Scheduler.RunBlocking(Renew));
                 watch = BackgroundLoop.Every(
                     node.Scheduler,

@@ -107,25 +107,33 @@ internal sealed class ClientTls
     {
         lock (gate)
         {
+            Func<string, byte[]> readFile = options.ReadFile ?? File.ReadAllBytes;
             try
             {
-                StoreContents contents = StoreContents.Read(options.StoreProperty, options.ReadFile ?? File.ReadAllBytes);
-                if (contents.IsSameAs(current?.Contents))
-                    return null;
-                Loaded next = Loaded.From(contents, options);
-                if (
-                    current?.Client.Certificate is not { } before
-                    || next.Client.Certificate is not { } after
-                    || KeyChange.Objection(before, after, now) is null
-                )
-                    current = next;
+                if (current is { } last)
+                    _ = last.Contents.Reload(options.StoreProperty, readFile, contents => current = Replacement(last, contents, now));
+                else
+                    current = Loaded.From(StoreContents.Read(options.StoreProperty, readFile), options);
                 return null;
             }
             catch (TlsStoreException e)
             {
-                return current is null ? e : null;
+                return e;
             }
         }
+    }
+
+    private Loaded Replacement(Loaded last, StoreContents contents, DateTimeOffset now)
+    {
+        if (contents.IsSameAs(last.Contents))
+            return last;
+        Loaded next = Loaded.From(contents, options);
+        return
+            last.Client.Certificate is { } before
+            && next.Client.Certificate is { } after
+            && KeyChange.Objection(before, after, now) is { } objection
+            ? throw new TlsStoreException(objection)
+            : next;
     }
 
     private sealed record Loaded(StoreContents Contents, TlsClient Client)

@@ -7,23 +7,26 @@ namespace Moldau.Security.Tls;
 /// Represents the certificates of a server or client. The format of a file is recognized by its content: Java writes PKCS #12 under the
 /// name JKS.
 /// </summary>
-/// <param name="Key">The own certificate with its private key; null if there is none.</param>
+/// <param name="Key">The own certificate with its private key, as a client presents it; null if there is none.</param>
 /// <param name="Trusted">The certificates of trusted authorities; null if none are configured.</param>
 public sealed record CertificateStores(KeyEntry? Key, X509Certificate2Collection? Trusted)
 {
-    /// <summary>Reads a keystore.</summary>
+    /// <summary>Gets the certificate that a server presents. It differs from <see cref="Key"/> if each role has its own entry.</summary>
+    public KeyEntry? ServerKey { get; init; } = Key;
+
+    /// <summary>Reads the entries of a keystore, of which there is at least one.</summary>
     /// <param name="file">The content of the file.</param>
     /// <param name="password">The password of the file.</param>
     /// <param name="keyPassword">The password of the private key; null: <paramref name="password"/>.</param>
     /// <exception cref="TlsStoreException">The file cannot be used.</exception>
-    internal static KeyEntry ReadKey(byte[] file, string? password, string? keyPassword)
+    internal static KeyEntry[] ReadKeys(byte[] file, string? password, string? keyPassword)
     {
         if (JavaKeyStore.Recognizes(file))
-            return ChooseKey(JavaKeyStore.Read(file, password, keyPassword ?? password ?? "").Keys);
+            return RequireKey([.. JavaKeyStore.Read(file, password, keyPassword ?? password ?? "").Keys]);
         if (IsBinary(file))
-            return ChooseKey(KeysOf(ReadPkcs12(file, password)));
+            return RequireKey([.. KeysOf(ReadPkcs12(file, password))]);
         string text = PemBlock.TextOf(file);
-        return PemStore.Key(text, text, keyPassword ?? password);
+        return [PemStore.Key(text, text, keyPassword ?? password)];
     }
 
     /// <summary>
@@ -76,7 +79,8 @@ public sealed record CertificateStores(KeyEntry? Key, X509Certificate2Collection
         all.Where(static certificate => certificate.HasPrivateKey)
             .Select(leaf => new KeyEntry(leaf, [.. all.Where(static other => !other.HasPrivateKey)]));
 
-    private static KeyEntry ChooseKey(IEnumerable<KeyEntry> keys) =>
-        KeyEntry.Choose(keys)
-        ?? throw new TlsStoreException("there is no private key in the file; a keystore holds a certificate together with its key");
+    private static KeyEntry[] RequireKey(KeyEntry[] keys) =>
+        keys.Length > 0
+            ? keys
+            : throw new TlsStoreException("there is no private key in the file; a keystore holds a certificate together with its key");
 }

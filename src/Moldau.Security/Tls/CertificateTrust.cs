@@ -13,11 +13,15 @@ namespace Moldau.Security.Tls;
 /// <param name="prefix">What stands before <c>ssl.truststore.location</c> where the truststore is configured.</param>
 public sealed class CertificateTrust(X509Certificate2Collection? trusted, string prefix = "")
 {
-    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1",
+    /// <summary>The extended key usages of TLS.</summary>
+    internal const string ServerAuthentication = "1.3.6.1.5.5.7.3.1",
         ClientAuthentication = "1.3.6.1.5.5.7.3.2";
 
     // Java refuses handshake messages of more than 32 KiB (jdk.tls.maxHandshakeMessageSize).
     private const int MaxNamesBytes = 24 * 1024;
+
+    // The peer chooses the names of the issuers, and so how many chains are built for it.
+    private const int AnchorsTriedMax = 16;
 
     private const X509ChainStatusFlags Unanchored = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
 
@@ -57,7 +61,7 @@ public sealed class CertificateTrust(X509Certificate2Collection? trusted, string
         if (errors == SslPolicyErrors.None && trusted is null)
             return null;
         string name = NameOf(certificate.SubjectName);
-        if (Untrusted(certificate, chain, now) is { } problem)
+        if (UntrustedByAll(certificate, chain, now) is { } problem)
             return problem with { Reason = $"the certificate {name} {problem.Reason}" };
         return host is null || (errors & SslPolicyErrors.RemoteCertificateNameMismatch) == 0
             ? null
@@ -107,6 +111,32 @@ public sealed class CertificateTrust(X509Certificate2Collection? trusted, string
         trusted is null
             ? $"set {prefix}ssl.truststore.location to a file with the certificate of that CA"
             : "add the certificate of that CA to the truststore";
+
+    // Without a key identifier, OpenSSL takes the first anchor that has the issuer's name, and tries no other if the signature does not
+    // match. A renewed CA has the name of its predecessor, so each anchor that the peer names gets a chain of its own.
+    private CertificateProblem? UntrustedByAll(X509Certificate2 certificate, X509Chain chain, DateTimeOffset now)
+    {
+        CertificateProblem? problem = Untrusted(certificate, chain, now);
+        if (problem is null || trusted is not { Count: > 1 })
+            return problem;
+        HashSet<string> issuers = new(
+            chain.ChainPolicy.ExtraStore.Append(certificate).Select(static each => each.Issuer),
+            StringComparer.OrdinalIgnoreCase
+        );
+        foreach (X509Certificate2 anchor in trusted.Where(each => issuers.Contains(each.Subject)).Take(AnchorsTriedMax))
+        {
+            using var single = new X509Chain { ChainPolicy = chain.ChainPolicy.Clone() };
+            single.ChainPolicy.CustomTrustStore.Clear();
+            single.ChainPolicy.CustomTrustStore.Add(anchor);
+            single.Build(certificate);
+            if (new CertificateTrust([anchor], prefix).Untrusted(certificate, single, now) is not { } other)
+                return null;
+            if (other.Alert != TlsAlert.UnknownAuthority)
+                problem = other;
+        }
+
+        return problem;
+    }
 
     private CertificateProblem? Untrusted(X509Certificate2 certificate, X509Chain chain, DateTimeOffset now)
     {

@@ -58,14 +58,23 @@ public sealed record KeyEntry(X509Certificate2 Certificate, X509Certificate2Coll
     }
 
     /// <summary>
-    /// Returns the entry to use when a store has several: that of a server or client rather than of an authority, and among those the one
-    /// that is valid for longest, which is the renewed one.
+    /// Returns the entry to use when a store has several. In this order, it prefers a certificate that is not a CA's, whose extended key
+    /// usage allows the role, that has host names if it is for a server, and that is valid for longest.
     /// </summary>
-    internal static KeyEntry? Choose(IEnumerable<KeyEntry> entries) =>
-        entries
-            .OrderBy(static entry => IsAuthority(entry.Certificate))
-            .ThenByDescending(static entry => entry.Certificate.NotAfter)
-            .FirstOrDefault();
+    internal static KeyEntry? Choose(IEnumerable<KeyEntry> entries, bool isServer) =>
+        entries.MaxBy(entry =>
+            (
+                !IsAuthority(entry.Certificate),
+                Allows(entry.Certificate, isServer ? CertificateTrust.ServerAuthentication : CertificateTrust.ClientAuthentication),
+                isServer && CertificateNames.Of(entry.Certificate).Count > 0,
+                entry.Certificate.NotAfter
+            )
+        );
+
+    private static bool Allows(X509Certificate2 certificate, string usage) =>
+        certificate
+            .Extensions.OfType<X509EnhancedKeyUsageExtension>()
+            .All(usages => usages.EnhancedKeyUsages.Cast<Oid>().Any(each => each.Value == usage));
 
     private static bool IsAuthority(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(static constraints => constraints.CertificateAuthority);

@@ -19,7 +19,7 @@ public sealed class StoreContents
     private readonly byte[]? keyFile,
         trustFile;
 
-    private StoreContents(Func<string, string?> get, Func<string, byte[]> readFile)
+    private StoreContents(Func<string, string?> get, Func<string, byte[]> readKeys, Func<string, byte[]> readTrusted)
     {
         foreach (string key in (IEnumerable<string>)[KeyStore, TrustStore, .. Texts])
         {
@@ -36,15 +36,51 @@ public sealed class StoreContents
 
         RequireOne(KeyStore, Key);
         RequireOne(TrustStore, Trusted);
-        keyFile = ReadFile(KeyStore, readFile);
-        trustFile = ReadFile(TrustStore, readFile);
+        keyFile = ReadFile(KeyStore, readKeys);
+        trustFile = ReadFile(TrustStore, readTrusted);
     }
 
     /// <summary>Reads the files.</summary>
     /// <param name="get">Returns the value of a configuration key; null if it is not set.</param>
     /// <param name="readFile">Reads a file.</param>
     /// <exception cref="TlsStoreException">A file cannot be read, or keys contradict each other.</exception>
-    public static StoreContents Read(Func<string, string?> get, Func<string, byte[]> readFile) => new(get, readFile);
+    public static StoreContents Read(Func<string, string?> get, Func<string, byte[]> readFile) => new(get, readFile, readFile);
+
+    /// <summary>
+    /// Reads the stores again. If they cannot be used together, the new truststore is offered with the present keystore, and then the new
+    /// keystore with the present truststore, so that a damaged store does not hold up the other.
+    /// </summary>
+    /// <param name="get">Returns the value of a configuration key; null if it is not set.</param>
+    /// <param name="readFile">Reads a file.</param>
+    /// <param name="apply">Takes contents into use, or throws <see cref="TlsStoreException"/>.</param>
+    /// <returns>Why a store is not used; null if both are.</returns>
+    public string? Reload(Func<string, string?> get, Func<string, byte[]> readFile, Action<StoreContents> apply)
+    {
+        string? Offer(bool keepsKeys, bool keepsTrusted)
+        {
+            bool IsKept(string key) => key.StartsWith("ssl.truststore.", StringComparison.Ordinal) ? keepsTrusted : keepsKeys;
+            try
+            {
+                apply(
+                    new StoreContents(
+                        key => IsKept(key) ? Text(key) : get(key),
+                        path => keepsKeys ? keyFile! : readFile(path),
+                        path => keepsTrusted ? trustFile! : readFile(path)
+                    )
+                );
+                return null;
+            }
+            catch (TlsStoreException e)
+            {
+                return e.Message;
+            }
+        }
+
+        string? problem = Offer(keepsKeys: false, keepsTrusted: false);
+        if (problem is not null && Offer(keepsKeys: true, keepsTrusted: false) is not null)
+            _ = Offer(keepsKeys: false, keepsTrusted: true);
+        return problem;
+    }
 
     /// <summary>Returns whether the same certificates would result.</summary>
     public bool IsSameAs(StoreContents? other) =>
@@ -64,16 +100,16 @@ public sealed class StoreContents
     /// <exception cref="TlsStoreException">A store is damaged, a password is wrong, or a part is missing.</exception>
     public CertificateStores Parse()
     {
-        KeyEntry? key =
+        KeyEntry[] keys =
             keyFile is not null
-                ? Named(KeyStore, () => CertificateStores.ReadKey(keyFile, Text("ssl.keystore.password"), Text("ssl.key.password")))
-            : Text(Key) is { } inline ? Named(Key, () => PemStore.Key(Text(Chain)!, inline, Text("ssl.key.password")))
-            : null;
+                ? Named(KeyStore, () => CertificateStores.ReadKeys(keyFile, Text("ssl.keystore.password"), Text("ssl.key.password")))
+            : Text(Key) is { } inline ? [Named(Key, () => PemStore.Key(Text(Chain)!, inline, Text("ssl.key.password")))]
+            : [];
         X509Certificate2Collection? trusted =
             trustFile is not null ? Named(TrustStore, () => CertificateStores.ReadTrusted(trustFile, Text("ssl.truststore.password")))
             : Text(Trusted) is { } certificates ? Named(Trusted, () => PemStore.Certificates(certificates))
             : null;
-        return new CertificateStores(key, trusted);
+        return new CertificateStores(KeyEntry.Choose(keys, isServer: false), trusted) { ServerKey = KeyEntry.Choose(keys, isServer: true) };
     }
 
     private string? Text(string key) => values.GetValueOrDefault(key);

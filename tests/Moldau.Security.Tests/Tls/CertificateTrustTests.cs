@@ -26,6 +26,25 @@ public sealed class CertificateTrustTests
     }
 
     [Fact]
+    public void Each_of_several_CAs_with_the_same_name_counts()
+    {
+        X509Certificate2 leaf = intermediate.Issue("CN=leaf"),
+            otherRoot = new TestAuthority("CN=Root").Certificate,
+            otherIntermediate = new TestAuthority("CN=Intermediate", root).Certificate;
+        foreach (X509Certificate2 other in (X509Certificate2[])[otherRoot, otherIntermediate])
+        {
+            foreach (X509Certificate2 anchor in (X509Certificate2[])[root.Certificate, intermediate.Certificate])
+            {
+                Assert.Null(Problem(leaf, other, anchor));
+                Assert.Null(Problem(leaf, anchor, other));
+            }
+        }
+
+        Assert.NotNull(Problem(leaf, otherRoot, otherIntermediate));
+        Assert.Contains("has expired", Problem(root.Issue("CN=leaf", until: Now.AddHours(-1)), otherRoot, root.Certificate));
+    }
+
+    [Fact]
     public void An_unknown_authority_is_named()
     {
         string problem = Problem(intermediate.Issue("CN=leaf"), new TestAuthority("CN=Other").Certificate)!;

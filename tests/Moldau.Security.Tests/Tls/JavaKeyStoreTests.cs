@@ -25,7 +25,7 @@ public sealed class JavaKeyStoreTests
     [Fact]
     public void A_private_key_of_Java_is_read_with_its_own_password()
     {
-        KeyEntry key = CertificateStores.ReadKey(Store, "changeit", "keypass1");
+        KeyEntry key = Assert.Single(CertificateStores.ReadKeys(Store, "changeit", "keypass1"));
         Assert.Equal("CN=jks,OU=Test", DistinguishedName.ToText(key.Certificate.SubjectName));
         byte[] data = [1, 2],
             signature = key.Certificate.GetECDsaPrivateKey()!.SignData(data, System.Security.Cryptography.HashAlgorithmName.SHA256);
@@ -42,11 +42,11 @@ public sealed class JavaKeyStoreTests
     {
         Assert.Contains(
             "the password is wrong",
-            Assert.Throws<TlsStoreException>(() => CertificateStores.ReadKey(Store, "other", "keypass1")).Message
+            Assert.Throws<TlsStoreException>(() => CertificateStores.ReadKeys(Store, "other", "keypass1")).Message
         );
         Assert.Contains(
             "ssl.key.password",
-            Assert.Throws<TlsStoreException>(() => CertificateStores.ReadKey(Store, "changeit", null)).Message
+            Assert.Throws<TlsStoreException>(() => CertificateStores.ReadKeys(Store, "changeit", null)).Message
         );
     }
 

@@ -20,6 +20,8 @@ internal sealed class AlterConfigsHandler(ControllerRoutes controller, NodeConfi
         AlterConfigsRequest request = context.Request;
         ResourceChanges[] asked = ConfigMessages.ChangesOf(request);
         ApiError?[] results = await local.ApplyAsync(asked, supportsLoggers: false, request.ValidateOnly, context);
+        for (int i = 0; i < asked.Length; i++)
+            request.Resources[i].Configs = [.. local.ForController(request.Resources[i].Configs, asked[i], context)];
         var forwarded = new AlterConfigsRequest { ValidateOnly = request.ValidateOnly };
         forwarded.Resources = [.. request.Resources.Where((_, i) => results[i] is null)];
         ControllerAnswer<AlterConfigsResponse> answer =

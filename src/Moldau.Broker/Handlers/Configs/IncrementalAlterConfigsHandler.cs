@@ -24,6 +24,8 @@ internal sealed class IncrementalAlterConfigsHandler(ControllerRoutes controller
         IncrementalAlterConfigsRequest request = context.Request;
         ResourceChanges[] asked = ConfigMessages.ChangesOf(request);
         ApiError?[] results = await local.ApplyAsync(asked, supportsLoggers: true, request.ValidateOnly, context);
+        for (int i = 0; i < asked.Length; i++)
+            request.Resources[i].Configs = [.. local.ForController(request.Resources[i].Configs, asked[i], context)];
         var forwarded = new IncrementalAlterConfigsRequest { ValidateOnly = request.ValidateOnly };
         forwarded.Resources = [.. request.Resources.Where((_, i) => results[i] is null)];
         ControllerAnswer<IncrementalAlterConfigsResponse> answer =

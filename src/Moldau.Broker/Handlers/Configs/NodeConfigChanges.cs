@@ -41,10 +41,20 @@ internal sealed class NodeConfigChanges(int nodeId, NodeLogger logger, DynamicCo
                 results[i] = Invalid(objection);
             if (results[i] is { IsFailure: false } && !validateOnly)
                 SetLevels(asked[i]);
+            // A key that keeps its value changes no metadata, but its file may be new.
+            if (results[i] is null && !validateOnly && asked[i].Changes.Any(IsOfListenerSecurity) && IsCheckedHere(asked[i], origin))
+                await config.ReloadCertificates();
         }
 
         return results;
     }
+
+    /// <summary>Returns the entries of a resource in a request that go to the controller.</summary>
+    /// <param name="entries">An entry for each of the changes.</param>
+    /// <param name="asked">The changes.</param>
+    /// <param name="origin">The request.</param>
+    public IEnumerable<T> ForController<T>(IEnumerable<T> entries, ResourceChanges asked, RequestContext origin) =>
+        entries.Where((_, i) => !(config.RestatesTruststore(asked.Changes[i]) && IsCheckedHere(asked, origin)));
 
     /// <summary>Returns why a change that the controller has accepted does not work yet, and logs that; null if it works.</summary>
     public string? Warn(ResourceChanges asked, ApiError result, bool validateOnly, RequestContext origin)
@@ -65,12 +75,15 @@ internal sealed class NodeConfigChanges(int nodeId, NodeLogger logger, DynamicCo
     private static bool ServesBroker(RequestContext origin) => (origin.Connection.Listener.Kind & ListenerKind.Broker) != 0;
 
     // Not for everybody: an objection can tell which files exist.
-    private Task<string?> FindObjectionAsync(ResourceChanges asked, bool replacesAll, RequestContext origin) =>
+    private static bool IsCheckedHere(ResourceChanges asked, RequestContext origin) =>
         asked.Resource is { Type: ConfigResourceType.Broker, Name.Length: > 0 }
         && ServesBroker(origin)
-        && origin.Access.AllowsOnCluster(AclOperation.AlterConfigs)
-            ? config.FindObjectionAsync(asked.Changes, replacesAll)
-            : Task.FromResult<string?>(null);
+        && origin.Access.AllowsOnCluster(AclOperation.AlterConfigs);
+
+    private static bool IsOfListenerSecurity(ConfigChange change) => ListenerValues.TryGetKey(change.Name, out _);
+
+    private Task<string?> FindObjectionAsync(ResourceChanges asked, bool replacesAll, RequestContext origin) =>
+        IsCheckedHere(asked, origin) ? config.FindObjectionAsync(asked.Changes, replacesAll) : Task.FromResult<string?>(null);
 
     // Returns null for a resource that the controller answers, and no failure for valid log levels.
     private ApiError? Check(ResourceChanges asked, bool supportsLoggers, RequestContext origin)

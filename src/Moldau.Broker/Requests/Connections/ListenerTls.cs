@@ -61,7 +61,7 @@ internal sealed class ListenerTls
     {
         try
         {
-            Replacement(options);
+            Replacement(options, StoreContents.Read(options.StoreValue, File.ReadAllBytes));
             return null;
         }
         catch (TlsStoreException e)
@@ -75,23 +75,14 @@ internal sealed class ListenerTls
     {
         lock (gate)
         {
-            try
-            {
-                Loaded next = Replacement(options);
-                bool isNew = next.Certificate != current.Certificate;
-                current = next;
-                lastProblem = null;
-                if (isNew)
-                    Report();
-            }
-            catch (TlsStoreException e)
-            {
-                if (lastProblem != e.Message)
-                    logger.CertificatesRefused(options.Listener, e.Message);
-                lastProblem = e.Message;
-            }
-
-            if (ExpiresSoon && time.GetUtcNow() - reportedAt >= ExpiryReminder)
+            Loaded last = current;
+            string? problem = last.Contents.Reload(options.StoreValue, File.ReadAllBytes, contents =>
+                current = Replacement(options, contents)
+            );
+            if (problem is not null && problem != lastProblem)
+                logger.CertificatesRefused(options.Listener, problem);
+            lastProblem = problem;
+            if (current.Certificate != last.Certificate || (ExpiresSoon && time.GetUtcNow() - reportedAt >= ExpiryReminder))
                 Report();
         }
     }
@@ -132,10 +123,9 @@ internal sealed class ListenerTls
         return options;
     }
 
-    private Loaded Replacement(TlsListenerOptions options)
+    private Loaded Replacement(TlsListenerOptions options, StoreContents contents)
     {
         Loaded last = current;
-        StoreContents contents = StoreContents.Read(options.StoreValue, File.ReadAllBytes);
         bool isSame = contents.IsSameAs(last.Contents);
         Loaded next = isSame ? last with { Options = options } : Loaded.From(options, contents, time.GetUtcNow());
         if (isSame && options.RequestsCertificates == last.Options.RequestsCertificates)
@@ -143,14 +133,18 @@ internal sealed class ListenerTls
         return Objection(last, next) is { } objection ? throw new TlsStoreException(objection) : next;
     }
 
-    private string? Objection(Loaded last, Loaded next)
-    {
-        X509Certificate2 before = last.Key.Certificate,
-            after = next.Key.Certificate;
-        return KeyChange.Objection(before, after, time.GetUtcNow())
-            ?? KeyChange.Objection(before, after, next.Options.AllowsNameChanges, next.Options.AllowsHostChanges)
-            ?? (ProblemOfNodes(last) is null && ProblemOfNodes(next) is { } problem ? $"other nodes could not connect: {problem}" : null);
-    }
+    private string? Objection(Loaded last, Loaded next) =>
+        Objection(last.Key.Certificate, next.Key.Certificate, next.Options)
+        ?? (
+            next.Options.ServesNodes
+                ? Objection(last.ClientKey.Certificate, next.ClientKey.Certificate, next.Options with { AllowsHostChanges = true })
+                : null
+        )
+        ?? (ProblemOfNodes(last) is null && ProblemOfNodes(next) is { } problem ? $"other nodes could not connect: {problem}" : null);
+
+    private string? Objection(X509Certificate2 before, X509Certificate2 after, TlsListenerOptions options) =>
+        KeyChange.Objection(before, after, time.GetUtcNow())
+        ?? KeyChange.Objection(before, after, options.AllowsNameChanges, options.AllowsHostChanges);
 
     // The other nodes have certificates of the same kind and trust the same authorities. As in Kafka, a client with the stores of the
     // listener must be able to connect to it.
@@ -159,7 +153,7 @@ internal sealed class ListenerTls
         if (!loaded.Options.ServesNodes)
             return null;
         DateTimeOffset now = time.GetUtcNow();
-        return (loaded.Options.RequestsCertificates ? loaded.Trust.FindObjection(loaded.Key, isClient: true, now) : null)
+        return (loaded.Options.RequestsCertificates ? loaded.Trust.FindObjection(loaded.ClientKey, isClient: true, now) : null)
             ?? loaded.Trust.FindObjection(loaded.Key, isClient: false, now);
     }
 
@@ -177,8 +171,8 @@ internal sealed class ListenerTls
 
         if (!ExpiresSoon)
             logger.CertificateLoaded(Options.Listener, name, until);
-        else if (current.FirstToExpire.Equals(certificate))
-            logger.CertificateExpires(Options.Listener, name, until);
+        else if (current.FirstToExpire.Equals(certificate) || current.FirstToExpire.Equals(current.ClientKey.Certificate))
+            logger.CertificateExpires(Options.Listener, DistinguishedName.ToText(current.FirstToExpire.SubjectName), until);
         else
             logger.AuthorityExpires(Options.Listener, DistinguishedName.ToText(current.FirstToExpire.SubjectName), until);
         if (ProblemOfNodes(current) is { } refusal)
@@ -189,18 +183,23 @@ internal sealed class ListenerTls
         TlsListenerOptions Options,
         StoreContents Contents,
         KeyEntry Key,
+        KeyEntry ClientKey,
         SslStreamCertificateContext Certificate,
         CertificateTrust Trust,
         X509Certificate2Collection? Trusted,
         DateTimeOffset ReadAt
     )
     {
-        public X509Certificate2 FirstToExpire => CertificateExpiry.FindFirst(Key, Trusted, Options.RequestsCertificates, ReadAt);
+        public X509Certificate2 FirstToExpire =>
+            ((KeyEntry[])[Key, Options is { ServesNodes: true, RequestsCertificates: true } ? ClientKey : Key])
+                .Distinct()
+                .Select(key => CertificateExpiry.FindFirst(key, Trusted, Options.RequestsCertificates, ReadAt))
+                .MinBy(CertificateExpiry.UntilOf)!;
 
         public static Loaded From(TlsListenerOptions options, StoreContents contents, DateTimeOffset now)
         {
             CertificateStores stores = contents.Parse();
-            if (stores.Key is not { } key)
+            if (stores is not { ServerKey: { } key, Key: { } clientKey })
                 throw new TlsStoreException(
                     "the listener has no certificate; set ssl.keystore.location, or ssl.keystore.certificate.chain and ssl.keystore.key"
                 );
@@ -214,6 +213,7 @@ internal sealed class ListenerTls
                 options,
                 contents,
                 key,
+                clientKey,
                 SslStreamCertificateContext.Create(key.Certificate, key.Issuers, offline: true, names),
                 trust,
                 stores.Trusted,
