@@ -1,16 +1,19 @@
 #!/bin/sh
 # Makes the files of a release: archives for Linux, macOS and Windows, packages for Debian, Red Hat and NuGet, a bill of materials and checksums.
 #
-#   deploy/release.sh VERSION OUT [PLATFORM...]
+#   deploy/release.sh [VERSION] OUT [PLATFORM...]
 #
-# A platform is a runtime identifier such as linux-x64; without one, all are made.
+# The default version is that of Directory.Build.props. A platform is a runtime identifier such as linux-x64; without one, all are made.
 # It runs on Debian with the .NET SDK and: apt-get install git zip rpm
 set -eu
-[ $# -ge 2 ] || { sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2; }
-version=$1
-mkdir -p "$2"
-out=$(readlink -f "$2")
-shift 2
+case ${1:-} in
+  [0-9]*.[0-9]*) version=$1; shift ;;
+  *) version=$("$(dirname "$0")/version.sh") ;;
+esac
+[ $# -ge 1 ] && [ "${1#-}" = "$1" ] || { sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2; }
+mkdir -p "$1"
+out=$(readlink -f "$1")
+shift
 platforms=${*:-linux-x64 linux-arm64 osx-x64 osx-arm64 win-x64 win-arm64}
 for tool in dotnet git zip dpkg-deb rpmbuild; do
   command -v "$tool" > /dev/null || { echo "$tool is not installed" >&2; exit 1; }
@@ -47,10 +50,9 @@ archive() {
 
 for platform in $platforms; do publish "$platform"; done
 # shellcheck disable=SC2086 # Each platform is an argument.
-(cd "$work" && dotnet run ../../deploy/packages/BillOfMaterials.cs -- "$version" "$out/moldau-$version.cdx.json" notices.txt $platforms)
+(cd "$work" && dotnet run ../../deploy/packages/BillOfMaterials.cs -- bill "$version" "$out/moldau-$version.cdx.json" $platforms)
 for platform in $platforms; do
-  cp LICENSE "$work/$platform"
-  cp "$work/notices.txt" "$work/$platform/THIRD-PARTY-NOTICES.txt"
+  dotnet run --file deploy/packages/BillOfMaterials.cs -- notices "$work/$platform"
   archive "$platform"
   case $platform in
     linux-*) for format in deb rpm; do deploy/packages/linux.sh "$format" "$work/$platform" "$version" "${platform#linux-}" "$out"; done ;;

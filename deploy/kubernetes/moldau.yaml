@@ -76,7 +76,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: moldau
-          image: registry.example/moldau:0.1.0
+          image: registry.example/moldau:VERSION
           args:
             - start
             - --node=$(NODE)

@@ -1,6 +1,9 @@
 // Writes what a release contains besides the code of Moldau: a bill of materials (CycloneDX), and the notices that the licences require.
 //
-//   dotnet run BillOfMaterials.cs -- VERSION BILL NOTICES PUBLISHED...
+//   dotnet run BillOfMaterials.cs -- bill VERSION FILE PUBLISHED...
+//   dotnet run BillOfMaterials.cs -- notices PUBLISHED...      adds LICENSE and THIRD-PARTY-NOTICES.txt to each folder
+
+#:property PublishAot=false
 
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -8,23 +11,42 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
 
-(string version, string bill, string notices) = (args[0], args[1], args[2]);
-Package[] packages =
-[
-    .. args[3..]
-        .SelectMany(Package.InProgram)
-        .Distinct()
-        .OrderBy(static each => each.Name, StringComparer.OrdinalIgnoreCase)
-        .Select(static each => new Package(each.Name, each.Version)),
-];
-File.WriteAllText(bill, Bill.Of(version, packages).ToJsonString(new JsonSerializerOptions { WriteIndented = true }) + "\n");
-File.WriteAllText(notices, Notices.Of(packages));
+switch (args)
+{
+    case ["bill", var version, var file, .. var programs]:
+        File.WriteAllText(
+            file,
+            Bill.Of(version, PackagesIn(programs)).ToJsonString(new JsonSerializerOptions { WriteIndented = true }) + "\n"
+        );
+        return 0;
+    case ["notices", .. var programs]:
+        foreach (string program in programs)
+            Notices.AddTo(program, PackagesIn([program]));
+        return 0;
+    default:
+        Console.Error.WriteLine("expected: bill VERSION FILE PUBLISHED..., or notices PUBLISHED...");
+        return 2;
+}
+
+static Package[] PackagesIn(string[] programs) =>
+    [
+        .. programs
+            .SelectMany(Package.InProgram)
+            .Distinct()
+            .OrderBy(static each => each.Name, StringComparer.OrdinalIgnoreCase)
+            .Select(static each => new Package(each.Name, each.Version)),
+    ];
 
 /// <summary>Represents a NuGet package in the program.</summary>
 internal sealed class Package
 {
-    // Packages whose description has only an address.
-    private static readonly Dictionary<string, string> KnownLicences = new() { ["K4os.Compression.LZ4"] = "MIT" };
+    // Packages whose description has only an address or a file.
+    private static readonly Dictionary<string, string> KnownLicences = new()
+    {
+        ["Apache.Arrow"] = "Apache-2.0",
+        ["K4os.Compression.LZ4"] = "MIT",
+        ["System.Security.Cryptography.ProtectedData"] = "MIT",
+    };
 
     private readonly string folder;
     private readonly XElement description;
@@ -58,8 +80,12 @@ internal sealed class Package
     public string Hash =>
         Convert.ToHexStringLower(Convert.FromBase64String(File.ReadAllText(Directory.GetFiles(folder, "*.nupkg.sha512").Single()).Trim()));
 
-    /// <summary>Gets the notices about code of others in the package.</summary>
-    public IEnumerable<string> FurtherNotices => Directory.GetFiles(folder, "THIRD-PARTY-NOTICES*").Select(File.ReadAllText);
+    /// <summary>Gets the notices about code of others in the package. A licence file may have such notices too.</summary>
+    public IEnumerable<string> FurtherNotices =>
+        Directory
+            .GetFiles(folder, "THIRD-PARTY-NOTICES*")
+            .Concat(KnownLicences.ContainsKey(Name) ? Directory.GetFiles(folder, "LICENSE*") : [])
+            .Select(File.ReadAllText);
 
     /// <summary>Returns the packages of which a published program contains a part, the runtime among them.</summary>
     public static IEnumerable<(string Name, string Version)> InProgram(string published)
@@ -113,7 +139,13 @@ internal static class Bill
 /// <summary>Writes the copyright notices and licences of the packages.</summary>
 internal static class Notices
 {
-    public static string Of(Package[] packages)
+    public static void AddTo(string published, Package[] packages)
+    {
+        File.Copy(Path.Combine(Folder(), "..", "..", "LICENSE"), Path.Combine(published, "LICENSE"), overwrite: true);
+        File.WriteAllText(Path.Combine(published, "THIRD-PARTY-NOTICES.txt"), Of(packages));
+    }
+
+    private static string Of(Package[] packages)
     {
         var text = new StringBuilder("Moldau contains the libraries below. The texts of their licences follow the list.\n\n");
         foreach (Package package in packages)

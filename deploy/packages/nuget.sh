@@ -11,7 +11,7 @@ shift 2
 cd "$(dirname "$0")/../.."
 
 # Development builds are DevelopmentVersion.TIME. For that version itself, src/Packages.targets adds a fourth number that outranks them.
-development=$(sed -n 's|.*<DevelopmentVersion>\(.*\)</DevelopmentVersion>.*|\1|p' Directory.Build.props)
+development=$(deploy/version.sh)
 last_build=$development.2147483647
 if [ "$version" != "$development" ] && [ "$(printf '%s\n' "$version" "$last_build" | tr - '~' | sort -V | tail -1)" = "$last_build" ]; then
   echo "warning: NuGet prefers the development builds of $development to the packages of $version" >&2

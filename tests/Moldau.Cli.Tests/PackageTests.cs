@@ -35,6 +35,10 @@ public sealed partial class PackageTests : IDisposable
             "--tool-path",
             Path.Combine(folder, "tools")
         );
+        string notices = Assert.Single(
+            Directory.GetFiles(Path.Combine(folder, "tools"), "THIRD-PARTY-NOTICES.txt", SearchOption.AllDirectories)
+        );
+        Assert.Contains("Spectre.Console", await File.ReadAllTextAsync(notices, Cancellation), StringComparison.Ordinal);
         string app = await BuildReadmeAsync("Moldau.Client");
 
         var tool = new MoldauProgram(Path.Combine(folder, "tools", OperatingSystem.IsWindows() ? "moldau.exe" : "moldau"));
