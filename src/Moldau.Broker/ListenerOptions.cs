@@ -97,7 +97,7 @@ public sealed record ListenerOptions(
             }
             : address with
             {
-                Host = OwnAddress.HostOf(values),
+                Host = given is { Host: "" } ? OwnAddress.MachineName : OwnAddress.HostOf(values),
             };
     }
 

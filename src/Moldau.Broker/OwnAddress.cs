@@ -8,7 +8,10 @@ namespace Moldau.Broker;
 /// <summary>Chooses the address that a node names to others when it listens on all addresses and advertises none.</summary>
 internal static class OwnAddress
 {
-    private static readonly Lazy<string> MachineName = new(FindMachineName);
+    private static readonly Lazy<string> CanonicalName = new(FindMachineName);
+
+    /// <summary>Gets the name of this machine, for which an empty host in <c>advertised.listeners</c> stands, as in Kafka.</summary>
+    public static string MachineName => CanonicalName.Value;
 
     /// <summary>Returns whether a host in <c>listeners</c> stands for all addresses of the machine.</summary>
     public static bool IsAnyHost(string host) => host is "" or "0.0.0.0" or "::";
@@ -23,7 +26,7 @@ internal static class OwnAddress
         IEnumerable<ControllerAddress> others = Read(values, QuorumKeys.ControllerQuorumVoters, hasId: true)
             .Where(voter => voter.Id != own)
             .Concat(Read(values, QuorumKeys.ControllerQuorumBootstrapServers, hasId: false));
-        return others.All(static controller => IsLocal(controller.Host)) ? "localhost" : MachineName.Value;
+        return others.All(static controller => IsLocal(controller.Host)) ? "localhost" : MachineName;
     }
 
     /// <summary>Returns the address of this node in <c>controller.quorum.voters</c>; null if it is not there.</summary>

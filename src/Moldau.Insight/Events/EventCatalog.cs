@@ -525,6 +525,17 @@ public static class EventCatalog
         DistinctBy = [Reason],
     };
 
+    public static readonly EventKind VolumeUnused = new(
+        1106,
+        "volume-unused",
+        SubjectTypes.Broker,
+        "Node {subject} keeps its data in {directory}, which is lost with its container, and does not use the volume at {file}. {remedy}",
+        "A node in a container keeps data outside its [volumes](../deploy/containers.md#keep-the-data), and a volume for data is unused."
+    )
+    {
+        IsWarning = true,
+    };
+
     public static readonly EventKind BackupBehind = new(
         1120,
         "backup-behind",
@@ -751,6 +762,7 @@ public static class EventCatalog
         UserDeleted,
         QuotaChanged,
         UserDiffers,
+        VolumeUnused,
         BackupBehind,
         BackupVerified,
         BackupDamaged,

@@ -110,6 +110,7 @@ internal static class RuleNames
     public const string BrokerFlapping = "broker-flapping";
     public const string SettingIneffective = "setting-ineffective";
     public const string SettingOverridden = "setting-overridden";
+    public const string VolumeUnused = "volume-unused";
     public const string ClocksDiffer = "clocks-differ";
     public const string VersionsDiffer = "versions-differ";
     public const string TwoVoters = "two-voters";

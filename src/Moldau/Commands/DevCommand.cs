@@ -49,12 +49,7 @@ internal static class DevCommand
         DefaultValueFactory = static _ => [],
     };
 
-    private static readonly Option<LogLevel> Level = new("--log-level")
-    {
-        Description = "The minimum level to log: trace, debug, information, warning, error or none.",
-        HelpName = "LEVEL",
-        DefaultValueFactory = static _ => LogLevel.Warning,
-    };
+    private static readonly Option<LogLevel> Level = LogLevelOption.Create(LogLevel.Warning);
 
     public static Command Create()
     {

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
+using Moldau.Broker.Configuration;
 using Moldau.Commands.Storage;
+using Moldau.Hosting;
 using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Starting;
@@ -107,12 +109,12 @@ internal static class StartCommand
             + $"with {KafkaEnvironment.Switch}=true.",
     };
 
-    public static readonly Option<LogLevel> Level = new("--log-level")
+    private static readonly Option<bool> PrintConfig = new("--print-config")
     {
-        Description = "The minimum level to log: trace, debug, information, warning, error or none.",
-        HelpName = "LEVEL",
-        DefaultValueFactory = _ => LogLevel.Information,
+        Description = "Print the keys that the options, the file and the variables set, as a properties file with its secrets, and exit.",
     };
+
+    public static readonly Option<LogLevel> Level = LogLevelOption.Create(LogLevel.Information);
 
     public static readonly Option<LogFormat> Format = new("--log-format")
     {
@@ -140,6 +142,7 @@ internal static class StartCommand
             Set,
             Default,
             KafkaEnv,
+            PrintConfig,
             Level,
             Format,
             Quiet,
@@ -161,25 +164,19 @@ internal static class StartCommand
     private static async Task<int> RunAsync(ParseResult parsed)
     {
         CodePreloading.Begin();
-        var settings = new StartSettings(
-            parsed.GetValue(Config),
-            parsed.GetValue(Data),
-            parsed.GetValue(Listen),
-            KeyValueParser.ForNode(parsed.GetValue(Set))
-        )
-        {
-            Store = parsed.GetValue(Store),
-            Tables = parsed.GetValue(Tables)!,
-            Cluster = parsed.GetValue(Cluster),
-            Node = parsed.GetValue(Node),
-            Metrics = parsed.GetValue(Metrics),
-            WebConsole = parsed.GetValue(WebConsole),
-            Registry = parsed.GetValue(Registry),
-            Defaults = KeyValueParser.ParseAll(Default.Name, KeyValueParser.ForNode(parsed.GetValue(Default))),
-        };
         var files = new PhysicalFileSystem();
+        var sources = new HostConfigSources();
+        var image = ImageDefaults.Read(sources);
+        bool lacksMetricsPort = image.IsMetricsPortTaken();
+        StartSettings settings = SettingsOf(parsed) with { Image = lacksMetricsPort ? image with { Metrics = null } : image };
         var environment = KafkaEnvironment.OfProcess(parsed.GetValue(KafkaEnv));
-        NodeConfiguration configuration = environment?.Load(settings, files) ?? settings.LoadWithRestored(files);
+        NodeConfiguration configuration = environment?.Load(settings, files) ?? settings.WithVolume(sources).LoadWithRestored(files);
+        if (parsed.GetValue(PrintConfig))
+            return Print(configuration);
+        if (lacksMetricsPort && !configuration.Options.Values.Given.ContainsKey("moldau.metrics.listener"))
+            Terminal.Warning($"the node serves no metrics and no health, because {image.Metrics} is in use. Choose a port with --metrics");
+        if (image.Directory is not null)
+            VolumeChecks.RequireWritable(configuration.Options, sources);
         settings.CreateStoreFolder(configuration.Options);
         if (environment is not null && await environment.FormatAsync(configuration.Options, files, OfflineNode.Scheduler) is { } warning)
             Terminal.Warning(warning);
@@ -191,4 +188,25 @@ internal static class StartCommand
             parsed.GetValue(Quiet)
         );
     }
+
+    private static int Print(NodeConfiguration configuration)
+    {
+        foreach (string warning in configuration.Warnings)
+            Terminal.Warning(warning);
+        Console.Out.Write(PropertiesLines.Of(configuration.Options.FileValues().OrderBy(static each => each.Key, StringComparer.Ordinal)));
+        return ExitCode.Success;
+    }
+
+    private static StartSettings SettingsOf(ParseResult parsed) =>
+        new(parsed.GetValue(Config), parsed.GetValue(Data), parsed.GetValue(Listen), KeyValueParser.ForNode(parsed.GetValue(Set)))
+        {
+            Store = parsed.GetValue(Store),
+            Tables = parsed.GetValue(Tables)!,
+            Cluster = parsed.GetValue(Cluster),
+            Node = parsed.GetValue(Node),
+            Metrics = parsed.GetValue(Metrics),
+            WebConsole = parsed.GetValue(WebConsole),
+            Registry = parsed.GetValue(Registry),
+            Defaults = KeyValueParser.ParseAll(Default.Name, KeyValueParser.ForNode(parsed.GetValue(Default))),
+        };
 }

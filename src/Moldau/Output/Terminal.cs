@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Extensions.Logging;
 
 namespace Moldau.Output;
 
@@ -16,9 +17,11 @@ internal static partial class Terminal
     public static bool CanRead =>
         Console.IsInputRedirected || OperatingSystem.IsWindows() || ForegroundGroup(InputDescriptor) == OwnGroup();
 
-    public static void Error(string message) => Console.Error.WriteLine($"moldau: {Printable(message)}");
+    public static void Error(string message) =>
+        Console.Error.WriteLine(JournalPriority.Mark(LogLevel.Error, $"moldau: {Printable(message)}"));
 
-    public static void Warning(string message) => Console.Error.WriteLine($"moldau: warning: {Printable(message)}");
+    public static void Warning(string message) =>
+        Console.Error.WriteLine(JournalPriority.Mark(LogLevel.Warning, $"moldau: warning: {Printable(message)}"));
 
     /// <summary>
     /// Returns text with a question mark for each control character, except tabs and line breaks. Also for a pipe, which often ends at a

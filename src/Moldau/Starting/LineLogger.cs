@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Moldau.Broker;
+using Moldau.Output;
 
 namespace Moldau.Starting;
 
@@ -22,7 +23,7 @@ internal sealed class LineLogger(LogLevel minimumLevel, TimeProvider time, TextW
         {
             try
             {
-                target.WriteLine(text);
+                target.WriteLine(JournalPriority.Mark(line.Level, text));
             }
             catch (IOException)
             {

@@ -12,6 +12,14 @@ internal static partial class LogMessages
     [LoggerMessage(20, LogLevel.Information, "Windows stops the service")]
     public static partial void ServiceStopRequested(this ILogger logger);
 
+    // Testcontainers and scripts wait for one of these three phrases of Kafka's log.
+    [LoggerMessage(
+        460,
+        LogLevel.Information,
+        "[KafkaServer id={NodeId}] started. Kafka Server started. Transitioning from RECOVERY to RUNNING"
+    )]
+    public static partial void StartedAsKafka(this ILogger logger, int nodeId);
+
     [LoggerMessage(453, LogLevel.Warning, "{Given} is not in force, because {InForce}. {Remedy}")]
     public static partial void InternalTopicDiffers(this ILogger logger, string given, string inForce, string remedy);
 

@@ -40,15 +40,13 @@ internal static class NodeRun
 
         progress.End();
         BrokerNode node = nodes.Find(1)!;
-        StoppedBackup.Report(node);
-        InternalTopicReport.Write(node, logger);
-        GivenUser.Report(users, node);
+        Report(node, users, logger);
         StartupGarbage.Collect();
         var notice = new SystemdNotifier(Environment.GetEnvironmentVariable("NOTIFY_SOCKET"));
         notice.Ready();
         if (OperatingSystem.IsWindows())
             WindowsService.Ready();
-        if (!quiet && !isService)
+        if (!quiet && !isService && !JournalPriority.IsConnected)
             StartBanner.Write(Console.Out, nodes, SinceProcessStart());
         Task ended = await Task.WhenAny(signals.First, nodes.AllFailed);
         if (ended == signals.First)
@@ -74,5 +72,17 @@ internal static class NodeRun
 #pragma warning disable RS0030 // The process start time is in system time.
         return DateTime.Now - process.StartTime;
 #pragma warning restore RS0030
+    }
+
+    private static void Report(BrokerNode node, GivenUser[] users, ILogger logger)
+    {
+        StoppedBackup.Report(node);
+        InternalTopicReport.Write(node, logger);
+        GivenUser.Report(users, node);
+        var sources = new HostConfigSources();
+        if (ImageDefaults.Read(sources).Directory is not null)
+            VolumeChecks.Report(node, sources);
+        if (ImageDefaults.IsDropIn(sources))
+            logger.StartedAsKafka(node.Options.NodeId);
     }
 }

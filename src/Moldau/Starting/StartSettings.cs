@@ -1,8 +1,10 @@
 using Moldau.Broker;
 using Moldau.Broker.Backups.Restoring;
+using Moldau.Broker.Configuration.Providers;
 using Moldau.Hosting;
 using Moldau.Metadata.Configuration;
 using Moldau.Operations;
+using Moldau.Starting.Images;
 using Moldau.Starting.Tables;
 using Moldau.Storage.Files;
 
@@ -45,6 +47,12 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     /// <summary>Gets <c>--default</c>: the values of keys that neither the file nor another option sets.</summary>
     public IReadOnlyDictionary<string, string> Defaults { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Gets the defaults of the image in which the node runs.</summary>
+    public ImageDefaults Image { get; init; } = new();
+
+    /// <summary>Gets the data directory without <c>--data</c> and <c>--config</c>, outside an image.</summary>
+    public string HomeDirectory => Cluster is null ? DefaultDataDirectory() : Path.Join($"{DefaultDataDirectory()}-cluster", $"node{Node}");
+
     /// <summary>Gets whether the node has Kafka's defaults and does not format its directories, as with a file.</summary>
     public bool HasKafkaDefaults { get; init; }
 
@@ -56,6 +64,18 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     /// <exception cref="IOException">The file cannot be read.</exception>
     public IEnumerable<string> GivenKeys() => ParseFile().Concat(Overrides()).Select(static each => ListenerPrefix.Normalize(each.Key));
 
+    /// <summary>Returns these options with the log directory that the image chooses, unless they name a directory.</summary>
+    /// <exception cref="ConfigException">Several directories hold a node.</exception>
+    public StartSettings WithVolume(IConfigSources sources) =>
+        Image.Directory is not null
+        && !GivenKeys().Concat(Defaults.Keys).Any(key => key == "log.dirs" || (key == "log.dir" && ConfigFile is not null))
+        && new VolumeChoice(sources, this).ForImage() is { } directory
+            ? this with
+            {
+                Defaults = new Dictionary<string, string>(Defaults) { ["log.dirs"] = directory },
+            }
+            : this;
+
     /// <summary>Returns the node's configuration.</summary>
     /// <exception cref="ConfigException">The configuration is invalid.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
@@ -66,6 +86,7 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
                 : null,
             [
                 .. Implied(),
+                .. OfImage(),
                 .. FileKeys ?? DefaultsBesides(Defaults.Count == 0 ? [] : ParseFile()),
                 .. Overrides().Where(each => !IgnoresOption(each.Key)),
             ],
@@ -111,6 +132,15 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
     private IEnumerable<KeyValuePair<string, string>> DefaultsBesides(IEnumerable<KeyValuePair<string, string>> file) =>
         Defaults.ExceptBy(file.Select(static each => ListenerPrefix.Normalize(each.Key)), static each => each.Key);
 
+    private IEnumerable<KeyValuePair<string, string>> OfImage()
+    {
+        // Outside an image the file is not read once more: it may be a pipe.
+        if (Image is { Listeners: null, Metrics: null })
+            return [];
+        string[] configured = [.. GivenKeys(), .. Defaults.Keys];
+        return Image.Besides(configured, ConfigFile is not null || HasKafkaDefaults).ExceptBy(configured, static each => each.Key);
+    }
+
     // A file may be that of Apache Kafka, and has none of these.
     private IEnumerable<KeyValuePair<string, string>> Implied()
     {
@@ -119,10 +149,7 @@ internal sealed record StartSettings(string? ConfigFile, string? DataDirectory, 
         // Kafka's default of 3 s lets all members of a new group join before the first assignment. This node is likely used for a trial.
         if (!HasKafkaDefaults)
             yield return new("group.initial.rebalance.delay.ms", "0");
-        yield return new(
-            "log.dirs",
-            Cluster is null ? DefaultDataDirectory() : Path.Join($"{DefaultDataDirectory()}-cluster", $"node{Node}")
-        );
+        yield return new("log.dirs", HomeDirectory);
         if (Store is not null)
             yield return new(BackupConfigKeys.Enable.Name, "true");
     }

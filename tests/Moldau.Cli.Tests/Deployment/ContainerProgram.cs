@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Moldau.Broker;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests.Deployment;
@@ -17,9 +18,17 @@ internal sealed class ContainerProgram(
 {
     public override string Name => container;
 
+    /// <summary>Gets the variables of the container, each as <c>NAME=VALUE</c>.</summary>
+    public IReadOnlyList<string> Variables { get; init; } = [];
+
     public override Task PrepareAsync(NodeSetup setup, CancellationToken token) => Task.CompletedTask;
 
-    public override ProcessStartInfo Start(NodeSetup setup) => ChildProcess.Describe(MoldauCli.Executable, arguments.Select(Translate));
+    public override ProcessStartInfo Start(NodeSetup setup) =>
+        ChildProcess.Describe(
+            MoldauCli.Executable,
+            arguments.Select(Translate),
+            Variables.Select(Translate).Select(NodeConfiguration.ParseSet).ToDictionary()
+        );
 
     private string Translate(string argument) =>
         volumes.Aggregate(network.Translate(container, argument), static (text, volume) =>

@@ -38,11 +38,12 @@ public sealed class KafkaVariableTests
 
     private StartSettings settings = new(null, null, null, [])
     {
-        Defaults = new Dictionary<string, string>
+        Image = new ImageDefaults
         {
-            ["log.dirs"] = "/app/data",
-            ["listeners"] = "PLAINTEXT://0.0.0.0:9092",
-            ["advertised.listeners"] = "PLAINTEXT://localhost:9092",
+            Directory = "/app/data",
+            Listeners = "PLAINTEXT://0.0.0.0:9092",
+            AdvertisedListeners = "PLAINTEXT://localhost:9092",
+            Metrics = "0.0.0.0:9404",
         },
     };
 
@@ -168,7 +169,7 @@ public sealed class KafkaVariableTests
             """
         );
 
-        Assert.Equal(settings.Load().Options.Values.Given.Order(ByKey), loaded.Options.Values.Given.Order(ByKey));
+        Assert.Equal(settings.WithVolume(container).Load().Options.Values.Given.Order(ByKey), loaded.Options.Values.Given.Order(ByKey));
         Assert.True(loaded.Options.FormatsOnStart);
         Assert.Equal(
             [
@@ -250,12 +251,71 @@ public sealed class KafkaVariableTests
     }
 
     [Fact]
-    public void A_start_without_variables_names_the_volume_of_Kafka_that_it_leaves_unused()
+    public void A_start_without_variables_continues_the_node_that_it_finds()
     {
         container.Files["/bitnami/kafka/data/meta.properties"] = "";
-        NodeConfiguration loaded = Load();
-        Assert.Equal(["/app/data"], loaded.Options.LogDirs);
-        Assert.Contains(loaded.Warnings, static each => each.StartsWith("/bitnami/kafka/data holds a node", StringComparison.Ordinal));
+        Assert.Equal(["/bitnami/kafka/data"], Load().Options.LogDirs);
+        container.Files["/app/data/meta.properties"] = "";
+        Assert.Equal(["/app/data"], Load().Options.LogDirs);
+    }
+
+    [Theory]
+    [InlineData(null, null)]
+    [InlineData("a:9092,b:9092,c:9092", 2)]
+    public void Data_in_the_home_directory_is_not_left_behind_for_the_default_of_the_image(string? cluster, int? node)
+    {
+        settings = settings with { Cluster = cluster, Node = node };
+        container.Files[Path.Join(settings.HomeDirectory, "meta.properties")] = "";
+        Assert.Equal([settings.HomeDirectory], Load().Options.LogDirs);
+        Assert.Equal([settings.HomeDirectory], Load("KAFKA_NUM_PARTITIONS=2").Options.LogDirs);
+        container.Files["/app/data/meta.properties"] = "";
+        Assert.Contains("each hold a node", Refusal(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("num.partitions=2", "0.0.0.0:9092", "localhost:9092")]
+    [InlineData("advertised.listeners=PLAINTEXT://far:19092", "0.0.0.0:9092", "far:19092")]
+    [InlineData("listeners=PLAINTEXT://kafka:9094", "kafka:9094", "kafka:9094")]
+    public void The_default_listeners_apply_only_if_none_is_configured(string set, string bound, string advertised)
+    {
+        settings = settings with { Sets = [set] };
+        NodeOptions node = Load().Options;
+        ListenerOptions listener = Assert.Single(node.Listeners);
+        Assert.Equal((bound, advertised), ($"{listener.Host}:{listener.Port}", $"{listener.AdvertisedHost}:{listener.AdvertisedPort}"));
+        Assert.Equal(["/app/data"], node.LogDirs);
+    }
+
+    [Theory]
+    [InlineData("PLAINTEXT://:9092")]
+    [InlineData("PLAINTEXT://:9092,")]
+    [InlineData("")]
+    public void A_listener_without_a_host_advertises_the_host_name(string advertised) =>
+        Assert.Equal(OwnAddress.MachineName, Load(Apache, $"KAFKA_ADVERTISED_LISTENERS={advertised}").Options.Listeners[0].AdvertisedHost);
+
+    [Theory]
+    [InlineData("data", "ext4 rw", null, true)]
+    [InlineData("kafka-logs-1", "ext4 rw,noatime", "meta.properties", true)]
+    [InlineData("data", "ext4 rw", "samples.json", false)]
+    [InlineData("data", "ext4 ro", null, false)]
+    [InlineData("data", "tmpfs rw", null, false)]
+    [InlineData("secrets", "ext4 rw", null, false)]
+    public void A_volume_for_data_is_reported_only_while_the_data_is_outside_all_volumes(
+        string name,
+        string mount,
+        string? file,
+        bool isForData
+    )
+    {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("moldau-volume-");
+        string volume = folder.CreateSubdirectory(name).FullName;
+        if (file is not null)
+            File.WriteAllText(Path.Join(volume, file), "");
+        container.Files["/proc/self/mounts"] = $"overlay / overlay rw 0 0\ndisk {volume} {mount} 0 0\ndisk /other xfs rw 0 0\n";
+        MountTable mounts = MountTable.Read(container)!;
+        Assert.Equal(isForData ? volume : null, VolumeChecks.FindUnused(mounts, ["/app/data"])?.Volume);
+        Assert.Null(VolumeChecks.FindUnused(mounts, [$"{volume}/node"]));
+        Assert.Null(VolumeChecks.FindUnused(mounts, ["/other/node"]));
+        folder.Delete(recursive: true);
     }
 
     [Fact]

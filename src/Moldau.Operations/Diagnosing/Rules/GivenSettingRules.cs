@@ -9,7 +9,7 @@ namespace Moldau.Operations.Diagnosing.Rules;
 internal static class GivenSettingRules
 {
     public static IEnumerable<Finding> Apply(Evidence evidence) =>
-        [.. Overridden(evidence), .. InternalTopics(evidence), .. Users(evidence), .. StoppedBackups(evidence)];
+        [.. Overridden(evidence), .. InternalTopics(evidence), .. Users(evidence), .. StoppedBackups(evidence), .. UnusedVolumes(evidence)];
 
     private static IEnumerable<Finding> Overridden(Evidence evidence) =>
         from broker in evidence.BrokerConfigs
@@ -74,6 +74,17 @@ internal static class GivenSettingRules
             Subject.Broker(each.Node),
             $"Broker {each.Node} has found at its start that user {each.Subject} {each.Text(EventField.Reason)}.",
             [new Remedy($"If the variables are right, run: {each.Text(EventField.Remedy)}. The broker compares again at its next start.")]
+        );
+
+    private static IEnumerable<Finding> UnusedVolumes(Evidence evidence) =>
+        from each in evidence.EventsOf(EventCatalog.VolumeUnused)
+        select new Finding(
+            RuleNames.VolumeUnused,
+            Severity.Warning,
+            Subject.Broker(each.Node),
+            $"Broker {each.Node} keeps its data in {each.Text(EventField.Directory)}, which is lost with its container, and does not use "
+                + $"the volume at {each.Text(EventField.File)}.",
+            [new Remedy($"{each.Text(EventField.Remedy)}.")]
         );
 
     // A broker keeps its events until it stops, and this one holds for that long.

@@ -56,8 +56,10 @@ internal sealed class KafkaEnvironment
             bitnami.Apply();
         bitnami?.UseMountedFiles();
         VariableChecks.Run(variables);
-        if (sources.RealPath(InitScripts) is not null)
-            variables.Warnings.Add($"the scripts in {InitScripts} are not run, because the image has no shell");
+        if (sources.RealPath(InitScripts) is not null && !ImageDefaults.IsDropIn(sources))
+            variables.Warnings.Add(
+                $"the scripts in {InitScripts} are not run, because the image has no shell. The image moldau-kafka runs them"
+            );
     }
 
     /// <summary>Gets the SCRAM users that the variables name.</summary>
@@ -85,7 +87,9 @@ internal sealed class KafkaEnvironment
         HashSet<string> given = [.. settings.GivenKeys()];
         Dictionary<string, string> defaults = new(settings.Defaults);
         if (!given.Contains(LogDirs) && !given.Contains("log.dir"))
-            ChooseDirectory(defaults.GetValueOrDefault(LogDirs));
+            ChooseDirectory(new VolumeChoice(variables.Sources, settings));
+        if (IsWholeNode && !given.Overlaps(["listeners", "advertised.listeners"]))
+            AdvertiseHostName();
         if (IsWholeNode || variables["listeners"] is not null)
         {
             defaults.Remove("listeners");
@@ -100,7 +104,9 @@ internal sealed class KafkaEnvironment
             defaults[key] = value;
         try
         {
-            NodeConfiguration loaded = (settings with { Defaults = defaults, HasKafkaDefaults = IsWholeNode }).LoadWithRestored(files);
+            NodeConfiguration loaded = (settings with { Defaults = defaults, HasKafkaDefaults = IsWholeNode })
+                .WithVolume(variables.Sources)
+                .LoadWithRestored(files);
             return loaded with { Warnings = [.. variables.Warnings, .. loaded.Warnings] };
         }
         catch (ConfigException invalid)
@@ -174,21 +180,30 @@ internal sealed class KafkaEnvironment
         return true;
     }
 
-    private void ChooseDirectory(string? own)
+    // A single node would advertise localhost for PLAINTEXT://:9092, where other containers do not find it.
+    private void AdvertiseHostName()
     {
-        string? named = variables["log.dir"];
-        bool isNew = own is not null && !VolumeChoice.HoldsNode(variables.Sources, own);
-        if (isNew && variables.Settings is [] && VolumeChoice.OfKafka(variables.Sources) is { } unused)
-            variables.Warnings.Add($"{unused} holds a node, but a new one begins in {own}. To continue it, set its roles and voters");
+        string[] ofControllers = variables.ListOf("controller.listener.names"),
+            ofClients =
+            [.. variables.ListOf("listeners").Where(each => !ofControllers.Contains(each.Split(':')[0], StringComparer.OrdinalIgnoreCase))];
+        if (ofClients.Any(static each => each.Contains("://:", StringComparison.Ordinal)))
+            variables.Imply("advertised.listeners", string.Join(',', ofClients), "the listeners");
+    }
+
+    private void ChooseDirectory(VolumeChoice volumes)
+    {
+        string? named = variables["log.dir"],
+            own = volumes.Own;
+        bool isNew = own is not null && !volumes.HoldsNode(own);
         // Bitnami's releases up to 3.4 have default roles.
         if (variables[LogDirs] is null && (IsWholeNode || (isNew && variables.Settings is [_, ..])))
-            variables.Imply(LogDirs, VolumeChoice.Choose(variables.Sources, named, own, bitnami is not null), "the volume");
+            variables.Imply(LogDirs, volumes.ForVariables(named, bitnami is not null), "the volume");
         else
             variables.Imply(LogDirs, named, "KAFKA_LOG_DIR");
         if (
             own is not null
             && variables.ListOf(LogDirs) is [_, ..] chosen
-            && VolumeChoice.HoldsNode(variables.Sources, own)
+            && volumes.HoldsNode(own)
             && !chosen.Any(directory => variables.Sources.RealPath(directory) == variables.Sources.RealPath(own))
         )
         {

@@ -47,6 +47,9 @@ internal sealed partial class KafkaVariables
         {
             string key = KeyOf(name),
                 text = Unescape(name, value);
+            // Testcontainers ends this list with a comma.
+            if (key == "advertised.listeners")
+                text = text.TrimEnd(',');
             if (text.Length == 0 && key is "listeners" or "advertised.listeners" or "log.dirs" or "zookeeper.connect")
                 continue;
             if (settings.TryGetValue(key, out (string Value, string Origin) other) && other.Value != text)

@@ -84,7 +84,7 @@ internal static partial class VariableChecks
         if (key is "zookeeper.connect" or $"{KafkaVariables.OnlyForBitnami}zookeeper.connect")
             return ("ZooKeeper is not supported. Migrate the cluster to KRaft with Apache Kafka 3.9 first", true);
         if (key.EndsWith(".command", StringComparison.Ordinal) && KafkaVariables.IsKey(key[..^".command".Length]))
-            return ("the image has no shell to run it. Set the value itself", true);
+            return ("the node has no shell to run it. Set the value itself, or use the image moldau-kafka with its own command", true);
         if (OfConfluentServer().IsMatch(key))
             return ("only Confluent Server has this feature", true);
         if (After(KafkaVariables.OnlyForBitnami, key) is { } prefixed)

@@ -1,17 +1,18 @@
-using System.Text;
 using Moldau.Broker.Configuration.Providers;
 using Moldau.Metadata.Configuration;
 
 namespace Moldau.Starting.Images;
 
 /// <summary>
-/// Finds the log directory of a container whose variables name none. Those of <c>apache/kafka</c> and <c>cp-kafka</c> look alike and have
-/// different defaults, so the directory that holds a node decides.
+/// Finds the log directory of a container that is given none. The variables of <c>apache/kafka</c> and <c>cp-kafka</c> look alike and have
+/// different defaults, so the directory that holds a node decides, and for a new node the volume.
 /// </summary>
-internal static class VolumeChoice
+/// <param name="sources">The files.</param>
+/// <param name="settings">The options of the start.</param>
+internal sealed class VolumeChoice(IConfigSources sources, StartSettings settings)
 {
     // Each with the folder whose existence shows that a volume is mounted for it.
-    private static readonly (string Directory, string Volume)[] Defaults =
+    private static readonly (string Directory, string Volume)[] OfKafka =
     [
         ("/bitnami/kafka/data", "/bitnami/kafka"),
         ("/var/lib/kafka/data", "/var/lib/kafka"),
@@ -19,41 +20,52 @@ internal static class VolumeChoice
         ("/tmp/kraft-combined-logs", "/tmp/kraft-combined-logs"),
     ];
 
+    private readonly MountTable? mounts = MountTable.Read(sources);
+
+    // The default outside an image. Containers that were started with arguments have kept their data there.
+    private readonly string? home = settings.Image.Directory is null ? null : settings.HomeDirectory;
+
+    /// <summary>Gets the directory of Moldau's image, or of <c>--default</c>; null if there is none.</summary>
+    public string? Own { get; } = settings.Defaults.GetValueOrDefault("log.dirs") ?? settings.Image.Directory;
+
     /// <summary>Returns whether a directory is formatted.</summary>
-    public static bool HoldsNode(IConfigSources sources, string directory) =>
-        sources.RealPath(Path.Join(directory, "meta.properties")) is not null;
+    public bool HoldsNode(string directory) => sources.RealPath(Path.Join(directory, "meta.properties")) is not null;
 
-    /// <summary>Returns a default directory of Kafka's images that holds a node; null if there is none.</summary>
-    public static string? OfKafka(IConfigSources sources) => Array.Find(Defaults, each => HoldsNode(sources, each.Directory)).Directory;
-
-    /// <summary>Returns the directory; null if there is no volume, and no directory of Moldau's image either.</summary>
-    /// <param name="sources">The files.</param>
+    /// <summary>Returns the directory for a node that variables describe; null without a volume, outside an image.</summary>
     /// <param name="named">The value of <c>log.dir</c>, which not all images respect; null if it is not set.</param>
-    /// <param name="own">The directory that the node has without variables; null if it is not known.</param>
     /// <param name="isBitnami">Whether the variables are those of Bitnami's image, whose volume may be <c>/bitnami</c>.</param>
     /// <exception cref="ConfigException">Several directories hold a node.</exception>
-    public static string? Choose(IConfigSources sources, string? named, string? own, bool isBitnami)
-    {
-        bool HasVolume(string directory, string volume) =>
-            sources.RealPath(volume) is not null && (own is null || IsMounted(sources, directory));
-        string?[] all = [named, own, .. Defaults.Select(static each => each.Directory)];
-        return all.OfType<string>().Distinct().Where(directory => HoldsNode(sources, directory)).ToArray() switch
+    public string? ForVariables(string? named, bool isBitnami) =>
+        FindNode([named, Own, home, .. OfKafka.Select(static each => each.Directory)])
+        ?? (isBitnami && HasVolume((OfKafka[0].Directory, "/bitnami")) ? OfKafka[0].Directory : null)
+        ?? named
+        ?? Array.Find(OfKafka, HasVolume).Directory
+        ?? OwnOrHome();
+
+    /// <summary>Returns the directory for any other node in an image. A volume that the node cannot write to is left unused.</summary>
+    /// <exception cref="ConfigException">Several directories hold a node.</exception>
+    public string? ForImage() =>
+        FindNode([Own, home])
+        ?? FindNode([.. OfKafka.Select(static each => each.Directory)])
+        ?? Array.Find(OfKafka, each => HasVolume(each) && !IsOnVolume(Own) && VolumeChecks.FindUnwritable(each.Directory) is null).Directory
+        ?? OwnOrHome();
+
+    private string? FindNode(string?[] directories) =>
+        directories.OfType<string>().Distinct().Where(HoldsNode).ToArray() switch
         {
+            [] => null,
             [var only] => only,
-            [] when isBitnami && HasVolume(Defaults[0].Directory, "/bitnami") => Defaults[0].Directory,
-            [] => named ?? Array.Find(Defaults, each => HasVolume(each.Directory, each.Volume)).Directory ?? own,
             var several => throw ConfigException.Missing(
                 "KAFKA_LOG_DIRS",
-                $"{string.Join(" and ", several)} each hold a node. Name the right one"
+                $"{string.Join(" and ", several)} each hold a node. Name the right one, with this variable or with --data"
             ),
         };
-    }
 
-    // A container also has the folders above a mount, such as that of certificates in /bitnami/kafka/config. They belong to root.
-    private static bool IsMounted(IConfigSources sources, string directory) =>
-        sources.File("/proc/self/mounts") is not { } table
-        || Encoding
-            .UTF8.GetString(table)
-            .Split('\n')
-            .Any(line => line.Split(' ') is [_, var point, ..] && $"{directory}/".StartsWith($"{point}/", StringComparison.Ordinal));
+    private string? OwnOrHome() => IsOnVolume(home) && !IsOnVolume(Own) ? home : Own;
+
+    private bool IsOnVolume(string? directory) => directory is not null && mounts?.IsOnVolume(directory) == true;
+
+    // A container also has the folders of its image, and those above a mount such as /bitnami/kafka/config.
+    private bool HasVolume((string Directory, string Volume) place) =>
+        sources.RealPath(place.Volume) is not null && (Own is null || mounts is null || mounts.PointOf(place.Directory) is not null);
 }
