@@ -36,13 +36,25 @@ cp -a %{tree}/. %{buildroot}
 %pre
 getent passwd moldau > /dev/null || useradd --system --user-group --home-dir /var/lib/moldau --shell /usr/sbin/nologin moldau
 # Before an upgrade: a running program would load the rest of its files from the new version.
-if [ "$1" -gt 1 ] && [ -d /run/systemd/system ]; then systemctl stop moldau.service; fi
+if [ "$1" -gt 1 ] && [ -d /run/systemd/system ]; then
+  # An interrupted upgrade keeps the state from before its first attempt.
+  [ -e /run/moldau.upgrade ] || systemctl is-active moldau.service > /run/moldau.upgrade
+  systemctl stop moldau.service
+fi
 
 %post
-if [ -d /run/systemd/system ]; then
-  systemctl daemon-reload
-  if systemctl --quiet is-enabled moldau.service; then systemctl start moldau.service; fi
-fi
+[ -d /run/systemd/system ] || exit 0
+systemctl daemon-reload
+# A node without a quorum does not become ready. That must neither block nor fail the installation; the start goes on after the timeout.
+start() {
+  timeout 60 systemctl start moldau.service || echo "moldau: the node is not ready yet, and systemd keeps trying. See: journalctl -u moldau" >&2
+}
+case $(cat /run/moldau.upgrade 2> /dev/null) in
+  active | activating) start ;;
+  inactive | deactivating) ;;
+  *) if systemctl --quiet is-enabled moldau.service; then start; fi ;;
+esac
+rm -f /run/moldau.upgrade
 
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then systemctl --quiet disable --now moldau.service; fi
