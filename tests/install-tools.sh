@@ -49,6 +49,9 @@ install_debian() {
   if [[ $long = 1 && $(uname -m) = x86_64 ]]; then
     for name in wine wine64 qemu-user libc6-arm64-cross libstdc++6-arm64-cross; do dpkg -s $name >/dev/null 2>&1 || missing+=("$name"); done
   fi
+  if [ $long = 1 ]; then
+    for name in podman runc netavark aardvark-dns iptables iproute2 debootstrap; do dpkg -s $name >/dev/null 2>&1 || missing+=("$name"); done
+  fi
   [ ${#missing[@]} = 0 ] || apt_install "${missing[@]}"
 
   install_postgres
@@ -87,6 +90,15 @@ install_kubernetes() {
     || say "micromamba could not install kubernetes-helm, kubernetes-server and etcd"
 }
 
+# For the tests of the images. Debian 12 has only Compose 1.
+install_compose() {
+  unpack_debian docker-registry
+  [ ! -x artifacts/compose/bin/docker-compose ] || return
+  has micromamba || { say "no micromamba here; the tests of the images need docker-compose"; return; }
+  say "installing Docker Compose"
+  micromamba create -q -y -p "$PWD/artifacts/compose" -c conda-forge docker-compose >/dev/null 2>&1 || say "micromamba could not install docker-compose"
+}
+
 install_npm() {
   local folder=tests/Moldau.Compat/clients
   has npm || { say "no npm here; the JavaScript clients are skipped"; return; }
@@ -102,4 +114,5 @@ unpack_debian prometheus
 unpack_debian nginx
 install_minio
 install_kubernetes
+[ $long = 0 ] || install_compose
 install_npm

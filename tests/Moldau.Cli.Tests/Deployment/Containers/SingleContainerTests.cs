@@ -1,0 +1,78 @@
+using Moldau.Processes;
+using static Moldau.Cli.Tests.Deployment.Containers.ContainerEngine;
+
+namespace Moldau.Cli.Tests.Deployment.Containers;
+
+/// <summary>Runs one container of each image.</summary>
+[Collection(nameof(ContainerEngine))]
+[Trait("category", "long")]
+public sealed class SingleContainerTests(ContainerEngine engine, MoldauCli cli)
+{
+    [Theory]
+    [InlineData("--volume=data:/app/data moldau start --log-format json")]
+    [InlineData("--volume=data:/app/data --env=MOLDAU_KAFKA_ENV=false moldau start --set advertised.listeners=PLAINTEXT://127.0.0.1:9092")]
+    [InlineData("--volume=data:/var/lib/kafka/data --user=4711:4711 moldau-kafka")]
+    public async Task The_next_container_has_the_records(string arguments)
+    {
+        await engine.BeginAsync();
+        Assert.DoesNotContain("lost with its container", await StartNodeAsync(arguments.Split(' ')), StringComparison.Ordinal);
+        await ProduceAsync("kept");
+        await PodmanAsync("exec", "node", "moldau", "health");
+        await PodmanAsync("stop", "--time=120", "node");
+        Assert.Equal(["0"], (await PodmanAsync("wait", "node")).Lines);
+        await PodmanAsync("rm", "node");
+
+        await StartNodeAsync(arguments.Split(' '));
+        Assert.Equal(["kept"], await ConsumeAsync());
+    }
+
+    [Fact]
+    public async Task The_log_and_the_doctor_report_a_volume_that_stays_empty()
+    {
+        await engine.BeginAsync();
+        const string Problem = "in /tmp/logs, which is lost with its container, and does not use the volume at /var/lib/kafka/data";
+        string log = await StartNodeAsync("--volume=data:/var/lib/kafka/data", "--env=KAFKA_LOG_DIRS=/tmp/logs", "moldau-kafka");
+        Assert.Contains(Problem, log, StringComparison.Ordinal);
+        Assert.Contains(
+            Problem,
+            (await TryAsync("in", "podman", "exec", "node", "moldau", "doctor", "--json")).Output,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task A_directory_of_another_user_is_refused_with_the_remedy()
+    {
+        await engine.BeginAsync();
+        Finished run = await TryAsync("run", "--rm", "--user=1000", "moldau");
+        Assert.Equal(3, run.ExitCode);
+        Assert.Contains("user 1000 cannot write to /app/data. Run the container as", run.Errors, StringComparison.Ordinal);
+    }
+
+    // Without volumes: Podman gives a new one to the container's user, while Docker keeps the owner and the mode of the image's folder.
+    [Fact]
+    public async Task Any_user_can_write_to_the_data_folders_of_the_drop_in_image()
+    {
+        await engine.BeginAsync();
+        const string Folders = "{/app/data,/var/lib/kafka{,/data},/bitnami{,/kafka{,/data}},/tmp/kraft-combined-logs}";
+        await CallAsync("run", "--rm", "--user=4711:4711", "moldau-kafka", "sh", "-c", $"touch {Folders}/file");
+    }
+
+    [Theory]
+    [InlineData("moldau")]
+    [InlineData("moldau-kafka")]
+    public async Task An_image_has_the_licence_notices(string image)
+    {
+        await engine.BeginAsync();
+        await CallAsync("run", "--name=node", image, "--version");
+        foreach (
+            (string file, string text) in ((string, string)[])
+                [("LICENSE", "Apache License"), ("THIRD-PARTY-NOTICES.txt", "Microsoft.NETCore.App")]
+        )
+        {
+            string copy = cli.PathOf(MoldauCli.NewName("notices"));
+            await PodmanAsync("cp", $"node:/app/{file}", copy);
+            Assert.Contains(text, await File.ReadAllTextAsync(copy, TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        }
+    }
+}
