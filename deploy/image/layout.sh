@@ -2,7 +2,7 @@
 # Creates the commands and folders of the three vendors' images, while the drop-in image is built.
 set -eu
 own=/usr/libexec/moldau
-link() { mkdir -p "${2%/*}" && ln -sfn "$1" "$2"; }
+link() { mkdir -p "${2%/*}/" && ln -sfn "$1" "$2"; }
 
 link /app/moldau /usr/bin/moldau
 link $own/cub /usr/bin/cub

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs Podman for the tests of the images: in a network namespace of its own, with its storage in the temporary folder, and without
-# pulling an image. As root, on Debian.
+# pulling an image. As root, on Debian. No other Podman of root may run containers meanwhile, because all share one DNS server.
 #
 #   engine.sh missing               prints what this machine lacks
 #   engine.sh up                    starts Podman's API

@@ -110,6 +110,7 @@ public sealed class KafkaVariableTests
     [InlineData(Apache, "KAFKA_CLEANUP_POLICY=delete")]
     [InlineData(Apache, "KAFKA_RETENTION_MS=7200000", "KAFKA_LOG_RETENTION_HOURS=2")]
     [InlineData(Apache, "KAFKA_SEGMENT_MS=5")]
+    [InlineData(Apache, "KAFKA_LISTENER_NAME_PLAINTEXT_SASL_MECHANISM=PLAIN")]
     [InlineData(Apache, "KAFKA_SSL_ENABLED=false")]
     [InlineData(Apache, "KAFKA_SSL_KEYSTORE_FILENAME=node.jks")]
     [InlineData(Bitnami, "KAFKA_SASL_MECHANISM=PLAIN")]

@@ -34,7 +34,7 @@ internal static partial class VariableChecks
         Dictionary<string, string> all = variables.Settings.ToDictionary(static each => each.Key, static each => each.Value);
         foreach ((string key, string value, string origin) in variables.Settings)
         {
-            if (KafkaVariables.IsKey(key) || StoreOptions.IsPluginKey(key, all))
+            if ((KafkaVariables.IsKey(key) && !IsClientKeyOfListener(key)) || StoreOptions.IsPluginKey(key, all))
                 continue;
             variables.Remove(key);
             (string? reason, bool stops) = Judge(key, value, variables);
@@ -85,6 +85,8 @@ internal static partial class VariableChecks
             return ("ZooKeeper is not supported. Migrate the cluster to KRaft with Apache Kafka 3.9 first", true);
         if (key.EndsWith(".command", StringComparison.Ordinal) && KafkaVariables.IsKey(key[..^".command".Length]))
             return ("the node has no shell to run it. Set the value itself, or use the image moldau-kafka with its own command", true);
+        if (IsClientKeyOfListener(key))
+            return ("sasl.mechanism is a key of clients. A listener has sasl.enabled.mechanisms", false);
         if (OfConfluentServer().IsMatch(key))
             return ("only Confluent Server has this feature", true);
         if (After(KafkaVariables.OnlyForBitnami, key) is { } prefixed)
@@ -102,6 +104,8 @@ internal static partial class VariableChecks
             ? ($"it concerns security or data, and there is no key {key}", true)
             : (null, false);
     }
+
+    private static bool IsClientKeyOfListener(string key) => key.Split('.') is ["listener", "name", _, "sasl", "mechanism"];
 
     private static string? After(string prefix, string key) =>
         key.StartsWith(prefix, StringComparison.Ordinal) ? key[prefix.Length..] : null;
