@@ -29,7 +29,7 @@ public sealed class TestcontainersTests(ContainerEngine engine)
             KRaft
             + """
                 cd /etc/confluent/docker
-                . bash-config
+                . ./bash-config
                 sed -i /KAFKA_ZOOKEEPER_CONNECT/d configure
                 echo 'kafka-storage format --ignore-formatted -t "$(kafka-storage random-uuid)" -c /etc/kafka/kafka.properties' >> configure
                 ./configure
