@@ -183,6 +183,14 @@
     href: reference/mirrors.md
   - name: Console access
     href: reference/console-access.md
+  - name: Container images
+    href: reference/images.md
+  - name: Helm chart
+    href: reference/helm-chart.md
+  - name: Packages and services
+    href: reference/service.md
+  - name: Keystores and truststores
+    href: reference/certificates.md
   - name: Operating Iceberg tables
     href: reference/tables.md
   - name: Kafka APIs and versions
