@@ -38,7 +38,7 @@ internal static class Limits
     /// <summary>The share of a volume that its journal takes at most: a 32nd.</summary>
     public const int JournalShare = 32;
 
-    /// <summary>The logs in a journal file from which <c>moldau.journal.interval.ms</c> applies.</summary>
+    /// <summary>The logs in a journal file from which its rounds may be spaced. With fewer, a wait gathers little.</summary>
     public const int JournalIntervalLogs = 32;
 
     /// <summary>The size below which only age or a checkpoint ends the turn of a journal file.</summary>

@@ -61,6 +61,9 @@ internal sealed class Journal
     /// <summary>Gets whether a round would find space. Only a hint without the lock.</summary>
     public bool HasRoom => configuredBytes > 0 && directory.Space.HasAmpleRoom && !IsFull;
 
+    /// <summary>Gets how long the last round took to fill its frame. With thousands of logs, that is longer than its write.</summary>
+    public TimeSpan CopyTime { get; private set; }
+
     /// <summary>Gets the share of the current file that is used.</summary>
     public double Fill => (double)Current.Position / Math.Max(1, fileBytes);
 
@@ -126,6 +129,7 @@ internal sealed class Journal
         lock (writeGate)
         {
             frame.Truncate();
+            TimeSpan began = directory.Io.Now;
             copied.Clear();
             bool hasRoom = MakeRoom();
             long frameBytes = Math.Min(fileBytes, Math.Min(directory.Io.Policy.FlightBytes, Limits.JournalFrameBytes));
@@ -138,6 +142,7 @@ internal sealed class Journal
                     : JournalOutcome.InPlace;
             }
 
+            CopyTime = directory.Io.Now - began;
             IoCost cost = frame.IsEmpty ? default : AppendFrame();
             foreach ((LogState log, LogMark end) in copied)
                 log.Flush.Journaled = end;

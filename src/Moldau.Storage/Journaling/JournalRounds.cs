@@ -130,10 +130,9 @@ internal sealed class JournalRounds
     // In whole milliseconds, since threads sleep no finer.
     private TimeSpan TimeUntilDue()
     {
-        TimeSpan interval =
-            intervalMs is not { } configured ? directory.Io.Policy.JournalInterval
-            : directory.Journal.CurrentLogs >= Limits.JournalIntervalLogs ? TimeSpan.FromMilliseconds(configured)
-            : TimeSpan.Zero;
+        TimeSpan interval = intervalMs is { } configured ? TimeSpan.FromMilliseconds(configured) : directory.Io.Policy.JournalInterval;
+        if (interval == TimeSpan.Zero || directory.Journal.CurrentLogs < Limits.JournalIntervalLogs)
+            return TimeSpan.Zero;
         return TimeSpan.FromMilliseconds(Math.Round((roundBegan + interval - directory.Io.Now).TotalMilliseconds));
     }
 
@@ -156,7 +155,7 @@ internal sealed class JournalRounds
         try
         {
             await directory.Scheduler.RunInPlaceOn(thread, commit);
-            directory.FlushTook(io.End(cost));
+            directory.FlushTook(io.End(cost, directory.Journal.CopyTime));
         }
         // The only place that handles a failed round. Without space or descriptors, the logs are flushed in place.
         catch (IOException failure)

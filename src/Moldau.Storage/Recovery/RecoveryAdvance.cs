@@ -20,6 +20,9 @@ internal static class RecoveryAdvance
             LogWriteBack.Run(log, IoClass.Release);
             if (TakeSnapshot(log) is not { } snapshot)
                 return;
+            using RunningIo running = log.Directory.Io.Begin(IoClass.Release);
+            IoCost records = IoCost.OfAppend(LogWriteBack.DirtyBytes(log)),
+                small = IoCost.OfAppend(Limits.BlockBytes);
             // The transaction index is left to the flush of the log: a concurrent one must not take it for durable before it is.
             snapshot.Segment.Offsets.File.Flush();
             snapshot.Segment.Times.File.Flush();
@@ -27,6 +30,8 @@ internal static class RecoveryAdvance
                 LogFlush.Run(log, FlushScope.All);
             Add(log, snapshot);
             log.Files.FlushDirectory(log.Folder);
+            // Two indexes, the snapshot and the folder.
+            running.End(records.And(small).And(small).And(small).And(small));
         }
         catch (IOException)
         {

@@ -64,7 +64,7 @@ internal sealed record IoPolicy(VolumeEstimate Volume, bool WritesOnce = false)
     public TimeSpan JournalInterval => TimeSpan.FromSeconds(Volume.Limit == VolumeLimit.Iops ? Math.Min(3 / Volume.Iops, 0.02) : 0);
 
     /// <summary>Gets the size of a journal file that bounds the time of a replay.</summary>
-    public int JournalFileBytesMax => BytesIn(ReplaySeconds, 64 * MiB, 512 * MiB);
+    public int JournalFileBytesMax => BytesIn(ReplaySeconds, 128 * MiB, 512 * MiB);
 
     private bool IsLocal => Latency < 4 * FlushSeconds;
 

@@ -139,12 +139,13 @@ public sealed class IoScheduler
     }
 
     /// <summary>Called by <see cref="RunningIo"/>. Returns the duration of the work.</summary>
-    internal TimeSpan End(IoClass work, TimeSpan began, in IoCost cost)
+    internal TimeSpan End(IoClass work, TimeSpan began, in IoCost cost, TimeSpan computed)
     {
         lock (gate)
         {
             TimeSpan now = Now;
-            estimator.End(now, now - began, cost, work == IoClass.Awaited);
+            estimator.Computed(computed);
+            estimator.End(now, now - began - computed, cost, work == IoClass.Awaited);
             Update(now);
             if (work == IoClass.Awaited && cost.Bytes > 0)
                 Volatile.Write(ref progressAt, now.Ticks);
@@ -168,11 +169,11 @@ internal struct RunningIo(IoScheduler scheduler, IoClass work, TimeSpan began) :
 {
     private bool hasEnded;
 
-    /// <summary>Ends the work, and returns its duration.</summary>
-    public TimeSpan End(in IoCost cost)
+    /// <summary>Ends the work, and returns its duration, of which <paramref name="computed"/> was spent without the volume.</summary>
+    public TimeSpan End(in IoCost cost, TimeSpan computed = default)
     {
         hasEnded = true;
-        return scheduler.End(work, began, cost);
+        return scheduler.End(work, began, cost, computed);
     }
 
     public void Dispose()

@@ -57,25 +57,32 @@ internal sealed class VolumeEstimator
         current.Time += took;
         if (!isAwaited)
             return;
-        TimeSpan step = took / cost.Steps;
+        // The time of a large write is mostly that of its bytes.
+        TimeSpan step = took / (cost.Steps + cost.Bytes / IoCost.OperationBytes);
         current.FastestStep = current.Awaited++ == 0 || step < current.FastestStep ? step : current.FastestStep;
         current.AwaitedTime += took;
         if (isAlone && cost.Bytes <= 2 * SmallBytes)
             (current.LoneSteps, current.LoneTime) = (current.LoneSteps + 1, current.LoneTime + step);
     }
 
+    /// <summary>Records that running work has computed for some time, which says nothing about the volume.</summary>
+    public void Computed(TimeSpan time) => current.Busy -= time / running;
+
     /// <summary>Ends the period if it is over, and returns whether it has.</summary>
     /// <param name="now">The time of a clock that only runs forward.</param>
     /// <param name="appendedBytes">All bytes that have been appended to logs so far.</param>
     public bool TryEndPeriod(TimeSpan now, long appendedBytes)
     {
-        if (now - periodBegan < Period)
+        // Work that outlasts a period would leave it empty, and no two periods would agree.
+        if (now - periodBegan < Period || (running > 0 && current.Cost.Steps == 0))
             return false;
         CountBusyTime(now);
         (current.Length, current.Appended) = (now - periodBegan, appendedBytes - appendedBefore);
         TimeSpan latency = NextLatency();
         current.Limit = FindLimit(latency);
-        VolumeLimit limit = current.Limit == previous.Limit ? current.Limit : VolumeLimit.None;
+        // A period in which only the small writes behind a large one have ended seems to lack IOPS.
+        bool agrees = current.Limit == previous.Limit || (previous.Limit, current.Limit) is (VolumeLimit.Iops, VolumeLimit.Bandwidth);
+        VolumeLimit limit = agrees ? current.Limit : VolumeLimit.None;
         Estimate = new VolumeEstimate
         {
             Latency = latency,
@@ -97,14 +104,14 @@ internal sealed class VolumeEstimator
         countedUntil = now;
     }
 
-    // Small writes that have the volume to themselves show its latency. Under load there are none, and the fastest write gives bounds.
+    // Small writes that have the volume to themselves show its latency. Under load there are none, and the other writes give bounds.
     private TimeSpan NextLatency()
     {
         long known = Estimate.Latency.Ticks,
             fastest = current.FastestStep.Ticks;
         long seen =
             current.LoneSteps > 0 ? current.LoneTime.Ticks / current.LoneSteps
-            : current.Awaited > 0 ? Math.Clamp(known, fastest / 8, fastest)
+            : current.Awaited > 0 ? Math.Clamp(known, fastest / 8, Math.Max(fastest, current.Time.Ticks / current.Cost.Steps))
             : known;
         return TimeSpan.FromTicks(Math.Clamp((known + seen) / 2, 1, 4 * known));
     }
@@ -113,6 +120,9 @@ internal sealed class VolumeEstimator
     {
         IoCost cost = current.Cost;
         if (current.Busy < current.Length * BusyShare || current.Time <= latency * cost.Steps * QueuedFactor)
+            return VolumeLimit.None;
+        // Writes that had the volume to themselves have not queued: the latency has risen.
+        if (current.LoneTime > current.Time / 2)
             return VolumeLimit.None;
         double size = cost.Bytes / cost.Operations;
         bool isNearBandwidth = current.WhileBusy(cost.Bytes) >= 0.85 * Estimate.BytesPerSecond;

@@ -35,6 +35,14 @@ public sealed class VolumeEstimatorTests
     }
 
     [Fact]
+    public void A_latency_that_jumps_is_no_limit_of_IOPS()
+    {
+        volume.Latency = 0.1;
+        Write(Small, concurrent: 1, seconds: 5);
+        Assert.Equal(3000, Estimate.Iops);
+    }
+
+    [Fact]
     public void A_stall_changes_no_limit()
     {
         Write(Large, concurrent: 4, seconds: 3);
