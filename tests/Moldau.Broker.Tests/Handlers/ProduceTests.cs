@@ -219,7 +219,7 @@ public sealed class ProduceTests
             await world.CreateTopicAsync("t");
             RawClient client = await world.ConnectAsync();
             await client.AskAsync(Batches.Produce("t", 0, Batches.Of(world.Now(), "a")), 9);
-            world.Machine.Disk.Faults.FailFlush(pathContains: "t-0");
+            world.Machine.Disk.Faults.FailFlush(pathContains: "moldau.journal");
             await client.SendAsync(Batches.Produce("t", 0, Batches.Of(world.Now(), "b")), 9);
             byte[]? frame = await client.ReadFrameAsync();
             if (frame is not null)

@@ -46,7 +46,7 @@ public sealed class AllocationTests : IAsyncLifetime
         store = await LogStore.OpenAsync(
             new LogStoreOptions { Directories = [folder], FlushPolicy = FlushPolicy.PageCache },
             new PhysicalFileSystem(),
-            scheduler,
+            new ThreadPoolScheduler(new StoppedClock(), (_, failure) => throw failure),
             NullLogger.Instance
         );
         store.Listener = new LogEvents(partitions, new TopicPartition("none", 0), _ => { }, NullLogger.Instance) { Store = store };
@@ -156,5 +156,11 @@ public sealed class AllocationTests : IAsyncLifetime
         await connection.RunAsync();
         Assert.Equal(WarmUp + Measured, script.Sends);
         return script.AllocatedBytes / (double)Measured;
+    }
+
+    // On a busy machine a write would seem to have blocked, and the next appends would leave the measured thread.
+    private sealed class StoppedClock : TimeProvider
+    {
+        public override long GetTimestamp() => 0;
     }
 }

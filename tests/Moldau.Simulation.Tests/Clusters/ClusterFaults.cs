@@ -75,7 +75,7 @@ internal sealed class ClusterFaults(SimulatedWorld world, SimulatedCluster clust
         SimulatedNode node = random.Pick(cluster.Nodes);
         // One hidden failure rarely shows: the next append writes the same page again.
         for (int i = 0; i < 50 && node.Host.Disk.Lie.HidesFailedFlush; i++)
-            node.Host.Disk.Faults.FailFlush(pathContains: "/numbers-");
+            node.Host.Disk.Faults.FailFlush(pathContains: i % 2 == 0 ? "/numbers-" : "/moldau.journal-");
         switch (random.Below(31))
         {
             case < 3:

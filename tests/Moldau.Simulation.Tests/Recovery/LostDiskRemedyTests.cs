@@ -147,7 +147,7 @@ public sealed class LostDiskRemedyTests
         Play(async incident =>
         {
             await incident.BeginAsync(3, [3, 1, 2], settings: [TwoDirectories, $"cordoned.log.dirs={SavedCluster.Data}"]);
-            incident[3].Host.Disk.Faults.FailFlush(pathContains: $"{Second}/lines-0");
+            incident[3].Host.Disk.Faults.FailFlush(pathContains: Second);
             await incident.Cluster.ProduceAsync(Lines.Topic, 30, 5);
             await incident.UntilLoggedAsync($"Log directory {Second} is offline");
 
