@@ -9,6 +9,7 @@ using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Protocol.Messages;
+using Moldau.Replication.Tails;
 using Moldau.Simulation;
 using Moldau.Storage;
 using Moldau.Storage.Files;
@@ -381,9 +382,11 @@ public sealed class TailRecoveryTests : TailScenario
             await CreateAndWriteAsync(1, records: 3, 1, 2, 3);
             var tail = new LogTail(Cluster.Replica(1, "t")!.Log, Registration(0), [2]);
 
-            TailVerdict verdict = tail.Judge(2, new ReplicaRecords(error, LogStart: 5, HighWatermark: 9), hadRoom: true);
+            var answer = new ReplicaRecords(error, LogStart: 5, HighWatermark: 9);
+            TailVerdict verdict = TailDecision.Decide(tail.Facts, tail.AnswerOf(2, tail.Log.LogEndOffset, answer, hadRoom: true));
+            tail.Note(2, verdict, answer);
 
-            Assert.Equal((TailVerdict.Lacking, counts), (verdict, tail.LacksCommitted));
+            Assert.Equal((counts ? TailAction.ReportLack : TailAction.AskFromStart, counts), (verdict.Action, tail.LacksCommitted));
         });
 
     [Fact]

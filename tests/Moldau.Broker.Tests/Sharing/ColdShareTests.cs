@@ -90,7 +90,7 @@ public sealed class ColdShareTests
             byte[] batch = Batches.Of(options, world.Now(), "a");
             Assert.Equal(
                 ErrorCode.None,
-                world.Node.Services.Partitions.Of(new TopicPartition("t", 0))!.Append(batch, AppendOrigin.Client, 9).Error
+                world.Node.Services.Partitions.Of(new TopicPartition("t", 0))!.Writer.Append(batch, AppendOrigin.Client, 9).Error
             );
             await world.AppendMarkerAsync(topic);
             await world.ProduceAsync("b");
