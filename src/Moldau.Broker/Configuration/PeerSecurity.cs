@@ -32,10 +32,15 @@ internal sealed class PeerSecurity
         controllers = new Cached(values => Complete(NodeSecurity.ToControllers(values)), config);
 
         ClientSecurity Complete(ClientSecurity security) =>
-            NodeClaim.AddTo(security with { Tls = security.Tls with { ReadFile = ReadStore } }, () => claim);
+            NodeClaim.AddTo(security with { Tls = security.Tls with { ReadFile = ReadStore }, ExpectedCluster = () => ClusterId }, () =>
+                claim
+            );
 
         byte[] ReadStore(string path) => accepted?.FileAt(path) ?? File.ReadAllBytes(path);
     }
+
+    /// <summary>Gets or sets the id of this node's cluster. Until it is known, connections do not check which node answers.</summary>
+    public string? ClusterId { get; set; }
 
     /// <summary>Gets the security of connections to brokers.</summary>
     public ClientSecurity ToBrokers => brokers.Get(config.Current.Values);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Moldau.Broker.Peers;
 using Moldau.Broker.Quorum;
 using Moldau.Client;
@@ -47,6 +48,13 @@ internal sealed class ActiveControllerChannel(
     /// <summary>Interval at which a node that waits for a response of the controller checks whether it still is the controller.</summary>
     private static readonly TimeSpan ControllerCheck = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>
+    /// The NOT_CONTROLLER errors after which a connection is opened again. A new controller returns a few; a controller of Apache Kafka
+    /// that has got the address of another node returns them for good.
+    /// </summary>
+    private const int RefusalsPerConnection = 20;
+
+    private readonly ConcurrentDictionary<PeerConnection, int> refusals = new();
     private readonly CancellationTokenSource closing = new();
 
     private bool LeadsHere => local is not null && raft.Status.LeaderId == nodeId;
@@ -158,7 +166,7 @@ internal sealed class ActiveControllerChannel(
             return NoController<TResponse>();
         try
         {
-            Task<KafkaConnection> connecting = connection.ToAsync(endpoint.Host, endpoint.Port);
+            Task<KafkaConnection> connecting = connection.ToAsync(endpoint.Host, endpoint.Port, quorum.LeaderId);
             // The request is encoded after this wait, and not at all if the wait is given up: its caller is answered then and may use the
             // message again.
             if (!await EndsUnderAsync(quorum, connecting, isOwn, hasCallerLeft))
@@ -167,7 +175,13 @@ internal sealed class ActiveControllerChannel(
             Task<ControllerAnswer<TResponse>> exchange = isOwn ? SendOwnAsync(open, request) : ForwardAsync(open, request, version, access);
             if (!await EndsUnderAsync(quorum, exchange, isOwn, hasCallerLeft))
                 return GiveUp<TResponse>(connection, connecting);
-            return await exchange;
+            ControllerAnswer<TResponse> answer = await exchange;
+            if (
+                answer.Error == ErrorCode.NotController
+                && refusals.AddOrUpdate(connection, 1, static (_, count) => count + 1) % RefusalsPerConnection == 0
+            )
+                connection.Disconnect();
+            return answer;
         }
         catch (Exception lost) when (lost is KafkaException or OperationCanceledException)
         {

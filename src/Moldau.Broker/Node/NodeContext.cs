@@ -40,6 +40,7 @@ internal sealed class NodeContext(
 ) : IDisposable
 {
     private TlsListeners? tls;
+    private PeerTransport? peerTransport;
 
     /// <summary>Gets the configuration that the node was started with.</summary>
     public NodeOptions Options => options;
@@ -64,6 +65,9 @@ internal sealed class NodeContext(
 
     /// <summary>Gets the network.</summary>
     public ITransport Transport => transport;
+
+    /// <summary>Gets the network for connections to other nodes, which also works while DNS is down.</summary>
+    public ITransport PeerTransport => LazyInitializer.EnsureInitialized(ref peerTransport, () => new PeerTransport(transport, scheduler));
 
     public IFileSystem Files => files;
 
@@ -210,7 +214,12 @@ internal sealed class NodeContext(
             ConnectTimeout = connectTimeout,
             RequestTimeout = requestTimeout,
         };
-        return new BrokerChannel(id => find(id, listener), transport, scheduler, () => client with { Security = PeerSecurity.ToBrokers });
+        return new BrokerChannel(
+            id => find(id, listener),
+            PeerTransport,
+            scheduler,
+            () => client with { Security = PeerSecurity.ToBrokers }
+        );
     }
 
     /// <inheritdoc/>

@@ -44,7 +44,7 @@ internal sealed class BrokerChannel(
         // Checked again: CloseAsync closes an atomic snapshot (ToArray), which may lack this connection.
         if (isClosed)
             await peer.CloseAsync();
-        Task<KafkaConnection> connecting = peer.ToAsync(endpoint.Host, endpoint.Port);
+        Task<KafkaConnection> connecting = peer.ToAsync(endpoint.Host, endpoint.Port, route.Broker);
         Task<TResponse> response = AskAsync();
         // A frozen broker keeps its connections open. Once it is fenced, transactions must not wait for the request timeout.
         while (!await response.EndsWithinAsync(AvailabilityCheck, scheduler))

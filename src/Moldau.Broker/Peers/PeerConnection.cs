@@ -14,6 +14,9 @@ namespace Moldau.Broker.Peers;
 /// <param name="options">Returns the options of the next connection, with the current security configuration.</param>
 internal sealed class PeerConnection(ITransport transport, IScheduler scheduler, Func<ClientOptions> options)
 {
+    /// <summary>Stands for whichever node has an address. So do the negative ids of bootstrap servers.</summary>
+    public const int AnyNode = -1;
+
     private readonly Lock gate = new();
     private Attempt? current;
     private bool isClosed;
@@ -42,7 +45,10 @@ internal sealed class PeerConnection(ITransport transport, IScheduler scheduler,
     /// Returns the connection to an address. The task fails with a <see cref="KafkaException"/> if the node cannot be reached, or when the
     /// connection is closed meanwhile.
     /// </summary>
-    public Task<KafkaConnection> ToAsync(string host, int port)
+    /// <param name="host">The host.</param>
+    /// <param name="port">The port.</param>
+    /// <param name="nodeId">The node that has to answer a new connection, or <see cref="AnyNode"/>.</param>
+    public Task<KafkaConnection> ToAsync(string host, int port, int nodeId = AnyNode)
     {
         Attempt? replaced;
         Attempt next;
@@ -53,7 +59,7 @@ internal sealed class PeerConnection(ITransport transport, IScheduler scheduler,
             if (current is { IsUsable: true } usable && usable.IsTo(host, port))
                 return usable.Opened;
             replaced = current;
-            current = next = new Attempt(host, port);
+            current = next = new Attempt(host, port, nodeId);
         }
 
         _ = replaced?.EndAsync();
@@ -95,7 +101,7 @@ internal sealed class PeerConnection(ITransport transport, IScheduler scheduler,
         return last?.EndAsync() ?? Task.CompletedTask;
     }
 
-    private sealed class Attempt(string host, int port)
+    private sealed class Attempt(string host, int port, int nodeId)
     {
         private readonly TaskCompletionSource<KafkaConnection> opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly CancellationTokenSource givenUp = new();
@@ -112,7 +118,9 @@ internal sealed class PeerConnection(ITransport transport, IScheduler scheduler,
         {
             try
             {
-                KafkaConnection connection = await KafkaConnection.OpenAsync(transport, scheduler, host, port, options(), givenUp.Token);
+                ClientOptions common = options();
+                ClientOptions toNode = common with { Security = common.Security.ToNode(nodeId) };
+                KafkaConnection connection = await KafkaConnection.OpenAsync(transport, scheduler, host, port, toNode, givenUp.Token);
                 if (!opened.TrySetResult(connection))
                     await connection.DisposeAsync();
             }

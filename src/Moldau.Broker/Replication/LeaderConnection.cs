@@ -114,7 +114,7 @@ internal sealed class LeaderConnection(
         if (peer.Open is { } open)
             return Task.FromResult(open);
         return metadata().Cluster.Broker(leader) is { } broker && MetadataCache.EndpointOf(broker, options.Listener) is { } endpoint
-            ? peer.ToAsync(endpoint.Host, endpoint.Port)
+            ? peer.ToAsync(endpoint.Host, endpoint.Port, leader)
             : throw new KafkaConnectionException($"broker {leader} has no listener {options.Listener}");
     }
 }

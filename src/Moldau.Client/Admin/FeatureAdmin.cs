@@ -56,7 +56,7 @@ public sealed class FeatureAdmin
                     ? await cluster.BrokerAsync(id, token)
                     : await cluster.AnyAsync(isRepeated: false, token);
                 // The versions of the connection are as old as the connection.
-                ApiVersionSet current = await Handshake.RunAsync(connection, tag: null, cluster.Options.RequestTimeout, token);
+                ApiVersionSet current = await Handshake.RepeatAsync(connection, cluster.Options.RequestTimeout, token);
                 return new FeatureDescription(current.Finalized, current.FinalizedEpoch, current.Supported);
             },
             cancellation

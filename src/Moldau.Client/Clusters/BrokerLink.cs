@@ -217,7 +217,8 @@ internal sealed class BrokerLink(
         {
             if (wait > TimeSpan.Zero)
                 await scheduler.Delay(wait, ended);
-            KafkaConnection opened = await KafkaConnection.OpenAsync(transport, scheduler, endpoint.Host, endpoint.Port, options, ended);
+            ClientOptions toNode = options with { Security = options.Security.ToNode(endpoint.Id) };
+            KafkaConnection opened = await KafkaConnection.OpenAsync(transport, scheduler, endpoint.Host, endpoint.Port, toNode, ended);
             await identity.CheckAsync(opened, endpoint, ended);
             opened.LimitIdleTime();
             opened.Patience = Patience;

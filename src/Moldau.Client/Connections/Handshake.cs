@@ -1,60 +1,56 @@
+using Moldau.Client.Security;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 
 namespace Moldau.Client.Connections;
 
-/// <summary>Negotiates the API versions of a new connection (KIP-35, KIP-511).</summary>
+/// <summary>Negotiates the API versions of a new connection (KIP-35, KIP-511), and checks which node has answered (KIP-1242).</summary>
 internal static class Handshake
 {
-    /// <summary>
-    /// The version of the first ApiVersions request. Version 5 adds checks of the cluster id and node id, which a client does not know yet.
-    /// </summary>
-    private const short FirstVersion = 4;
+    private const short FirstVersionWithTags = 3,
+        VersionWithoutNode = 4,
+        VersionWithNode = 5;
 
     private static readonly string SoftwareVersion = typeof(Handshake).Assembly.GetName().Version!.ToString(3);
 
+    /// <summary>Asks for the current versions and features on a connection that is open.</summary>
+    public static Task<ApiVersionSet> RepeatAsync(KafkaConnection connection, TimeSpan timeout, CancellationToken cancellation) =>
+        RunAsync(connection, address: "", new ClientSecurity(), timeout, cancellation);
+
     public static async Task<ApiVersionSet> RunAsync(
         KafkaConnection connection,
-        UnknownTag? tag,
+        string address,
+        ClientSecurity security,
         TimeSpan timeout,
         CancellationToken cancellation
     )
     {
-        ApiVersionsResponse response = await AskAsync(connection, FirstVersion, tag, timeout, cancellation);
+        string? cluster = security.ExpectedNode >= 0 ? security.ExpectedCluster?.Invoke() : null;
+        ApiVersionsResponse response = await AskAsync(cluster is null ? VersionWithoutNode : VersionWithNode);
         if (response.ErrorCode == (short)ErrorCode.UnsupportedVersion)
         {
             // An old broker lists the version that it supports, or nothing, which means version 0.
-            short best = 0;
-            foreach (ApiVersionsResponse.ApiVersion api in response.ApiKeys)
-            {
-                if (api.ApiKey == (short)ApiKey.ApiVersions)
-                    best = Math.Min(api.MaxVersion, FirstVersion);
-            }
-
-            response = await AskAsync(connection, best, tag: null, timeout, cancellation);
+            short best = response.ApiKeys.FirstOrDefault(static api => api.ApiKey == (short)ApiKey.ApiVersions)?.MaxVersion ?? 0;
+            response = await AskAsync(Math.Min(best, VersionWithoutNode));
         }
 
+        if (response.ErrorCode == (short)ErrorCode.RebootstrapRequired && cluster is not null)
+            throw new KafkaConnectionException(
+                $"{address} does not lead to node {security.ExpectedNode} of cluster {cluster}, but to another node. "
+                    + "If this lasts, check DNS, advertised.listeners and controller.quorum.voters"
+            );
         if (response.ErrorCode != 0)
             throw KafkaException.Of((ErrorCode)response.ErrorCode, "the broker refused the request for its API versions");
         return new ApiVersionSet(response);
-    }
 
-    private static Task<ApiVersionsResponse> AskAsync(
-        KafkaConnection connection,
-        short version,
-        UnknownTag? tag,
-        TimeSpan timeout,
-        CancellationToken cancellation
-    ) =>
-        connection.SendAsync(
-            new ApiVersionsRequest
-            {
-                ClientSoftwareName = "moldau",
-                ClientSoftwareVersion = SoftwareVersion,
-                UnknownTags = tag is { } field ? [field] : null,
-            },
-            timeout,
-            version,
-            cancellation
-        );
+        Task<ApiVersionsResponse> AskAsync(short version)
+        {
+            var request = new ApiVersionsRequest { ClientSoftwareName = "moldau", ClientSoftwareVersion = SoftwareVersion };
+            if (version >= FirstVersionWithTags && security.HandshakeTag is { } tag)
+                request.UnknownTags = [tag()];
+            if (version >= VersionWithNode)
+                (request.ClusterId, request.NodeId) = (cluster, security.ExpectedNode);
+            return connection.SendAsync(request, timeout, version, cancellation);
+        }
+    }
 }

@@ -165,12 +165,7 @@ public sealed class KafkaConnection : IAsyncDisposable
         try
         {
             opened.running = scheduler.Start("client connection", opened.RunAsync);
-            opened.Versions = await Handshake.RunAsync(
-                opened,
-                options.Security.HandshakeTag?.Invoke(),
-                options.ConnectTimeout,
-                cancellation
-            );
+            opened.Versions = await Handshake.RunAsync(opened, $"{host}:{port}", options.Security, options.ConnectTimeout, cancellation);
             if (options.Security.UsesSasl)
                 await opened.LogInAsync($"{host}:{port}", cancellation);
             return opened;

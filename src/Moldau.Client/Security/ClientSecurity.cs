@@ -25,6 +25,15 @@ public sealed record ClientSecurity
     /// <summary>Gets a function that returns a tagged field for the first request of a connection; null for none. Only nodes set it.</summary>
     internal Func<UnknownTag>? HandshakeTag { get; init; }
 
+    /// <summary>Gets a function that returns the cluster to which the server has to belong, or null if unknown. Only nodes set it.</summary>
+    internal Func<string?>? ExpectedCluster { get; init; }
+
+    /// <summary>Gets the node of that cluster that has to answer (KIP-1242); negative if any may.</summary>
+    internal int ExpectedNode { get; init; } = -1;
+
+    /// <summary>Returns the options of a connection that is meant for one node.</summary>
+    internal ClientSecurity ToNode(int nodeId) => ExpectedCluster is null ? this : this with { ExpectedNode = nodeId };
+
     /// <summary>Reads the names that Kafka's clients use, such as <c>security.protocol</c> and <c>ssl.truststore.location</c>.</summary>
     /// <param name="get">Returns the value of a property; null if the property is missing.</param>
     /// <exception cref="FormatException">A property has an invalid value. The message names the property.</exception>

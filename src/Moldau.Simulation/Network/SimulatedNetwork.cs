@@ -30,6 +30,12 @@ public sealed class SimulatedNetwork
     /// </summary>
     public Func<ITransport, ITransport> Seam { get; set; } = static transport => transport;
 
+    /// <summary>Gets the names that lead new connections to another host, as DNS does for a while after addresses have changed.</summary>
+    public Dictionary<string, SimulatedHost> StaleNames { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Gets or sets the time after which each connection to a name fails, because DNS is down; null while it works.</summary>
+    public TimeSpan? DnsFailsAfter { get; set; }
+
     internal SimulatedWorld World { get; }
 
     /// <summary>Lets nothing arrive from one host at the other until <see cref="Unblock"/>; the other way is left as it is.</summary>
@@ -117,7 +123,14 @@ public sealed class SimulatedNetwork
     {
         from.CheckAlive();
         cancellation.ThrowIfCancellationRequested();
-        SimulatedHost to = Resolve(from.Host, host) ?? throw new IOException($"unknown host {host}");
+        bool isName = host != "localhost" && !IPAddress.IsValid(host);
+        if (isName && DnsFailsAfter is { } wait)
+        {
+            await from.Scheduler.Delay(wait, cancellation);
+            throw new IOException($"cannot resolve {host}", new SocketException((int)SocketError.TryAgain));
+        }
+
+        SimulatedHost to = StaleNames.GetValueOrDefault(host) ?? Resolve(from.Host, host) ?? throw new IOException($"unknown host {host}");
         TaskCompletionSource<SimulatedConnection> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         WorldEvent timeout = World.After(World.Weather.ConnectTimeout, from, () =>
             done.TrySetException(new IOException($"{host}:{port} does not answer"))

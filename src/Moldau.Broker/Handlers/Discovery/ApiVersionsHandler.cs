@@ -77,8 +77,12 @@ internal sealed partial class ApiVersionsHandler(
             return ErrorCode.None;
         if (request.ClusterId is null || request.NodeId == -1)
             return ErrorCode.InvalidRequest;
-        bool isExpected = request.ClusterId == clusterId && request.NodeId == nodeId;
-        return isExpected || context.Connection.Listener.Kind == ListenerKind.Controller ? ErrorCode.None : ErrorCode.RebootstrapRequired;
+        // Kafka's controllers check nothing. Moldau's nodes get the check of the node id: a new voter's cluster id is only a proposal.
+        bool isExpected =
+            context.Connection.Listener.Kind == ListenerKind.Controller
+                ? request.NodeId == nodeId || NodeClaim.Of(request) is null
+                : request.NodeId == nodeId && request.ClusterId == clusterId;
+        return isExpected ? ErrorCode.None : ErrorCode.RebootstrapRequired;
     }
 
     private static void Add(ApiVersionsResponse response, ApiHandler handler)

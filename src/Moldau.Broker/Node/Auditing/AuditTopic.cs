@@ -105,13 +105,13 @@ internal sealed class AuditTopic(string topic, NodeContext node) : IAuditTarget
             return (ErrorCode.LeaderNotAvailable, $"partition {partition} has no leader with a listener {listener}");
         try
         {
-            leader ??= new PeerConnection(node.Transport, node.Scheduler, () => new ClientOptions
+            leader ??= new PeerConnection(node.PeerTransport, node.Scheduler, () => new ClientOptions
                 {
                     BootstrapServers = [],
                     ClientId = $"{node.Options.NodeId}-audit",
                     Security = node.PeerSecurity.ToBrokers,
                 });
-            KafkaConnection connection = await leader.ToAsync(endpoint.Host, endpoint.Port);
+            KafkaConnection connection = await leader.ToAsync(endpoint.Host, endpoint.Port, led.Leader);
             ProduceResponse response = await connection.SendAsync(
                 Request(partition, records),
                 version: connection.VersionOf(ApiKey.Produce, HighestProduceVersion),

@@ -59,5 +59,5 @@ internal sealed class ControllerChannelPart(NodeContext node, QuorumPart quorum,
     }
 
     private PeerConnection Connection(int timeoutMs) =>
-        new(node.Transport, node.Scheduler, $"{node.Options.NodeId}", timeoutMs, () => node.PeerSecurity.ToControllers);
+        new(node.PeerTransport, node.Scheduler, $"{node.Options.NodeId}", timeoutMs, () => node.PeerSecurity.ToControllers);
 }

@@ -48,13 +48,14 @@ internal sealed class QuorumPart(NodeContext node, StoragePart storage, NodeRole
 
     public override async Task StartAsync(CancellationToken cancellation)
     {
+        node.PeerSecurity.ClusterId = storage.Identity.ClusterId;
         RaftNodeOptions options = OptionsOf(node.Options, storage.Identity) with
         {
             Security = () => node.PeerSecurity.ToControllers,
             MayReplaceEarly = MayReplaceEarly,
         };
-        Raft = new RaftNode(options, storage.Store.Files, node.Transport, node.Scheduler, node.Logger);
-        reads = new ReadIndexClient(Raft, options, node.Transport, node.Scheduler);
+        Raft = new RaftNode(options, storage.Store.Files, node.PeerTransport, node.Scheduler, node.Logger);
+        reads = new ReadIndexClient(Raft, options, node.PeerTransport, node.Scheduler);
         node.Leadership = new LeadershipCheck(reads.AskAsync, node.Metadata, node.Session, node.Options.NodeId, node.Scheduler)
         {
             AskIsr = (partition, epoch) => node.Isr?.FindDoubtAsync(partition, epoch) ?? Task.FromResult<string?>("this node is no broker"),

@@ -27,7 +27,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
     public ReplicaFetcherPool Fetchers => fetchers!;
 
     /// <summary>Creates a connection to another broker, for requests that no fetcher sends.</summary>
-    public LeaderConnection ConnectTo(BrokerId broker) => ConnectionTo(broker, 0, Options, node.Transport);
+    public LeaderConnection ConnectTo(BrokerId broker) => ConnectionTo(broker, 0, Options, node.PeerTransport);
 
     /// <summary>Creates the sources for one loop of repairs. A source is used by one caller at a time.</summary>
     public RepairSources NewRepairSources() => new(node.Options.NodeId, node.Metadata, ConnectTo, node.RepairSources, node.Scheduler);
@@ -57,7 +57,7 @@ internal sealed class ReplicationPart(NodeContext node, StoragePart storage) : N
             options.NodeId,
             node.IncarnationId,
             () => node.DynamicConfig.Current.Values.Get(ReplicationKeys.NumReplicaFetchers),
-            (leader, number) => new ReplicaFetcher(ConnectionTo(leader, number, options, node.Transport.OnLoops), services)
+            (leader, number) => new ReplicaFetcher(ConnectionTo(leader, number, options, node.PeerTransport.OnLoops), services)
         );
         storage.Events.PartitionFlushed += fetchers.LogFlushed;
         storage.DirectoryBlocked += fetchers.DirectoryBlocked;

@@ -156,7 +156,7 @@ internal sealed class ClusterInquiry(
         try
         {
             VoterEndpoint endpoint = voter.Endpoints[0];
-            return await ask(voter, await connections[voter.Id].ToAsync(endpoint.Host, endpoint.Port));
+            return await ask(voter, await connections[voter.Id].ToAsync(endpoint.Host, endpoint.Port, voter.Id));
         }
         catch (Exception silent)
             when (silent

@@ -48,12 +48,16 @@ internal sealed class VoterConnections(RaftNodeOptions options, ITransport trans
             return null;
         try
         {
+            // The leader itself examines the address of a voter that is being added, and tells the operator what is wrong with it.
+            int expected = request is RaftVersionsRequest ? PeerConnection.AnyNode : voter.Id;
             RaftResponse? response = await RaftExchange.RunAsync(
-                await connection.ToAsync(endpoint.Host, endpoint.Port),
+                await connection.ToAsync(endpoint.Host, endpoint.Port, expected),
                 request,
                 options.ClusterId,
                 endpoint.Listener
             );
+            if (MayBeFromOtherNode(voter, response))
+                connection.Disconnect();
             Report(voter.Id, endpoint, failure: null);
             return response;
         }
@@ -89,6 +93,11 @@ internal sealed class VoterConnections(RaftNodeOptions options, ITransport trans
         foreach (PeerConnection connection in all)
             await connection.CloseAsync();
     }
+
+    // Kafka's controllers accept a connection that is meant for another node. The next connection resolves the name again.
+    private static bool MayBeFromOtherNode(VoterNode voter, RaftResponse? response) =>
+        response is { Error: ErrorCode.InvalidVoterKey }
+        || (response is { Error: ErrorCode.NotLeaderOrFollower, LeaderId: >= 0 } && response.LeaderId == voter.Id);
 
     private RaftVoteResponse? Failed(int voter, VoterEndpoint endpoint, RaftRequest request, Exception failure)
     {
