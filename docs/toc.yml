@@ -131,6 +131,8 @@
     href: runbooks/held-partitions.md
   - name: Files are corrupt
     href: runbooks/corruption.md
+  - name: Add, replace or decommission a node
+    href: runbooks/nodes.md
   - name: Upgrading
     href: runbooks/upgrading.md
   - name: Rolling back to Apache Kafka
@@ -163,6 +165,8 @@
     href: reference/outbox.md
   - name: Memory
     href: reference/memory.md
+  - name: Failover, stalled volumes and slow brokers
+    href: reference/failover.md
   - name: Disks and JBOD
     href: reference/disks.md
   - name: Lost, empty and returning disks
