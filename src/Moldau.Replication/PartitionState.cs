@@ -21,6 +21,10 @@ public sealed class PartitionState
     // The last epoch in which this replica has reached the high watermark of its leader.
     private int? caughtUpIn;
 
+    // The offset after the last record that this leader has acknowledged without waiting for its commit.
+    private Offset acknowledgedEarly = Offset.None;
+    private HandOver? handOver;
+
     /// <summary>Initializes a replica without a known leader.</summary>
     /// <param name="self">Id of this node.</param>
     /// <param name="countsFlushedOnly">Whether only flushed records of this node count for the high watermark
@@ -93,6 +97,9 @@ public sealed class PartitionState
     /// <summary>Gets <c>min.insync.replicas</c> of the topic.</summary>
     public int MinInSyncReplicas { get; private set; } = 1;
 
+    /// <summary>Gets or sets whether a reassignment removes this replica, so that the next member of the ISR may end its leadership.</summary>
+    public bool IsBeingRemoved { get; set; }
+
     /// <summary>Sets the offsets of a log that was opened. The high watermark of the checkpoint is limited to the log.</summary>
     public void LogOpened(Offset logStart, Offset logEnd, Offset flushed, Offset checkpointedHighWatermark)
     {
@@ -135,7 +142,7 @@ public sealed class PartitionState
         bool isNewEpoch = leaderEpoch != LeaderEpoch,
             isNewer = partitionEpoch != PartitionEpoch;
         if (!IsLeader)
-            LeadingSince = leaderEpoch;
+            (LeadingSince, acknowledgedEarly, handOver) = (leaderEpoch, Offset.None, null);
         if (!isr.Contains(self))
             InSyncSince = int.MaxValue;
         else if (InSyncSince == int.MaxValue)
@@ -224,6 +231,8 @@ public sealed class PartitionState
         bool hasNewLogStart = fetch.LogStart != follower.LogStart;
         follower.Fetched(fetch, nowMs);
         bool mayJoin = !follower.IsInSync && fetch.Offset >= HighWatermark && fetch.Offset >= EpochStart;
+        if (mayJoin && IsBeingRemoved && !follower.IsExcluded)
+            mayJoin = PrepareHandOver(inSync.Lowest(fetch.Offset, LogEnd, nowMs), mayBeUnreadable: false, nowMs);
         IsrChange? change = mayJoin ? inSync.Add(follower, LeaderEpoch, PartitionEpoch) : null;
         return new FollowerFetchResult(ErrorCode.None, Advance(nowMs), hasNewLogStart, change);
     }
@@ -303,6 +312,37 @@ public sealed class PartitionState
     /// <summary>Returns whether this node leads, and a follower has lately fetched all that it had.</summary>
     public bool KeepsUp(BrokerId follower, long nowMs, long withinMs) => inSync.Find(follower)?.LastCaughtUpMs >= nowMs - withinMs;
 
+    /// <summary>Returns whether writes with <c>acks=1</c> wait for the followers, because this leader is about to be replaced.</summary>
+    public bool IsHandingOver(long nowMs) => handOver?.Lasts(nowMs) == true;
+
+    /// <summary>Returns whether the records below an offset may be acknowledged with <c>acks=1</c> now, and notes that they are.</summary>
+    public bool TryAcknowledgeEarly(Offset end, long nowMs)
+    {
+        if (IsHandingOver(nowMs) && end > HighWatermark && end > inSync.Lowest(end, LogEnd, nowMs))
+            return false;
+        if (end > acknowledgedEarly)
+            acknowledgedEarly = end;
+        return true;
+    }
+
+    /// <summary>
+    /// Begins or continues a hand-over. Returns whether the leadership may move: the followers have all acknowledged records, or their
+    /// time is up.
+    /// </summary>
+    public bool PrepareHandOver(bool mayBeUnreadable, long nowMs) =>
+        !HasFollowers || PrepareHandOver(inSync.Lowest(LogEnd, LogEnd, nowMs), mayBeUnreadable, nowMs);
+
+    /// <summary>Returns, once, the acknowledged offsets that the successor of this leader has not confirmed; null if there are none.</summary>
+    public (Offset From, Offset To)? TakeUnreplicated(BrokerId successor)
+    {
+        if (inSync.Find(successor) is not { } follower)
+            return null;
+        Offset from = follower.LogEnd > HighWatermark ? follower.LogEnd : HighWatermark,
+            to = acknowledgedEarly;
+        acknowledgedEarly = Offset.None;
+        return from < to ? (from, to) : null;
+    }
+
     /// <summary>Returns the lowest log start of the live replicas.</summary>
     public Offset LowestLogStart(Offset ownLogStart) => inSync.LowestLogStart(ownLogStart);
 
@@ -375,6 +415,15 @@ public sealed class PartitionState
         caughtUpIn == LeaderEpoch.Value ? LeaderEpoch.Value
         : PartitionEpoch < 0 && leader != self ? next.Value + 1
         : next.Value;
+
+    private bool PrepareHandOver(Offset replicated, bool mayBeUnreadable, long nowMs)
+    {
+        if (!IsHandingOver(nowMs))
+            handOver = new HandOver(nowMs);
+        return handOver!.Continue(replicated, mayBeUnreadable, nowMs)
+            || acknowledgedEarly <= replicated
+            || acknowledgedEarly <= HighWatermark;
+    }
 
     private void FindKafkaReplicas() => HasKafkaReplica = Replicas.Any(id => id != self && brokers.IsKafka(id));
 

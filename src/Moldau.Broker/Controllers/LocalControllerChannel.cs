@@ -1,5 +1,6 @@
 using Moldau.Broker.Publishing;
 using Moldau.Broker.Quotas;
+using Moldau.Metadata.Control;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
@@ -21,6 +22,8 @@ internal sealed class LocalControllerChannel(
     MutationQuotaLimiter? quotas = null
 ) : IControllerChannel
 {
+    private static readonly TimeSpan HandOverRetry = TimeSpan.FromMilliseconds(50);
+
     public async Task<ControllerAnswer<TResponse>> SendAsync<TResponse>(
         IRequest<TResponse> request,
         short version,
@@ -38,9 +41,33 @@ internal sealed class LocalControllerChannel(
         // As in Kafka, a request without time changes nothing.
         if (timeoutMs <= 0)
             return new ControllerAnswer<TResponse>(ErrorCode.RequestTimedOut, null);
-        var gate = new OperationGate();
-        Task<ControllerAnswer<TResponse>> work = RunAsync(operation, request, version, access, gate);
         var timeout = TimeSpan.FromMilliseconds(timeoutMs);
+        long began = scheduler.Time.GetTimestamp();
+        for (TimeSpan waited = default; waited < timeout; waited = scheduler.Time.GetElapsedTime(began))
+        {
+            // A leader's followers get at most half of the caller's time to catch up (docs/adr/0056).
+            bool mayWait = request.Key is ApiKey.ElectLeaders or ApiKey.AlterPartitionReassignments && waited + HandOverRetry < timeout / 2;
+            var gate = new OperationGate();
+            ControllerAnswer<TResponse> answer = await InTimeAsync(
+                RunAsync(operation, request, version, access, gate, mayWait),
+                gate,
+                timeout - waited
+            );
+            if (answer.Error != ErrorCode.OperationNotAttempted)
+                return answer;
+            await scheduler.Delay(HandOverRetry);
+        }
+
+        return new ControllerAnswer<TResponse>(ErrorCode.RequestTimedOut, null);
+    }
+
+    private async Task<ControllerAnswer<TResponse>> InTimeAsync<TResponse>(
+        Task<ControllerAnswer<TResponse>> work,
+        OperationGate gate,
+        TimeSpan timeout
+    )
+        where TResponse : class, IResponse, new()
+    {
         if (await work.EndsWithinAsync(timeout, scheduler))
             return await work;
         // As in Kafka, the timeout ends the wait in the queue. An operation that has begun gets the time for its flush.
@@ -55,17 +82,26 @@ internal sealed class LocalControllerChannel(
         IRequest<TResponse> request,
         short version,
         Access access,
-        OperationGate gate
+        OperationGate gate,
+        bool mayWait
     )
         where TResponse : class, IResponse, new()
     {
         MutationQuota? quota = quotas?.For(request.Key, version, access);
+        bool isHeldBack = false;
         CommittedResult<TResponse> result = await controller.SubmitAsync(
-            (core, context) => operation.Run(core, context with { Quota = quota }, request),
+            (core, context) =>
+            {
+                ControllerResult<TResponse> planned = operation.Run(core, context with { Quota = quota }, request);
+                isHeldBack = mayWait && core.HoldsBack(planned.Records, context.NowMs);
+                return isHeldBack ? planned with { Records = [] } : planned;
+            },
             version,
             access,
             gate
         );
+        if (isHeldBack)
+            return new ControllerAnswer<TResponse>(ErrorCode.OperationNotAttempted, null);
         // A client that is told of a new topic must find it here.
         if (result.Error == ErrorCode.None && operation.IsForClients)
             await metadata.WaitForAsync(result.Offset);

@@ -56,6 +56,15 @@ internal sealed class BrokerLifecycle(
     /// </summary>
     private static readonly TimeSpan ControlledShutdownTime = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a stopping broker lets its followers catch up. With the controlled shutdown, that stays below those 10 seconds.</summary>
+    private static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(3);
+
+    /// <summary>Interval of heartbeats while the controller decides about a stall, or waits for a hand-over.</summary>
+    private static readonly TimeSpan DecisionPoll = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>For how long beyond its limit a stall causes such heartbeats.</summary>
+    private const int DecisionMs = 3_000;
+
     private readonly FailureReports reports = new(
         node.Purgatory,
         TimeSpan.FromMilliseconds(node.Options.Values.Get(LogKeys.LogDirFailureTimeoutMs)),
@@ -88,6 +97,9 @@ internal sealed class BrokerLifecycle(
     /// <summary>Gets what measures the delays that heartbeats report; null if this broker does not take part in demotion.</summary>
     public DelayMeter? Delays { get; init; }
 
+    /// <summary>Gets what gives up the leaderships of this broker; null if it has no partitions.</summary>
+    public LeaderHandOver? HandOver { get; init; }
+
     // The only broker is never fenced early, and stays idle.
     private bool IsWatched => FastFailover.MayBeFencedEarly(node.Options.Values) && node.Metadata.Image.Cluster.Brokers.Count > 1;
 
@@ -119,6 +131,7 @@ internal sealed class BrokerLifecycle(
         if (BeforeFirstHeartbeat is not null)
             await BeforeFirstHeartbeat(cancellation);
         isBeating = true;
+        Delays?.StallsChanged += Wake;
         node.Session.PeerLost += () => _ = IsWatched ? node.Scheduler.Start("early heartbeat", HurryAsync) : null;
         DirectoriesChanged();
         await node.Purgatory.WaitAsync(unfenced, long.MaxValue, cancellation);
@@ -144,6 +157,8 @@ internal sealed class BrokerLifecycle(
     {
         if (clean && isBeating && node.Options.Values.Get(NodeKeys.ControlledShutdownEnable))
         {
+            if (HandOver is not null)
+                await HandOver.PrepareAsync(CatchUpTime);
             wantsShutDown = true;
             Wake();
             await node.Purgatory.WaitAsync(canShutDown, node.Purgatory.DeadlineAfter(ControlledShutdownTime), CancellationToken.None);
@@ -164,6 +179,8 @@ internal sealed class BrokerLifecycle(
             Begin(epoch);
         Uuid[] offline = OfflineDirectories();
         await SettleAsync(offline);
+        // An operator who prefers waiting for a frozen broker to a leader change also waits for a stalled volume.
+        DirectoryStall[] stalls = IsWatched ? Delays?.Stalls.Sample() ?? [] : [];
         long sentAt = node.Scheduler.Time.GetTimestamp();
         BrokerHeartbeatResponse? response = await controller.SendOwnAsync(
             new BrokerHeartbeatRequest
@@ -174,11 +191,17 @@ internal sealed class BrokerLifecycle(
                 WantShutDown = wantsShutDown,
                 OfflineLogDirs = [.. offline],
                 CordonedLogDirs = CordonedDirectories(),
-                UnknownTags = RecentDelay.ToTags(Delays?.Latest ?? []),
+                UnknownTags =
+                [
+                    .. RecentDelay.ToTags(Delays?.Latest ?? []) ?? [],
+                    .. DirectoryStall.ToTags(stalls),
+                    .. HandOver?.Report(stalls.Any(static each => each.IsOverdue), wantsShutDown) ?? [],
+                ],
             }
         );
         HandleResponse(response, offline, sentAt);
-        return NextTurn.Within(PauseAfter(response));
+        HandOver?.Answered(response?.UnknownTags);
+        return NextTurn.Within(PauseAfter(response, stalls));
     }
 
     private async Task InTimeAsync(Func<CancellationToken, Task> step, CancellationToken cancellation)
@@ -285,10 +308,12 @@ internal sealed class BrokerLifecycle(
             await Previous.EndAsync(epoch);
     }
 
-    private TimeSpan PauseAfter(BrokerHeartbeatResponse? response)
+    private TimeSpan PauseAfter(BrokerHeartbeatResponse? response, DirectoryStall[] stalls)
     {
         if (wantsShutDown && !canShutDown.IsDone)
             return ShutdownPoll;
+        if (HandOver?.IsAwaited == true || stalls.Any(static each => each.IsSuspect && each.ForMs < each.LimitMs + DecisionMs))
+            return DecisionPoll;
         int intervalMs = node.Options.Values.Get(NodeKeys.BrokerHeartbeatIntervalMs);
         var interval = TimeSpan.FromMilliseconds(IsWatched ? Math.Min(intervalMs, FastFailover.HeartbeatIntervalMs) : intervalMs);
         return response is null && interval > HeartbeatRetry ? HeartbeatRetry : interval;

@@ -76,7 +76,7 @@ internal static class NodeComposition
         }
 
         Add(new PublisherPart(node, quorum, partitions, backup, parts));
-        Add(new RegistrationPart(node, roles, storage, quorum, listeners, replication, backup, delays));
+        Add(new RegistrationPart(node, roles, storage, quorum, listeners, partitions, replication, backup, delays));
         if (tiering is not null)
             Add(new StoreClaimPart(node, storage, tiering));
         if (backup is not null)

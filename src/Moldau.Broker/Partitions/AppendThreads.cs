@@ -1,4 +1,5 @@
 using Moldau.Broker.Scheduling;
+using Moldau.Metadata.Demoting;
 using Moldau.Protocol.Compression;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
@@ -32,6 +33,12 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
     // Few records compress better. A batch that does is decompressed again, with more memory.
     private const int ExpectedRatio = 8;
 
+    /// <summary>The time after which a stalled leader has been replaced, if the controller can replace it.</summary>
+    private const int DecisionMs = 1500;
+
+    /// <summary>How often a request that waits for room checks whether this broker still leads.</summary>
+    private static readonly TimeSpan LeaderCheck = TimeSpan.FromMilliseconds(100);
+
     private readonly DirectoryThreads threads = new(scheduler);
 
     /// <summary>Runs appends on blocking threads, one at a time, with one change of threads for each disk, when its backlog has room.</summary>
@@ -50,7 +57,14 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
         {
             AppendBacklog? backlog = disk.First().Partition?.Writer.Backlog;
             long bytes = disk.Sum(static each => (long)each.Bytes);
-            await (backlog?.ReserveAsync(bytes) ?? Task.CompletedTask);
+            IPartition[] targets = [.. disk.Select(static each => each.Partition).OfType<IPartition>()];
+            if (backlog is not null && !await ReserveUnlessReplacedAsync(backlog, bytes, targets))
+            {
+                // Refusals need no thread of the stalled directory.
+                disk.ToList().ForEach(append);
+                continue;
+            }
+
             try
             {
                 await RunAllAsync(new Queue<T>(disk), append, refuse);
@@ -61,6 +75,39 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
             }
         }
     }
+
+    // Returns false if all partitions have got other leaders. A write to a stalled volume can block in the file system, and would keep its
+    // producer from the next leader. So it is not begun while the controller may still decide.
+    private async Task<bool> ReserveUnlessReplacedAsync(AppendBacklog backlog, long bytes, IPartition[] targets)
+    {
+        while (Array.Exists(targets, MayBeReplacedSoon))
+            await scheduler.Delay(LeaderHandOver.Poll);
+        Task? reserved = null;
+        while (!Array.TrueForAll(targets, static each => each.Succession.IsReplaced))
+        {
+            reserved ??= backlog.ReserveAsync(bytes);
+            if (await reserved.EndsWithinAsync(LeaderCheck, scheduler))
+                return true;
+        }
+
+        if (reserved is not null)
+            _ = ReturnAsync(reserved);
+        return false;
+
+        async Task ReturnAsync(Task turn)
+        {
+            await turn;
+            backlog.Return(bytes);
+        }
+    }
+
+    private static bool MayBeReplacedSoon(IPartition partition) =>
+        partition
+            is {
+                Replicas.HasOtherReplicas: true,
+                Succession.IsReplaced: false,
+                StalledFor.TotalMilliseconds: >= DirectoryStall.ReportedMs and < DecisionMs
+            };
 
     private async Task RunAllAsync<T>(Queue<T> left, Action<T> append, Action<T> refuse)
         where T : IDelayedAppend

@@ -9,6 +9,30 @@ namespace Moldau.Broker.Partitions;
 /// <summary>Waits until records are committed.</summary>
 internal static class CommitWait
 {
+    /// <summary>How often a write checks whether the hand-over for which it waits was called off. That wakes nobody.</summary>
+    private static readonly TimeSpan HandOverCheck = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Waits for a result of <see cref="PartitionSuccession.AcknowledgeEarly"/>. Returns REQUEST_TIMED_OUT at the deadline.</summary>
+    public static async ValueTask<ErrorCode> WaitForFollowersAsync(
+        this IPartition partition,
+        long offset,
+        LeaderEpoch epoch,
+        Purgatory purgatory,
+        long deadline
+    )
+    {
+        while (true)
+        {
+            var waiter = new Waiter { Operation = DelayedOperation.Produce };
+            partition.Watchers.Add(waiter);
+            if (partition.Succession.AcknowledgeEarly(offset, epoch) is { } result)
+                return result;
+            long next = Math.Min(deadline, purgatory.DeadlineAfter(HandOverCheck));
+            if (!await purgatory.WaitAsync(waiter, next, CancellationToken.None) && next == deadline)
+                return ErrorCode.RequestTimedOut;
+        }
+    }
+
     /// <summary>
     /// Waits until all records that this node has appended below an offset are committed. Returns NONE, REQUEST_TIMED_OUT at the deadline,
     /// NOT_LEADER_OR_FOLLOWER if the leader epoch has changed since the append, or KAFKA_STORAGE_ERROR if the log directory has failed.

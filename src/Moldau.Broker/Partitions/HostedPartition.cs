@@ -44,6 +44,7 @@ internal sealed class HostedPartition : IPartition
         Reader = new PartitionReader(this);
         Replicas = new PartitionReplicas(this, shared, this.replication);
         Follower = new PartitionFollower(this, shared, self);
+        Succession = new PartitionSuccession(this, shared, this.replication.HandOver);
     }
 
     public TopicPartition Name { get; }
@@ -57,6 +58,8 @@ internal sealed class HostedPartition : IPartition
     public PartitionReader Reader { get; }
 
     public PartitionReplicas Replicas { get; }
+
+    public PartitionSuccession Succession { get; }
 
     /// <summary>Gets the part that changes the log for another leader.</summary>
     public PartitionFollower Follower { get; }
@@ -103,6 +106,10 @@ internal sealed class HostedPartition : IPartition
 
     public bool IsHanging => Log.Directory.IsHanging;
 
+    public TimeSpan StalledFor => Log.Directory.StalledFor;
+
+    public bool IsOutOfSync => Applied?.Isr.Contains(self) == false;
+
     public object Disk => Log.Directory;
 
     public long LogStartOffset => Log.LogStartOffset;
@@ -137,7 +144,10 @@ internal sealed class HostedPartition : IPartition
         }
     }
 
-    public Standing Standing => Applied is { } known && replication.Peers is { } peers ? peers.StandingOf(known) : Standing.Current;
+    public Standing Standing =>
+        Succession.Successor is not null ? Standing.Doubtful
+        : Applied is { } known && replication.Peers is { } peers ? peers.StandingOf(known)
+        : Standing.Current;
 
     public ErrorCode CheckLeader(int clientEpoch, bool leaderOnly = true)
     {
@@ -190,6 +200,7 @@ internal sealed class HostedPartition : IPartition
                 if (!Log.TryBeginEpoch(epoch, out Offset end))
                     return false;
                 state.EpochBegins(end, nowMs);
+                Succession.ReportUnreplicated(registration.Leader);
             }
 
             Follower.MetadataChanging(registration);
@@ -203,6 +214,7 @@ internal sealed class HostedPartition : IPartition
                 nowMs
             );
             Applied = registration;
+            state.IsBeingRemoved = registration.RemovingReplicas.Contains(self);
             Replicas.ExcludeReplicas(nowMs);
             Log.HasReplicaOutOfSync = state.HasReplicaOutOfSync;
             Log.IsFollower = !state.IsLeader && Replicas.HasOtherReplicas;

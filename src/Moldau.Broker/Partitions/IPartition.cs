@@ -27,6 +27,9 @@ internal interface IPartition
     /// <summary>Gets the part that tracks the followers and the ISR.</summary>
     PartitionReplicas Replicas { get; }
 
+    /// <summary>Gets the part that passes the leadership on.</summary>
+    PartitionSuccession Succession { get; }
+
     /// <summary>Gets the memory budget of the node, for work that reads records into memory.</summary>
     MemoryBudget Memory { get; }
 
@@ -43,6 +46,12 @@ internal interface IPartition
 
     /// <summary>Gets whether the disk has stopped answering.</summary>
     bool IsHanging { get; }
+
+    /// <summary>Gets for how long the flushes of the disk have made no progress.</summary>
+    TimeSpan StalledFor { get; }
+
+    /// <summary>Gets whether this replica is outside the ISR, as far as its metadata tell.</summary>
+    bool IsOutOfSync { get; }
 
     /// <summary>Gets what readers need to know about damaged records.</summary>
     ReplicaDamage Damage { get; }

@@ -65,8 +65,7 @@ internal sealed class PartitionApplier(
             opener.Start(next.Topics);
         foreach (PartitionChange change in changes.Deletes)
         {
-            if (next.Topics.Find(change.TopicId) is null && partitions.TryGet(change.TopicId, change.Partition, out HostedPartition? last))
-                backup?.Deleting(last);
+            Leave(change, next.Topics);
             Delete(change);
         }
 
@@ -176,6 +175,17 @@ internal sealed class PartitionApplier(
         bool canOtherLead = registration.Isr.Any(replica => replica != options.NodeId);
         if (canOtherLead && registration.DirectoryOf(options.NodeId) != Uuid.LostDirectory)
             assignments.Assign((change.TopicId, change.Partition), Uuid.LostDirectory);
+    }
+
+    // The topic was deleted, or the replica was reassigned.
+    private void Leave(PartitionChange change, TopicsImage topics)
+    {
+        if (!partitions.TryGet(change.TopicId, change.Partition, out HostedPartition? last))
+            return;
+        if (topics.Find(change.TopicId) is not { } topic)
+            backup?.Deleting(last);
+        else if (topic.Partition(change.Partition) is { } moved)
+            last.Succession.ReportUnreplicated(moved.Leader);
     }
 
     private void StopServing(PartitionChange change)

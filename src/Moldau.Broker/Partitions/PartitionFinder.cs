@@ -50,7 +50,9 @@ internal sealed class PartitionFinder(IPartitionTable partitions, MetadataCache 
         LeaderOf(partitions.Find(topicId, partition)) ?? LeaderIn(metadata.Image.Topics.Find(topicId), partition);
 
     private static (BrokerId Leader, LeaderEpoch Epoch)? LeaderOf(IPartition? hosted) =>
-        hosted is { Standing: Standing.Doubtful } ? (BrokerId.None, LeaderEpoch.None) : hosted?.Leadership;
+        hosted?.Succession.Successor is { } next ? (new BrokerId(next.Leader), new LeaderEpoch(next.Epoch))
+        : hosted is { Standing: Standing.Doubtful } ? (BrokerId.None, LeaderEpoch.None)
+        : hosted?.Leadership;
 
     private static (BrokerId Leader, LeaderEpoch Epoch) LeaderIn(TopicImage? topic, int partition) =>
         topic?.Partition(partition) is { } known

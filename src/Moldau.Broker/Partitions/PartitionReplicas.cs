@@ -88,14 +88,17 @@ internal sealed class PartitionReplicas(HostedPartition partition, GuardedState 
         try
         {
             FollowerFetchResult result;
+            bool isHandingOver;
             lock (shared.Gate)
             {
-                result = state.FollowerFetched(fetch, leaderEpoch, shared.NowMs);
+                long nowMs = shared.NowMs;
+                result = state.FollowerFetched(fetch, leaderEpoch, nowMs);
+                isHandingOver = state.IsHandingOver(nowMs);
                 if (result.HasAdvanced || result.Change is not null)
                     shared.Publish();
             }
 
-            if (result.HasAdvanced || result.HasNewLogStart)
+            if (result.HasAdvanced || result.HasNewLogStart || isHandingOver)
                 partition.Watchers.Wake();
             if (result.Change is { } change)
                 replication.RequestIsr(partition, change);

@@ -69,7 +69,7 @@ internal sealed class ReplicaSuspension(
         if (image.Features.MetadataVersion is { SupportsDirectories: true })
         {
             Return(image);
-            await SuspendAsync(image);
+            await SuspendAsync(image, stopped);
             await FollowStartsAsync(image);
         }
 
@@ -132,7 +132,7 @@ internal sealed class ReplicaSuspension(
         return 1;
     }
 
-    private async Task SuspendAsync(MetadataImage image)
+    private async Task SuspendAsync(MetadataImage image, CancellationToken stopped)
     {
         (HostedPartition Partition, PartitionRegistration Registration)[] stuck =
         [
@@ -148,21 +148,28 @@ internal sealed class ReplicaSuspension(
             return;
         Dictionary<int, IReadOnlySet<TopicPartition>> room = await FindRoomAsync(stuck);
         int count = 0;
-        foreach ((HostedPartition partition, PartitionRegistration registration) in stuck)
-        {
-            int others = registration.Isr.Count(broker => room.TryGetValue(broker, out var found) && found.Contains(partition.Name));
-            // The answers took a while.
-            if (others > 0 && HandsOver(partition, registration) && Report(partition, registration, Uuid.LostDirectory) > 0)
-                logger.DamagedLeaderResigns(partition.Name.ToString());
-            if (
-                others >= Math.Clamp(partition.Replicas.MinInSyncReplicas, 1, registration.Replicas.Length)
-                && !partition.Log.CanStoreRecords
-            )
-                count += Report(partition, registration, Uuid.LostDirectory);
-        }
-
+        List<(HostedPartition Partition, PartitionRegistration Registration)> waiting = [.. stuck];
+        do waiting.RemoveAll(replica => TrySuspend(replica.Partition, replica.Registration));
+        while (waiting.Count > 0 && await Scheduler.PauseAsync(LeaderHandOver.Poll, stopped));
         if (count > 0)
             logger.ReplicasSuspended(count);
+
+        // Returns false while a leader waits for its followers. The reason may have ended meanwhile.
+        bool TrySuspend(HostedPartition partition, PartitionRegistration registration)
+        {
+            int others = registration.Isr.Count(broker => room.TryGetValue(broker, out var found) && found.Contains(partition.Name));
+            bool resigns = others > 0 && HandsOver(partition, registration),
+                leaves =
+                    others >= Math.Clamp(partition.Replicas.MinInSyncReplicas, 1, registration.Replicas.Length)
+                    && !partition.Log.CanStoreRecords;
+            if ((resigns || leaves) && !partition.Succession.Prepare())
+                return false;
+            if (resigns && Report(partition, registration, Uuid.LostDirectory) > 0)
+                logger.DamagedLeaderResigns(partition.Name.ToString());
+            if (leaves)
+                count += Report(partition, registration, Uuid.LostDirectory);
+            return true;
+        }
     }
 
     private async Task<Dictionary<int, IReadOnlySet<TopicPartition>>> FindRoomAsync(

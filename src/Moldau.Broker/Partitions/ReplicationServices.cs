@@ -31,6 +31,9 @@ internal sealed record ReplicationServices(
     /// <summary>Gets what knows whether this broker may have been replaced; null if it never is.</summary>
     public PeerWatch? Peers { get; init; }
 
+    /// <summary>Gets what gives up the leaderships of this broker; null if nothing does.</summary>
+    public LeaderHandOver? HandOver { get; init; }
+
     /// <summary>Gets the current time in milliseconds of a monotonic clock.</summary>
     public long NowMs => Time is null ? 0 : Time.MonotonicMs;
 }

@@ -32,6 +32,9 @@ internal sealed class MetadataCache
     /// <summary>Gets the demotions in effect: none under a controller that would never end them, such as one of Apache Kafka.</summary>
     public DemotionSet Demotions => ControllerId is >= 0 and var id && !image.Cluster.HasDemotion(id) ? DemotionSet.Empty : demotions;
 
+    /// <summary>Gets the leaders that are newer than the image.</summary>
+    public SuccessorTable Successors { get; } = new();
+
     /// <summary>Raised when an image with other brokers or demotions has been published.</summary>
     public event Action? BrokersChanged;
 

@@ -394,6 +394,19 @@ public static class EventCatalog
         DistinctBy = [Client, User, Address, Partition, FirstOffset, Reason],
     };
 
+    public static readonly EventKind RecordsUnreplicated = new(
+        1089,
+        "records-unreplicated",
+        SubjectTypes.Topic,
+        "Offsets {firstOffset} to {lastOffset} of {subject}-{partition} were acknowledged with acks=1, and may be lost: the next leader has not confirmed them. Use acks=all for records that must survive a leader change",
+        "A leader was replaced before its successor had [caught up](../reference/failover.md#planned-leader-changes)."
+    )
+    {
+        IsWarning = true,
+        DistinctBy = [EventField.Partition, EventField.FirstOffset],
+        LogsVariants = true,
+    };
+
     public static readonly EventKind BrokerFenced = new(
         1090,
         "broker-fenced",
@@ -410,8 +423,8 @@ public static class EventCatalog
         1091,
         "broker-demoted",
         SubjectTypes.Broker,
-        "Broker {subject} was demoted[ for log directory {directory}]: {reason} ({durationMs} ms; cluster median {peerMs} ms)",
-        "A broker or log directory has stayed [much slower than its peers](../deploy/clusters.md#slow-brokers-and-disks). It loses its leaderships and leaves the ISRs."
+        "Broker {subject} was demoted[ for log directory {directory}]: {reason} ({durationMs} ms[; cluster median {peerMs} ms])",
+        "A log directory has stalled, or a broker or log directory has stayed [much slower than its peers](../deploy/clusters.md#slow-brokers-and-disks). It loses its leaderships and leaves the ISRs."
     )
     {
         IsWarning = true,
@@ -749,6 +762,7 @@ public static class EventCatalog
         FileRepaired,
         ScrubRequested,
         GapRequested,
+        RecordsUnreplicated,
         BrokerFenced,
         BrokerDemoted,
         DemotionEnded,

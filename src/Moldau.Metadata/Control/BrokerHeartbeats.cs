@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Moldau.Metadata.Demoting;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -73,6 +74,15 @@ internal sealed class BrokerHeartbeatState
 
     /// <summary>Gets or sets the delays that the last heartbeat has reported.</summary>
     internal IReadOnlyList<RecentDelay> Delays { get; set; } = [];
+
+    /// <summary>Gets or sets the stalls that the last heartbeat has reported.</summary>
+    internal ImmutableArray<DirectoryStall> Stalls { get; set; } = [];
+
+    /// <summary>Gets or sets whether the followers have all that the broker has acknowledged; null if it need not be asked.</summary>
+    internal bool? IsReadyToHandOver { get; set; }
+
+    /// <summary>Gets or sets the last period in which elections were due that replace the broker as a leader; null if there was none.</summary>
+    internal (long SinceMs, long UntilMs)? HandOverWanted { get; set; }
 }
 
 /// <summary>

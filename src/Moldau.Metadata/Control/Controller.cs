@@ -24,6 +24,7 @@ public sealed class Controller
     private readonly MetadataQuorum quorum;
     private readonly BrokerHeartbeats heartbeats;
     private readonly FailureDetector failures;
+    private readonly HandOverControl handOvers;
     private readonly ConfigControl configs;
     private readonly AlterConfigsControl alterConfigs;
     private readonly FeatureControl features;
@@ -55,8 +56,9 @@ public sealed class Controller
         features = new FeatureControl(options, state, quorum, configs);
         var partitions = new PartitionControl(state, configs);
         cluster = new ClusterControl(options, state, quorum, heartbeats, partitions);
-        var demotions = new DemotionControl(options, state, quorum, heartbeats, configs, partitions);
-        heartbeatControl = new HeartbeatControl(state, cluster, heartbeats, failures, demotions, partitions);
+        handOvers = new HandOverControl(state, heartbeats);
+        var demotions = new DemotionControl(options, state, quorum, heartbeats, handOvers, configs, partitions);
+        heartbeatControl = new HeartbeatControl(state, cluster, heartbeats, failures, demotions, handOvers, partitions);
         var assignment = new PartitionAssignment(state, partitions, new ReplicaPlacer(state, heartbeats, options.Random));
         topicCreation = new TopicCreation(options, state, configs, assignment);
         topicDeletion = new TopicDeletion(options, state);
@@ -70,7 +72,7 @@ public sealed class Controller
         acls = new AclControl(options, state);
         scram = new ScramControl(state);
         tokens = new DelegationTokenControl(options, state);
-        tasks = new PeriodicTaskRunner(options, state, quorum, heartbeats, failures, demotions, partitions, elections);
+        tasks = new PeriodicTaskRunner(options, state, quorum, heartbeats, failures, demotions, handOvers, partitions, elections);
     }
 
     /// <summary>Gets whether this controller leads the quorum.</summary>
@@ -237,6 +239,12 @@ public sealed class Controller
         if (IsActive)
             failures.Refused(broker, nowMs);
     }
+
+    /// <summary>
+    /// Returns whether records replace a leader whose followers have yet to catch up (docs/adr/0056). The shell then drops them, and
+    /// repeats their operation a moment later.
+    /// </summary>
+    public bool HoldsBack(IReadOnlyList<MetadataRecord> records, long nowMs) => handOvers.HoldsBack(records, nowMs);
 
     /// <inheritdoc cref="BrokerHeartbeats.CutOffSinceMs"/>
     public long? CutOffSinceMs(int broker, long nowMs) =>

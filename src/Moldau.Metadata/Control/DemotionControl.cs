@@ -2,18 +2,21 @@ using System.Collections.Immutable;
 using Moldau.Metadata.Demoting;
 using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 
 namespace Moldau.Metadata.Control;
 
 /// <summary>
-/// Carries out what the <see cref="SlownessJudge"/> decides: records demotions, and takes leaderships and places in ISRs from demoted
-/// replicas (docs/adr/0036). They return as any replica does, when their leader asks for it.
+/// Carries out what the <see cref="SlownessJudge"/> and the <see cref="StallJudge"/> decide: records demotions, and takes leaderships and
+/// places in ISRs from demoted replicas (docs/adr/0036). They return as any replica does, when their leader asks for it.
 /// </summary>
 internal sealed class DemotionControl(
     ControllerOptions options,
     ControllerState state,
     MetadataQuorum quorum,
     BrokerHeartbeats heartbeats,
+    HandOverControl handOvers,
     ConfigControl configs,
     PartitionControl partitions
 )
@@ -30,6 +33,7 @@ internal sealed class DemotionControl(
     private const long ResignIntervalMs = 30_000;
 
     private readonly SlownessJudge judge = new(state, heartbeats);
+    private readonly StallJudge stalls = new(state, heartbeats);
     private (ClusterImage? Cluster, ImmutableArray<int> Voters, bool IsOn) cached;
     private (TopicsImage? Topics, ConfigurationsImage? Configs) enforced;
     private DemotionSet recalled = DemotionSet.Empty;
@@ -63,7 +67,16 @@ internal sealed class DemotionControl(
     internal void Activate(long nowMs)
     {
         judge.Activate();
+        stalls.Reset();
         (enforced, nextCheckMs) = (default, nowMs + CheckIntervalMs);
+    }
+
+    /// <summary>Takes the measurements of a heartbeat. A stall does not wait for the next regular check.</summary>
+    internal void Heard(BrokerRegistration broker, BrokerHeartbeatState session, List<UnknownTag>? tags, long nowMs)
+    {
+        (session.Delays, session.Stalls) = (RecentDelay.FromTags(tags), DirectoryStall.FromTags(tags));
+        if (stalls.IsExamining || stalls.SuspectsOf(broker, session).Any())
+            nextCheckMs = Math.Min(nextCheckMs, nowMs);
     }
 
     /// <summary>Takes the next step that is due; null if there is none. Its records must be replayed before the next call.</summary>
@@ -71,9 +84,13 @@ internal sealed class DemotionControl(
     {
         if (nowMs < NextDeadlineMs)
             return null;
+        if (IsOn && stalls.Prepare(nowMs))
+            return new ControllerResult<PeriodicTask>([new MetadataRecord(new NoOpRecord(), 0)], PeriodicTask.NoOp, false);
         judge.Prepare(nowMs);
+        nextCheckMs = nowMs + CheckIntervalMs;
         ControllerResult<PeriodicTask>? result = End(nowMs) ?? Begin(nowMs) ?? Enforce(nowMs) ?? Resign(nowMs);
-        nextCheckMs = result is null ? nowMs + CheckIntervalMs : nowMs;
+        if (result is not null)
+            nextCheckMs = nowMs;
         return result;
     }
 
@@ -107,19 +124,31 @@ internal sealed class DemotionControl(
                 : nowMs < holdUntilMs ? new DemotionChange(demotion, DemotionCause.Needed, null)
                 : judge.Review(demotion, nowMs);
             if (change is not null)
-                return Record(state.Demotions.All.Remove(demotion), change);
+                return Record(change);
         }
 
         return null;
     }
 
-    private ControllerResult<PeriodicTask>? Begin(long nowMs) =>
-        IsOn && nowMs >= holdUntilMs + AfterShutdownMs && judge.FindSlow(nowMs) is { } slow
-            ? Record(state.Demotions.All.Add(slow.Demotion), slow)
-            : null;
+    private ControllerResult<PeriodicTask>? Begin(long nowMs)
+    {
+        if (!IsOn || nowMs < holdUntilMs + AfterShutdownMs)
+            return null;
+        foreach ((BrokerRegistration broker, DirectoryStall stall) in stalls.FindStalled())
+        {
+            if (judge.ChangeFor(broker, stall, nowMs) is { } change)
+                return Record(change);
+        }
 
-    private static ControllerResult<PeriodicTask> Record(ImmutableArray<Demotion> demotions, DemotionChange change) =>
-        new([DemotionSet.RecordOf(demotions)], PeriodicTask.ChangeDemotions, false) { Demotion = change };
+        return judge.FindSlow(nowMs) is { } slow ? Record(slow) : null;
+    }
+
+    private ControllerResult<PeriodicTask> Record(DemotionChange change)
+    {
+        ImmutableArray<Demotion> all = state.Demotions.All;
+        MetadataRecord record = DemotionSet.RecordOf(change.Begins ? all.Add(change.Demotion) : all.Remove(change.Demotion));
+        return new([record], PeriodicTask.ChangeDemotions, false) { Demotion = change };
+    }
 
     // Repeated after each change, because demoted replicas also come with new partitions, and return to ISRs while they are needed.
     private ControllerResult<PeriodicTask>? Enforce(long nowMs)
@@ -139,24 +168,39 @@ internal sealed class DemotionControl(
         foreach (TopicIdPartition id in affected.Distinct())
         {
             PartitionRegistration partition = state.Topics.Partition(id.TopicId, id.Partition)!;
-            // A member that has just failed is still in the ISR, and cannot take over.
-            if (partition.HasLeader && partition.Isr.All(member => there.Contains(member) || state.Demotions.Covers(partition, member)))
+            // A member that has just failed or stalled is still in the ISR, and cannot take over.
+            if (
+                partition.HasLeader
+                && partition.Isr.All(member =>
+                    (there.Contains(member) && !IsStalled(member, partition.DirectoryOf(member)))
+                    || state.Demotions.Covers(partition, member)
+                )
+            )
                 partitions.AddDemoted(id, records);
             else
                 isComplete = false;
         }
 
+        if (records.RemoveAll(record => handOvers.HoldsBack(record, nowMs)) > 0)
+            (isComplete, nextCheckMs) = (false, nowMs + HandOverControl.RetryMs);
         enforced = isComplete && records.Count == 0 ? (state.Topics, state.Image.Configs) : default;
         return records.Count == 0 ? null : new ControllerResult<PeriodicTask>(records, PeriodicTask.DemoteReplicas, false);
     }
 
     private bool IsThere(BrokerRegistration broker, long nowMs) => broker.IsActive && heartbeats.IsThere(broker, nowMs);
 
+    private bool IsStalled(int broker, Uuid? directory) =>
+        state.Cluster.Broker(broker) is { } known
+        && heartbeats.Find(known)?.Stalls.Any(each => each.Directory == directory && each.IsSuspect) == true;
+
     private ControllerResult<PeriodicTask>? Resign(long nowMs)
     {
         if (nowMs < nextResignMs || options.LocalBroker is null || !state.Demotions.Covers(options.NodeId, options.MetadataDirectory))
             return null;
         if (quorum.NodeIds.Length == 1 || quorum.NodeIds.Any(id => state.Cluster.Broker(id) is { } voter && !IsThere(voter, nowMs)))
+            return null;
+        // The other voters commit without this one. A resignation has to be stored, and would stop the quorum until they miss their leader.
+        if (IsStalled(options.NodeId, options.MetadataDirectory))
             return null;
         nextResignMs = nowMs + ResignIntervalMs;
         return ControllerResult<PeriodicTask>.Of(PeriodicTask.Resign);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Moldau.Metadata.Demoting;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
@@ -13,6 +12,7 @@ internal sealed class HeartbeatControl(
     BrokerHeartbeats heartbeats,
     FailureDetector failures,
     DemotionControl demotions,
+    HandOverControl handOvers,
     PartitionControl partitions
 )
 {
@@ -45,7 +45,7 @@ internal sealed class HeartbeatControl(
 
         BrokerHeartbeatState session = heartbeats.Renew(state.Cluster, broker, context.NowMs);
         failures.Heard(session);
-        session.Delays = RecentDelay.FromTags(request.UnknownTags);
+        demotions.Heard(broker, session, request.UnknownTags, context.NowMs);
         bool caughtUp = request.CurrentMetadataOffset >= state.RegistrationOffset(broker.Id);
         BrokerState current =
             broker.Fenced ? BrokerState.Fenced
@@ -72,6 +72,7 @@ internal sealed class HeartbeatControl(
                 IsCaughtUp = caughtUp,
                 IsFenced = next is BrokerState.Fenced or BrokerState.ShutdownNow,
                 ShouldShutDown = next == BrokerState.ShutdownNow,
+                UnknownTags = handOvers.Exchange(session, request, context.NowMs),
             },
             false
         );

@@ -45,6 +45,7 @@ internal sealed class PeriodicTaskRunner(
     BrokerHeartbeats heartbeats,
     FailureDetector failures,
     DemotionControl demotions,
+    HandOverControl handOvers,
     PartitionControl partitions,
     ElectionControl elections
 )
@@ -101,13 +102,8 @@ internal sealed class PeriodicTaskRunner(
                 return new ControllerResult<PeriodicTask>(records, PeriodicTask.ElectUncleanLeaders, false);
         }
 
-        if (options.AutoLeaderRebalance && nowMs >= nextRebalanceMs)
-        {
-            var records = new List<MetadataRecord>();
-            nextRebalanceMs = elections.Rebalance(records) ? nowMs : After(nowMs, options.LeaderImbalanceCheckIntervalMs);
-            if (records.Count > 0)
-                return new ControllerResult<PeriodicTask>(records, PeriodicTask.RebalanceLeaders, false);
-        }
+        if (options.AutoLeaderRebalance && nowMs >= nextRebalanceMs && Rebalance(nowMs) is [_, ..] elected)
+            return new ControllerResult<PeriodicTask>(elected, PeriodicTask.RebalanceLeaders, false);
 
         if (WritesNoOps && nowMs >= nextNoOpMs)
         {
@@ -116,6 +112,19 @@ internal sealed class PeriodicTaskRunner(
         }
 
         return ControllerResult<PeriodicTask>.Of(PeriodicTask.None);
+    }
+
+    private List<MetadataRecord> Rebalance(long nowMs)
+    {
+        var records = new List<MetadataRecord>();
+        nextRebalanceMs = elections.Rebalance(records) ? nowMs : After(nowMs, options.LeaderImbalanceCheckIntervalMs);
+        if (records.RemoveAll(record => handOvers.HoldsBack(record, nowMs)) > 0)
+        {
+            elections.Restart();
+            nextRebalanceMs = nowMs + HandOverControl.RetryMs;
+        }
+
+        return records;
     }
 
     private ControllerResult<PeriodicTask> Fence(BrokerRegistration broker, PeriodicTask reason)

@@ -10,6 +10,9 @@ internal sealed class SlownessJudge(ControllerState state, BrokerHeartbeats hear
     /// <summary>The first probation. Each relapse doubles it, up to 8 minutes.</summary>
     private const long ProbationMs = 30_000;
 
+    /// <summary>The part of the first probation after which a demotion gives way to that of a stalled volume. It doubles too.</summary>
+    private const long DisplacedMs = 5_000;
+
     private const int RelapsesMax = 4;
 
     /// <summary>The time after a probation within which another demotion is a relapse.</summary>
@@ -64,6 +67,25 @@ internal sealed class SlownessJudge(ControllerState state, BrokerHeartbeats hear
         return null;
     }
 
+    /// <summary>
+    /// Returns the demotion of a stalled directory, or first the end of a demotion in another rack that only serves its probation. Null if
+    /// that rack is still slow.
+    /// </summary>
+    internal DemotionChange? ChangeFor(BrokerRegistration broker, DirectoryStall stall, long nowMs)
+    {
+        if (HasRoomFor(broker))
+            return new DemotionChange(Demote(broker, stall.Directory, nowMs), DemotionCause.Stalled, null) { StalledMs = stall.ForMs };
+        if (
+            !state.Demotions.All.All(each =>
+                since.TryGetValue(each, out var known) && nowMs - known.QuickMs >= DisplacedMs << Math.Min(each.Relapses, RelapsesMax)
+            )
+        )
+            return null;
+        Demotion first = state.Demotions.All[0];
+        released[first.Broker] = (first.Relapses, nowMs + RelapseMs);
+        return new DemotionChange(first, DemotionCause.Displaced, null);
+    }
+
     /// <summary>Returns the end of a demotion; null if it goes on. Called for each demotion with each check.</summary>
     internal DemotionChange? Review(Demotion demotion, long nowMs)
     {
@@ -72,9 +94,14 @@ internal sealed class SlownessJudge(ControllerState state, BrokerHeartbeats hear
         DelayComparison? evidence = null;
         foreach (RecentDelay delay in DelaysOf(broker, nowMs).Where(each => each.Directory == demotion.Directory))
             evidence = Compare(delay);
-        (long quickMs, long tolerableMs) = since[demotion] = since.TryGetValue(demotion, out var known)
-            ? (evidence?.IsQuick == false ? nowMs : known.QuickMs, evidence?.IsTolerable == false ? nowMs : known.TolerableMs)
-            : (nowMs, nowMs);
+        bool isStalled =
+            broker.IsActive
+            && heartbeats.Find(broker)?.Stalls.Any(each => each.Directory == demotion.Directory && each.ForMs >= DirectoryStall.LimitMinMs)
+                == true;
+        (long quickMs, long tolerableMs) = since[demotion] =
+            since.TryGetValue(demotion, out var known) && !isStalled
+                ? (evidence?.IsQuick == false ? nowMs : known.QuickMs, evidence?.IsTolerable == false ? nowMs : known.TolerableMs)
+                : (nowMs, nowMs);
         // A slow broker may be fenced for a moment, and must not return to the ISRs for that.
         long probationMs = ProbationMs << (broker.Fenced ? 0 : Math.Min(demotion.Relapses, RelapsesMax));
         if (nowMs - quickMs < probationMs && nowMs - tolerableMs < ProbationMs << RelapsesMax)

@@ -17,10 +17,23 @@ public enum DemotionCause
 
     /// <summary>It ends, because a node does not take part in demotion.</summary>
     TurnedOff,
+
+    /// <summary>It begins, because the flushes of the directory make no progress.</summary>
+    Stalled,
+
+    /// <summary>It ends before the probation does, because a volume in another rack has stalled.</summary>
+    Displaced,
 }
 
 /// <summary>Represents the begin or end of a demotion.</summary>
 /// <param name="Demotion">The demotion.</param>
 /// <param name="Cause">The cause.</param>
 /// <param name="Evidence">The latest measurements; null if there are none.</param>
-public sealed record DemotionChange(Demotion Demotion, DemotionCause Cause, DelayComparison? Evidence);
+public sealed record DemotionChange(Demotion Demotion, DemotionCause Cause, DelayComparison? Evidence)
+{
+    /// <summary>Gets whether the demotion begins.</summary>
+    public bool Begins => Cause is DemotionCause.Slow or DemotionCause.Stalled;
+
+    /// <summary>Gets the time without progress, if the cause is a stall.</summary>
+    public int? StalledMs { get; init; }
+}

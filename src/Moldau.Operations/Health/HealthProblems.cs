@@ -81,7 +81,7 @@ internal static class HealthProblems
             where delay.IsDemoted
             select delay.Directory is null
                 ? $"broker {broker.Key} is demoted, because its process kept pausing"
-                : $"broker {broker.Key}: {delay.Directory} is demoted, because its flushes were slow",
+                : $"broker {broker.Key}: {delay.Directory} is demoted, because its flushes were slow or had stalled",
         ];
         AddPartitions(
             problems,

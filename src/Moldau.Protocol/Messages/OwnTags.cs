@@ -150,6 +150,18 @@ public static class OwnTags
 
         /// <summary>Without data. The sender is a later run of the broker, which has not registered yet (docs/adr/0011).</summary>
         public static readonly OwnField IsStarting = new(0x4D52);
+
+        /// <summary>The log directories whose flushes make no progress (docs/adr/0036).</summary>
+        public static readonly OwnField Stalls = new(0x4D53);
+
+        /// <summary>The partitions that a stalled broker leads, and in the response those that have another leader (docs/adr/0036).</summary>
+        public static readonly OwnField Leaders = new(0x4D54);
+
+        /// <summary>
+        /// From a broker that has served <c>acks=1</c>: 1 if it is ready to hand over, or 0 (int32). Without data in the response, which
+        /// asks it to get ready (docs/adr/0056).
+        /// </summary>
+        public static readonly OwnField HandOver = new(0x4D55);
     }
 
     /// <summary>The fields of DescribeAcls.</summary>

@@ -89,7 +89,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
         answer.TopicId = topic.Id;
         answer.IsInternal = TopicNames.IsInternal(topic.Name);
         answer.TopicAuthorizedOperations = AuthorizedOperations.Of(context.Access, ResourceType.Topic, topic.Name);
-        foreach ((int number, PartitionRegistration partition) in topic.Partitions)
+        foreach ((int number, PartitionRegistration published) in topic.Partitions)
         {
             if (number < from)
                 continue;
@@ -100,6 +100,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata, Lea
             }
 
             DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition entry = answer.Partitions.Add();
+            PartitionRegistration partition = leaders.Latest(topic, number, published);
             ErrorCode error = leaders.Check(context, image, partition);
             entry.ErrorCode = (short)error;
             entry.PartitionIndex = number;

@@ -83,7 +83,8 @@ internal sealed class FindCoordinatorHandler(
         if (FindServed(kind) is not { } runtime || metadata.Image.Topics.Find(runtime.Options.Topic.Name) is not { } topic)
             return ErrorCode.CoordinatorNotAvailable;
         int number = runtime.PartitionOf(key);
-        if (topic.Partition(number) is not { } partition || leaders.Check(context, metadata.Image, partition) != ErrorCode.None)
+        PartitionRegistration? partition = topic.Partition(number) is { } published ? leaders.Latest(topic, number, published) : null;
+        if (partition is null || leaders.Check(context, metadata.Image, partition) != ErrorCode.None)
             return ErrorCode.CoordinatorNotAvailable;
         // The partition's log may not be open yet, or its directory may have failed. Requests would get NOT_COORDINATOR, and an OffsetFetch
         // with that error crashes admin clients of librdkafka 2.16.

@@ -15,9 +15,10 @@ internal readonly struct TopicMetadataWriter(MetadataImage image, LeaderDirectio
         answer.Name = topic.Name;
         answer.TopicId = topic.Id;
         answer.IsInternal = TopicNames.IsInternal(topic.Name);
-        foreach ((int number, PartitionRegistration partition) in topic.Partitions)
+        foreach ((int number, PartitionRegistration published) in topic.Partitions)
         {
             MetadataResponse.MetadataResponsePartition entry = answer.Partitions.Add();
+            PartitionRegistration partition = leaders.Latest(topic, number, published);
             ErrorCode error = leaders.Check(context, image, partition);
             // Clients before v6 do not know LISTENER_NOT_FOUND.
             if (error == ErrorCode.ListenerNotFound && context.Version < 6)

@@ -1,6 +1,7 @@
 using Moldau.Broker.Controllers;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Replication;
+using Moldau.Metadata.Demoting;
 using Moldau.Protocol;
 using Moldau.Replication;
 using Moldau.Security;
@@ -70,7 +71,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         if (Admit(target, origin, out LeaderEpoch epoch) is not { } partition)
             return ValueTask.CompletedTask;
         long readableEnd = ReadableEnd(partition, origin.Isolation);
-        if (origin.Rack is { } rack && partition.Replicas.FollowerInRack(rack, origin.Listener, target.FetchOffset) is { } near)
+        if (origin.Rack is { } rack && PreferredReplica(partition, rack, origin, target.FetchOffset, readableEnd) is { } near)
         {
             target.Result = Succeeded(partition, readableEnd);
             target.Result.PreferredReplica = near;
@@ -206,6 +207,19 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
             ErrorCode.CorruptMessage => begun.Partition.Damage.ErrorAt(target.FetchOffset),
             _ => error,
         };
+
+    // A follower that no longer gets the records sends its consumers back to the leader. An error would not do: librdkafka stays with
+    // its replica while the leader is the same. A stalled follower may not know that it has left the ISR, and waits first, because the
+    // leader may send the consumer back.
+    private static BrokerId? PreferredReplica(IPartition partition, string rack, in FetchOrigin origin, long offset, long readableEnd)
+    {
+        bool isStuck =
+            partition.IsOutOfSync
+            || (origin.IsRepeated && offset >= readableEnd && partition.StalledFor.TotalMilliseconds >= DirectoryStall.LimitMinMs);
+        return isStuck && partition.Leading is null && partition.Leadership.Leader is { Value: >= 0 } leader
+            ? leader
+            : partition.Replicas.FollowerInRack(rack, origin.Listener, offset);
+    }
 
     // Followers name their epoch, and are refused by a leader that has another one.
     private static void MarkIfBeyondEnd(FetchTarget target, IPartition partition, in FetchOrigin origin, LeaderEpoch readIn)

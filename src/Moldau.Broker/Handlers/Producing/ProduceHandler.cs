@@ -90,6 +90,8 @@ internal sealed class ProduceHandler(
             return;
         }
 
+        if (context.Request.Acks == 1 && !pending.TryAcknowledgeEarly())
+            await WaitForFollowersAsync(context, pending);
         if (context.Request.Acks != -1 || pending.Count == 0)
             return;
         try
@@ -365,7 +367,7 @@ internal sealed class ProduceHandler(
         long? diskDeadline = null;
         for (int i = 0; i < pending.Count; i++)
         {
-            (IPartition partition, ProduceResponse.PartitionProduceResponse answer, long end, LeaderEpoch epoch) = pending[i];
+            (IPartition partition, _, long end, LeaderEpoch epoch) = pending[i];
             ErrorCode error = await partition.WaitForCommitAsync(
                 end,
                 epoch,
@@ -384,15 +386,32 @@ internal sealed class ProduceHandler(
             // The records are committed, but the ISR has shrunk below min.insync.replicas since the append.
             if (error == ErrorCode.None && !partition.Replicas.HasEnoughAfterAppend)
                 error = ErrorCode.NotEnoughReplicasAfterAppend;
-            if (error == ErrorCode.None)
-                continue;
-            answer.ErrorCode = (short)error;
-            answer.BaseOffset = -1;
-            answer.LogStartOffset = -1;
-            answer.LogAppendTimeMs = -1;
-            if (error == ErrorCode.NotLeaderOrFollower)
-                AddLeader(context, answer, partitions.LeaderOf(partition.Name.Topic, answer.Index));
+            Conclude(context, pending[i], error);
         }
+    }
+
+    // A leader that is about to be replaced acknowledges only what its successor has (docs/adr/0056).
+    private async Task WaitForFollowersAsync(Context context, PendingAppends pending)
+    {
+        long deadline = purgatory.DeadlineAfter(TimeSpan.FromMilliseconds(Math.Max(0, context.Request.TimeoutMs)));
+        for (int i = 0; i < pending.Count; i++)
+        {
+            Appended append = pending[i];
+            Conclude(context, append, await append.Partition.WaitForFollowersAsync(append.End, append.Epoch, purgatory, deadline));
+        }
+    }
+
+    private void Conclude(Context context, Appended append, ErrorCode error)
+    {
+        if (error == ErrorCode.None)
+            return;
+        (IPartition partition, ProduceResponse.PartitionProduceResponse answer, _, _) = append;
+        answer.ErrorCode = (short)error;
+        answer.BaseOffset = -1;
+        answer.LogStartOffset = -1;
+        answer.LogAppendTimeMs = -1;
+        if (error == ErrorCode.NotLeaderOrFollower)
+            AddLeader(context, answer, partitions.LeaderOf(partition.Name.Topic, answer.Index));
     }
 
     /// <summary>Represents the records for one partition, and their part of the response.</summary>
@@ -446,6 +465,9 @@ internal sealed class ProduceHandler(
             appends.Add(append);
             HasKafkaReplica |= append.Partition.Replicas.HasKafkaReplica;
         }
+
+        public bool TryAcknowledgeEarly() =>
+            appends.TrueForAll(static each => each.Partition.Succession.AcknowledgeEarly(each.End, each.Epoch) == ErrorCode.None);
 
         public void Clear()
         {

@@ -28,9 +28,17 @@ internal sealed class DelayMeter(NodeContext node, StoragePart storage) : NodePa
     private readonly Dictionary<LogDirectory, DirectorySampler> directories = [];
     private volatile IReadOnlyList<RecentDelay> latest = [];
     private BackgroundLoop? loop;
+    private int suspects;
 
     /// <summary>Gets the delays of which there are enough samples, that of the process first.</summary>
     public IReadOnlyList<RecentDelay> Latest => latest;
+
+    /// <summary>Gets the stalls of the log directories. Without fsync no write waits for a flush.</summary>
+    public StallMeter Stalls { get; } =
+        new(() => node.Options.Durability == FlushPolicy.Fsync ? storage.Store.Directories : [], () => node.Scheduler.Time.MonotonicMs);
+
+    /// <summary>Occurs when a log directory seems to have stalled, and when that has ended.</summary>
+    public event Action? StallsChanged;
 
     public override IEnumerable<IMetadataObserver> MetadataObservers => [this];
 
@@ -93,12 +101,21 @@ internal sealed class DelayMeter(NodeContext node, StoragePart storage) : NodePa
         {
             long nowMs = NowMs;
             (longestMs, tickedMs) = (Math.Max(longestMs, nowMs - tickedMs - TickMs), nowMs);
+            WatchStalls();
             if (nowMs < dueMs)
                 continue;
             Sample(nowMs, Math.Max(1, nowMs - sampledMs), longestMs);
             // Samples that a long pause has skipped are not made up for: it is one event.
             (sampledMs, longestMs, dueMs) = (nowMs, 0, Math.Max(dueMs + SampleMs, nowMs + SampleMs / 2));
         }
+    }
+
+    private void WatchStalls()
+    {
+        int before = suspects;
+        suspects = Stalls.Sample().Count(static each => each.IsSuspect);
+        if (suspects != before)
+            StallsChanged?.Invoke();
     }
 
     private void Sample(long nowMs, long elapsedMs, long pauseMs)

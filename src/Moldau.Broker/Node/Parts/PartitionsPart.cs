@@ -31,6 +31,9 @@ internal sealed class PartitionsPart(
     /// <summary>Gets the changes of ISRs that this node has requested. Set by the start.</summary>
     public IsrChangeSender IsrChanges => isrChanges!;
 
+    /// <summary>Gets what gives up the leaderships of this node. Set by the start.</summary>
+    public LeaderHandOver HandOver { get; private set; } = null!;
+
     private long LagMs => node.Options.Values.Get(ReplicationKeys.ReplicaLagTimeMaxMs);
 
     public override IEnumerable<ResourceUse> Resources => fetchSessions is null ? [] : [fetchSessions.Use()];
@@ -104,6 +107,7 @@ internal sealed class PartitionsPart(
         {
             Events = node.Events,
         };
+        HandOver = new LeaderHandOver(storage.Partitions, node.Metadata, node.Events, options.NodeId, node.Scheduler);
         isrExpiry = IsrExpiry.Start(storage.Partitions, LagMs, node.Scheduler);
         node.Metadata.BrokersChanged += isrExpiry.Wake;
         return Task.CompletedTask;
@@ -129,6 +133,7 @@ internal sealed class PartitionsPart(
             {
                 Demotions = () => node.Metadata.Demotions,
                 Peers = node.Peers,
+                HandOver = HandOver,
             },
             node.Events,
             node.Scheduler,

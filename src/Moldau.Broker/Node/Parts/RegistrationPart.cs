@@ -16,6 +16,7 @@ internal sealed class RegistrationPart(
     StoragePart storage,
     QuorumPart quorum,
     ListenersPart listeners,
+    PartitionsPart? partitions,
     ReplicationPart? replication,
     BackupPart? backup,
     DelayMeter? delays
@@ -90,6 +91,7 @@ internal sealed class RegistrationPart(
                 backup?.Comparison
             ),
             Delays = delays,
+            HandOver = partitions!.HandOver,
             QuorumProblem = () => quorum.Raft.Problem,
             BeforeFirstHeartbeat = storage.HadReplicas ? null : InheritAsync,
         };

@@ -26,7 +26,7 @@ internal sealed class TopicsPart(
     public ApplicationTopicCreation ApplicationCreation { get; private set; } = null!;
 
     /// <summary>Gets what decides whether clients are sent to a leader.</summary>
-    public LeaderDirections Leaders => new(node.Peers, node.Options.NodeId, node.Scheduler.Time);
+    public LeaderDirections Leaders => new(node.Peers, node.Metadata.Successors, node.Options.NodeId, node.Scheduler.Time);
 
     public override IEnumerable<ApiHandler> Handlers =>
         [

@@ -19,7 +19,7 @@ internal static class DemotionRules
         ClusterView view = status.View;
         string subject = delay.Directory is null
             ? $"Broker {broker} is demoted, because its process kept pausing. Longest pause in a second"
-            : $"Log directory {delay.Directory} of broker {broker} is demoted, because its flushes were slow. Time of a flush";
+            : $"Log directory {delay.Directory} of broker {broker} is demoted, because its flushes were slow or had stalled. Time of a flush";
         IEnumerable<string> peers =
             from peer in view.Delays.OrderBy(static each => each.Key)
             let slowest = peer.Value.Where(each => (each.Directory is null) == (delay.Directory is null)).Max(static each => each.MedianMs)
