@@ -51,8 +51,15 @@ internal sealed class SlowFaults(SimulatedWorld world, SimulatedCluster cluster,
     {
         if (world.NowTicks < slowUntil.GetValueOrDefault(node.Host.Name))
             return;
-        Slowness slowness = random.Chance(400)
-            ? Slowness.OfProcess(world, node.Host, random.Pick([200, 400, 1500]))
+        Slowness slowness =
+            random.Chance(300)
+                ? Slowness.OfStall(
+                    world,
+                    node.Host,
+                    random.Pick([0.3, 0.7, 3, 12]),
+                    random.Pick([null, SimulatedCluster.Data, SimulatedCluster.Removable])
+                )
+            : random.Chance(400) ? Slowness.OfProcess(world, node.Host, random.Pick([200, 400, 1500]))
             : Slowness.OfDisk(
                 world,
                 node.Host,
@@ -75,10 +82,15 @@ internal sealed class SlowFaults(SimulatedWorld world, SimulatedCluster cluster,
         if (cluster.Nodes.Any(node => IsSuspect(node) || !node.IsServing || node.IsStopping || node.DirectoryMayFail))
             return;
         world.Network.Heal();
-        bool isDisk = random.Chance(500);
+        bool isDisk = random.Chance(500),
+            isStall = random.Chance(300);
         Slowness[] all =
         [
-            .. cluster.Nodes.Select(node => isDisk ? Slowness.OfDisk(world, node.Host) : Slowness.OfProcess(world, node.Host)),
+            .. cluster.Nodes.Select(node =>
+                isStall ? Slowness.OfStall(world, node.Host, 3)
+                : isDisk ? Slowness.OfDisk(world, node.Host)
+                : Slowness.OfProcess(world, node.Host)
+            ),
         ];
         await PauseAsync(12, 20);
         Array.ForEach(all, static slowness => slowness.Dispose());

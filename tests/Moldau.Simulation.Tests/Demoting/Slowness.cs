@@ -24,10 +24,32 @@ internal sealed class Slowness : IDisposable
         return new Slowness(host);
     }
 
+    /// <summary>Stops all flushes of a machine for a time, or those of one log directory.</summary>
+    public static Slowness OfStall(SimulatedWorld world, SimulatedHost host, double seconds, string? directory = null)
+    {
+        world.Driver.Note($"stalls {directory ?? "all directories"} of {host.Name} for {seconds} s");
+        var slowness = new Slowness(host);
+        (host.DiskDelay, host.SlowDirectory) = (TimeSpan.FromSeconds(seconds), directory);
+        _ = world.Driver.Scheduler.Start("stall", () => slowness.CountDownAsync(world));
+        return slowness;
+    }
+
     public void Dispose()
     {
         if (!isOver)
             (host.DiskDelay, host.SlowDirectory, isOver) = (TimeSpan.Zero, null, true);
+    }
+
+    // All work that begins during the stall ends with it.
+    private async Task CountDownAsync(SimulatedWorld world)
+    {
+        for (
+            long end = world.NowTicks + host.DiskDelay.Ticks;
+            !isOver && world.NowTicks < end;
+            await world.Driver.Scheduler.Delay(TimeSpan.FromMilliseconds(20))
+        )
+            host.DiskDelay = TimeSpan.FromTicks(end - world.NowTicks);
+        Dispose();
     }
 
     private async Task StutterAsync(SimulatedWorld world, int pauseMs)
