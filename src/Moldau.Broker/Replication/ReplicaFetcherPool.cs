@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Moldau.Broker.Partitions;
 using Moldau.Broker.Publishing;
+using Moldau.Metadata.Demoting;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
 using Moldau.Storage;
@@ -28,6 +29,7 @@ internal sealed class ReplicaFetcherPool(
     private readonly HashSet<ReplicaFetcher> grown = [];
     private readonly List<Task> stopping = [];
     private volatile MetadataImage metadata = MetadataImage.Empty;
+    private DemotionSet demotions = DemotionSet.Empty;
     private int spread = fetchersPerLeader();
     private bool hasStarted,
         isStopped;
@@ -118,6 +120,7 @@ internal sealed class ReplicaFetcherPool(
                 Update(new ReplicaKey(partition.TopicId, partition.Name.Partition));
         }
 
+        IsolateDemoted(image);
         if (fetchersPerLeader() != spread)
             SpreadAgain();
         Expedite();
@@ -144,7 +147,8 @@ internal sealed class ReplicaFetcherPool(
             CanAskLeader = metadata.Cluster.Broker(next.Leader) is { ComparesHistories: true },
         };
         partition.MustAskLeader = partition.CanAskLeader && next.LeaderEpoch > 0 && (!hosted!.IsHistoryUnknown || partition.HasOnlyStart);
-        ReplicaFetcher fetcher = FetcherOf(next.Leader, FetcherNumbers.Of(hosted!.Name, spread));
+        int number = FetcherNumbers.Of(hosted!.Name, spread) + (demotions.Covers(nodeId, hosted.Log.Directory.Id) ? spread : 0);
+        ReplicaFetcher fetcher = FetcherOf(next.Leader, number);
         followed.Add(key, (partition, fetcher));
         byLog[hosted.Log] = (partition, fetcher);
         fetcher.Add(partition);
@@ -175,6 +179,25 @@ internal sealed class ReplicaFetcherPool(
             Remove(partition, fetcher);
             Update(partition.Key);
         }
+    }
+
+    // A demoted directory gets fetchers of its own. A loop that waits for its volume would hold up the replicas that are still in sync.
+    private void IsolateDemoted(MetadataImage image)
+    {
+        DemotionSet before = demotions;
+        demotions = demotions.Update(image);
+        if (demotions == before)
+            return;
+        ReplicaKey[] keys = [.. followed.Keys];
+        foreach (
+            LogDirectory directory in followed.Values.Select(static each => each.Partition.Partition.Log.Directory).Distinct().ToArray()
+        )
+        {
+            if (demotions.Covers(nodeId, directory.Id) != before.Covers(nodeId, directory.Id))
+                ReplaceFetchersOf(directory);
+        }
+
+        Array.ForEach(keys, Update);
     }
 
     private void ReplaceFetchersOf(LogDirectory directory)
