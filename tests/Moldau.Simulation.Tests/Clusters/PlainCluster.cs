@@ -1,4 +1,5 @@
 using Moldau.Broker.Publishing;
+using Moldau.Broker.Quorum.Formatting;
 using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Metadata.Image;
@@ -69,8 +70,7 @@ internal sealed class PlainCluster
         world.Run(async () =>
         {
             var plain = new PlainCluster(world, roles, settings);
-            _ = plain.Cluster.SuperviseAsync();
-            await plain.Cluster.ServingAsync();
+            await plain.StartAsync();
             await TopicKeeper.CreateAsync(
                 world.Driver,
                 plain.Client,
@@ -153,5 +153,25 @@ internal sealed class PlainCluster
     {
         await ReassignAsync(replicas);
         (await Client.Admin.Replicas.ElectLeadersAsync(ElectionType.Preferred, [Name]))[0].ThrowIfFailed();
+    }
+
+    private async Task StartAsync()
+    {
+        foreach ((int index, SimulatedNode node) in Cluster.Nodes.Index())
+        {
+            var options = new FormatOptions
+            {
+                ClusterId = "MkU3OEVBNTcwNTJENDM2Qg",
+                NodeId = (BrokerId)(index + 1),
+                Directories = node.Directories,
+                MetadataDirectory = SimulatedCluster.Data,
+                IsController = Cluster.ControllerIds.Contains(index + 1),
+                HasConfiguredVoters = true,
+            };
+            await new StorageFormatter(node.Host.Disk, World.Driver.Scheduler).FormatAsync(options);
+        }
+
+        _ = Cluster.SuperviseAsync();
+        await UntilAsync(30, () => Cluster.Nodes.All(static node => node.IsServing));
     }
 }

@@ -37,8 +37,9 @@ public sealed class RackConsumerTests
             Assert.NotEqual(0, (await plain.FetchAsync(1, 1, Rack)).Records.Length);
 
             plain.World.Network.Heal();
-            plain[2].Host.Disk.CapacityBytes = null;
+            plain[2].Host.Disk.CapacityBytes = 1L << 30;
             await plain.UntilAsync(60, () => plain.Cluster.FindTrouble() is null);
+            await plain.PassAsync(1);
             Assert.Equal(2, (await plain.FetchAsync(1, 1, Rack)).PreferredReadReplica);
             Assert.NotEqual(0, (await plain.FetchAsync(2, 1, Rack)).Records.Length);
         });

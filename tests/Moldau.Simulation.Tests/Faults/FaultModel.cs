@@ -39,6 +39,26 @@ internal static class FaultModel
         {
             Tests = typeof(Demoting.DemotionTests),
         },
+        new(
+            Tolerated,
+            "A volume stalls for seconds",
+            "The controller [demotes it](failover.md#stalled-volumes). If most volumes stall, writes wait."
+        )
+        {
+            Tests = typeof(Demoting.StallTests),
+        },
+        new(Tolerated, "A follower from which consumers read leaves the ISR", "It sends its consumers to the leader.")
+        {
+            Tests = typeof(Clusters.RackConsumerTests),
+        },
+        new(
+            Tolerated,
+            "Nodes swap their addresses, or DNS is down",
+            "Connections check which node answers, and fall back to its last address."
+        )
+        {
+            Tests = typeof(Outages.AddressTests),
+        },
         new(Tolerated, "A write or a flush fails", "The log directory is offline until the node restarts, and other replicas lead.")
         {
             Play = static run => run.Disks.FailFlushAsync(),

@@ -1,0 +1,57 @@
+using Moldau.Protocol;
+using Moldau.Simulation.Tests.Clusters;
+using Moldau.Simulation.Tests.Demoting;
+using Moldau.Simulation.Tests.Nodes;
+
+namespace Moldau.Simulation.Tests.Recovery;
+
+/// <summary>Replays counterexamples of the models in <c>specs/</c> on whole nodes.</summary>
+public sealed class ModelCounterexampleTests
+{
+    private const string Segment = SimulatedCluster.Data + "/plain-0/00000000000000000000.log";
+
+    private static readonly string[] Settings =
+    [
+        $"{SimulatedNode.Demotion}=false",
+        "moldau.journal.bytes=0",
+        "broker.session.timeout.ms=15000",
+        "log.initial.task.delay.ms=3600000",
+    ];
+
+    // BUG_ONLY_COMMITTED. The leader's flush ends between the follower's comparison and the moment at which it learns of the restart.
+    [Fact]
+    public void A_follower_regains_a_lost_record_that_its_leader_commits_by_the_fetch_before_the_crash() =>
+        PlainCluster.Run(1, PlainCluster.WithOwnController, Settings, static async plain =>
+        {
+            await plain[3].StopForGoodAsync();
+            await plain.PassAsync(1);
+            long before = plain[2].Host.Disk.FileLength(Segment);
+            Task<ErrorCode> write;
+            using (Slowness.OfDisk(plain.World, plain[1].Host, flushMs: 4000))
+            {
+                plain.World.Network.Block(plain[4].Host, plain[1].Host);
+                write = plain.ProduceAsync(1, acks: -1, 1);
+                await plain.PassAsync(0.1);
+            }
+
+            Assert.True(plain[2].Host.Disk.FileLength(Segment) > before);
+            plain[2].Host.Kill();
+            plain[2].Host.Disk.Damage.Shorten(Segment, before);
+            plain[2].Reports.Logged = (name, _) =>
+            {
+                if (name == "TailsCompared")
+                    plain.World.Network.Block(plain[1].Host, plain[2].Host);
+            };
+            await plain.UntilAsync(3.5, () => plain.Partition.Elr.Contains(2));
+            Assert.False(write.IsCompleted);
+            Assert.Equal(ErrorCode.None, await write);
+
+            plain[1].IsSupervised = false;
+            plain[1].Host.Kill();
+            plain[3].IsSupervised = true;
+            _ = plain[3].SuperviseAsync();
+            await plain.UntilAsync(60, () => plain.Partition is { Leader: 2, Isr.Length: 2 });
+            await plain.PassAsync(1);
+            Assert.Equal(["0", "1"], await plain.ReadAsync());
+        });
+}
