@@ -36,6 +36,7 @@ public sealed class RackConsumerTests
             Assert.Equal(1, (await plain.FetchAsync(2, 1, Rack)).PreferredReadReplica);
             Assert.NotEqual(0, (await plain.FetchAsync(1, 1, Rack)).Records.Length);
 
+            await plain.PassAsync(3);
             plain.World.Network.Heal();
             plain[2].Host.Disk.CapacityBytes = 1L << 30;
             await plain.UntilAsync(60, () => plain.Cluster.FindTrouble() is null);
