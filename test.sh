@@ -3,7 +3,8 @@
 #
 #   ./test.sh                  some tests of every project (tests/quick.txt); needs only the .NET SDK
 #   ./test.sh --full           all tests but the category "long", on the published program; installs the third-party programs that they use
-#   ./test.sh --long           also the category "long", and forty times the seeds
+#   ./test.sh --long           everything, in parts of at most 30 minutes: "full", and those of tests/long.txt
+#   ./test.sh --long PART...   only these parts; --parts prints their names
 #   ./test.sh --no-install     with --full or --long: uses only what is installed
 #
 #   MOLDAU_REQUIRE_CLIENTS=1   a skipped test fails, unless it needs a peer such as Apache Kafka, or what this machine does not allow
@@ -13,17 +14,26 @@ cd "$(dirname "$0")" || exit
 
 say() { printf '%s\n' "$*" >&2; }
 
-install=1 full=0 long=0
+all_parts() { echo full; awk '/^[a-z]/ && !seen[$1]++ { print $1 }' tests/long.txt; }
+
+install=1 full=0 long=0 parts=''
 for argument in "$@"; do
   case $argument in
     --no-install) install=0 ;;
     --full) full=1 ;;
     --long) full=1 long=1 ;;
-    *) say "unknown argument '$argument'; usage: ./test.sh [--full | --long] [--no-install]"; exit 2 ;;
+    --parts) all_parts; exit ;;
+    *)
+      if [ $long = 0 ] || ! all_parts | grep -qxF -e "$argument"; then
+        say "unknown argument '$argument'; usage: ./test.sh [--full | --long [PART...] | --parts] [--no-install]"
+        exit 2
+      fi
+      parts+=" $argument" ;;
   esac
 done
-export MOLDAU_SEEDS=${MOLDAU_SEEDS:-$((long ? 400 : 10))}
-hang_seconds=${MOLDAU_HANG_SECONDS:-$((long ? 14400 : full ? 900 : 120))}
+if [ $long = 1 ]; then parts=${parts:-$(all_parts)}; elif [ $full = 1 ]; then parts=full; else parts=quick; fi
+seeds=${MOLDAU_SEEDS:-} part_seconds=1800
+hang_seconds=${MOLDAU_HANG_SECONDS:-$((long ? part_seconds : full ? 900 : 120))}
 cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 
 # What the quick run leaves out: everything that is neither in src nor a test of it without third-party programs.
@@ -78,6 +88,41 @@ select_quick() {
   options+=(--filter-not-trait category=long category=full)
 }
 
+# Prints what tests/long.txt names for a part and a project, with "*" for the whole project. For "rest", what the other parts take away.
+listed() {
+  awk -v part="$1" -v project="$2" '/^[a-z]/ && $2 == project && (part == "rest" ? $1 !~ /seeds$/ : $1 == part) {
+    if (NF == 2) print "*"
+    for (i = 3; i <= NF; i++) print "*." $i "*"
+  }' tests/long.txt
+}
+
+# Adds the filters for the tests of a project in the current long part to `options`.
+select_long() {
+  local name names=() filter=--filter-method
+  while read -r name; do [ "$name" = '*' ] || names+=("$name"); done < <(listed "$part" "$1")
+  # Exit code 8 says that no test was selected.
+  [ "$part" != rest ] || { filter=--filter-not-method; options+=(--ignore-exit-code 8); }
+  [ ${#names[@]} = 0 ] || options+=("$filter" "${names[@]}")
+  if [[ $part = *seeds ]]; then options+=(--filter-not-trait category=long); else options+=(--filter-trait category=long); fi
+}
+
+is_in_part() {
+  case $part in
+    quick) ! [[ $1 =~ $only_full ]] ;;
+    full) true ;;
+    rest) grep -rqF --include='*.cs' '"category", "long"' "$1" && ! listed rest "${1##*/}" | grep -qxF '*' ;;
+    *) [ -n "$(listed "$part" "${1##*/}")" ] ;;
+  esac
+}
+
+# Without the history of the repository the variables stay unset, and the tests that need them are skipped.
+build_releases() {
+  local previous=2dbd0536 without_restore_points=8fcaf312 folder
+  [ -n "${MOLDAU_EARLIER:-}" ] || ! folder=$(tests/earlier-release.sh $previous src/Moldau) || export MOLDAU_EARLIER=$folder/moldau
+  [ -n "${MOLDAU_EARLIER_SALES:-}" ] || ! folder=$(tests/earlier-release.sh $previous examples/Sales) || export MOLDAU_EARLIER_SALES=$folder/Sales
+  ! folder=$(tests/earlier-release.sh $without_restore_points src/Moldau) || export MOLDAU_WITHOUT_POINTS=$folder/moldau
+}
+
 # Tells whether a job runs in the culture tr-TR: libraries do, because they run in the culture of an application. The program does not.
 has_culture() {
   case ${1#tests/Moldau.} in
@@ -86,17 +131,21 @@ has_culture() {
   esac
 }
 
-# Runs a job, unless another worker has taken it. A job is the folder of a project, with :quick if only its quick tests run.
+# Runs a job, unless another worker has taken it. A job is the folder of a project, a colon, and the current part.
 run_job() {
-  local job=$1 priority=$2 project=${1%:quick} began=$SECONDS
-  local name=${project##*/} file=$logs/${job##*/}
+  local job=$1 priority=$2 project=${1%:*} began=$SECONDS
+  local name=${project##*/} file=$logs/${project##*/}-$part
   mkdir "$file.taken" 2>/dev/null || return 0
 
   local environment=(env) options=(--output Detailed --no-progress --no-ansi)
   if has_culture "$job"; then environment+=(MOLDAU_CULTURE=tr-TR DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=0); fi
   if [[ $project = tests/* ]]; then
     options+=(--long-running "$hang_seconds" --xunit-diagnostics on)
-    if [ "$job" != "$project" ]; then select_quick "$name"; elif [ $long = 0 ]; then options+=(--filter-not-trait category=long); fi
+    case $part in
+      quick) select_quick "$name" ;;
+      full) options+=(--filter-not-trait category=long) ;;
+      *) select_long "$name" ;;
+    esac
   fi
   # These mostly wait for timeouts.
   case ${name#Moldau.} in Cli.Tests | Client.Tests | Operations.Tests | Web.Console.Tests) options+=(--max-threads 1.5x) ;; esac
@@ -116,16 +165,27 @@ run_job() {
     shown { print }
     /^  (succeeded|failed): / { count[$1] = $2 }
     END {
-      printf "%-38s %5d passed, %d failed in %d s (%d s of CPU)\n", job, count["succeeded:"], count["failed:"], seconds, cpu
+      printf "%-46s %5d passed, %d failed in %d s (%d s of CPU)\n", job, count["succeeded:"], count["failed:"], seconds, cpu
       for (reason in skipped) printf "  %d skipped: %s\n", skipped[reason], reason
     }' "$file.log"
 }
 
 # Tests that only compute get the processors while the others wait for nodes and timeouts.
-run_computing() { for job in "${computing[@]}"; do run_job "$job" $((full ? 15 : 0)); done; }
-run_waiting() {
+run_computing() { for job in ${computing[@]+"${computing[@]}"}; do run_job "$job" $((full ? 15 : 0)); done; }
+run_waiting() { ! is_published || for job in ${waiting[@]+"${waiting[@]}"}; do run_job "$job" 0; done; }
+
+is_published() {
   while [ -e "$logs/publishing" ]; do sleep 1; done
-  [ -e "$logs/unpublished" ] || for job in "${waiting[@]}"; do run_job "$job" 0; done
+  [ ! -e "$logs/unpublished" ]
+}
+
+# Runs the scripts of the current part, and leaves a log for each as a test program does.
+run_scripts() {
+  local command file
+  while read -ra command; do
+    file=$logs/${command[0]##*/}-$part
+    if is_published && "${command[@]}" >"$file.log" 2>&1 </dev/null; then echo "  succeeded: 1" >>"$file.log"; else touch "$file.failed"; fi
+  done < <(awk -v part="$part" '$1 == part && $2 ~ /\.sh$/ { $1 = ""; print }' tests/long.txt)
 }
 
 # A worker runs its own kind of jobs, and then helps with the other.
@@ -190,29 +250,36 @@ if ! (DOTNET_DbgEnableMiniDump=0 DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=0 dotnet 
   echo "skipped the culture tr-TR: ICU is not installed, so the libraries are tested with the invariant culture"
 fi
 
-computing=() waiting=()
-for file in tests/Moldau.*/*.csproj examples/Shop.*/*.csproj examples/{Bookshop,Sales}.Tests/*.csproj; do
-  project=${file%/*} job=${file%/*}
-  if [ $full = 0 ]; then
-    [[ $project =~ $only_full ]] && continue
-    job=$project:quick
-  fi
-  case ${project#tests/Moldau.} in
-    *Fixtures | Processes) ;; # libraries
-    Cli.Tests | Client.Tests | Compat | Testing.Tests) waiting=("$job" ${waiting[@]+"${waiting[@]}"}) ;; # the longest come first
-    Simulation.Tests | Storage.Tests) computing=("$job" ${computing[@]+"${computing[@]}"}) ;;
-    Api.* | Coordinators.* | House.* | Load.* | Metadata.* | Mirroring.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Streams.Tests | Tables.* | Tiering.*)
-      computing+=("$job") ;;
-    *) waiting+=("$job") ;;
-  esac
-done
+plan_jobs() {
+  computing=() waiting=()
+  for file in tests/Moldau.*/*.csproj examples/Shop.*/*.csproj examples/{Bookshop,Sales}.Tests/*.csproj; do
+    project=${file%/*} job=${file%/*}:$part
+    is_in_part "$project" || continue
+    case ${project#tests/Moldau.} in
+      *Fixtures | Processes) ;; # libraries
+      Cli.Tests | Client.Tests | Compat | Testing.Tests) waiting=("$job" ${waiting[@]+"${waiting[@]}"}) ;; # the longest come first
+      Simulation.Tests | Storage.Tests) computing=("$job" ${computing[@]+"${computing[@]}"}) ;;
+      Api.* | Coordinators.* | House.* | Load.* | Metadata.* | Mirroring.* | Protocol.* | Raft.* | Registry.* | Replication.* | Schemas.* | Security.* | Streams.Tests | Tables.* | Tiering.*)
+        computing+=("$job") ;;
+      *) waiting+=("$job") ;;
+    esac
+  done
+}
 
 watch_for_hangs >/dev/null 2>&1 &
 watchdog=$!
-# Each test program also has a thread for each core.
-run_workers $(((cores > 16 ? 16 : cores + 3) / 4)) 3>&1
+[[ $parts != *upgrades* ]] || build_releases
+for part in $parts; do
+  part_began=$SECONDS
+  if [[ $part = *seeds ]]; then export MOLDAU_SEEDS=${seeds:-100}; else export MOLDAU_SEEDS=${seeds:-10}; fi
+  plan_jobs
+  # Each test program also has a thread for each core.
+  run_workers $(((cores > 16 ? 16 : cores + 3) / 4)) 3>&1
+  run_scripts
+  [ $long = 0 ] || echo "the part $part took $((SECONDS - part_began)) s of at most $part_seconds"
+done
 [ ! -e "$logs/unpublished" ] || { say "the program could not be published"; echo "0 passed, 1 failed"; exit 1; }
 
 [ $full = 1 ] || echo "./test.sh --full runs the other tests, with third-party clients"
 [ $long = 1 ] || echo "./test.sh --long runs all tests"
-tests/report.sh "$logs"
+MOLDAU_LIST_SKIPPED=$long tests/report.sh "$logs"

@@ -51,6 +51,9 @@ install_debian() {
   fi
   if [ $long = 1 ]; then
     for name in podman runc netavark aardvark-dns iptables iproute2 debootstrap; do dpkg -s $name >/dev/null 2>&1 || missing+=("$name"); done
+    for name in rpm zip pkg-config golang-go golang-github-confluentinc-confluent-kafka-go-dev; do
+      dpkg -s $name >/dev/null 2>&1 || missing+=("$name")
+    done
   fi
   [ ${#missing[@]} = 0 ] || apt_install "${missing[@]}"
 

@@ -29,6 +29,11 @@ tests() {
   }'
 }
 
+if [[ ${MOLDAU_LIST_SKIPPED:-0} = 1 ]] && grep -q '^skipped ' all; then
+  echo "skipped, by class:"
+  awk 'class { $1 = $1; print class ": " $0; class = "" } /^skipped / { class = $2; sub(/\(.*/, "", class); sub(/\.[^.]*$/, "", class) }' all | sort | uniq -c
+fi
+
 # Names and times once more at the end, where a truncated log still has them.
 echo "the slowest tests:"
 tests 'passed|failed' | LC_ALL=C sort -rn | awk -v most="${MOLDAU_SLOWEST:-10}" 'NR <= most'

@@ -22,23 +22,7 @@ jobs:
       options: --init
     timeout-minutes: 60
     steps:
-      - name: Install what the actions and the .NET SDK need
-        run: |
-          apt-get update
-          apt-get install -y --no-install-recommends bzip2 ca-certificates curl git libicu72 procps python3
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
-      - uses: actions/setup-dotnet@v4
-        with:
-          global-json-file: global.json
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 22
-      - name: Install micromamba, which installs MinIO, Helm and Kubernetes
-        uses: mamba-org/setup-micromamba@v2
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
-      - name: Build and test
-        run: |
-          git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          .ci/run
+      - uses: ./.github/actions/tools
+      - run: .ci/run

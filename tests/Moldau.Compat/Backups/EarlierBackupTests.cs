@@ -6,7 +6,7 @@ using Moldau.Processes;
 
 namespace Moldau.Compat.Backups;
 
-/// <summary>Tests the backup across releases. <c>MOLDAU_EARLIER</c> names the executable of one without restore points.</summary>
+/// <summary>Tests the backup across releases. <c>MOLDAU_WITHOUT_POINTS</c> names the executable of one without restore points.</summary>
 [Trait("category", "long")]
 public sealed class EarlierBackupTests : IDisposable
 {
@@ -30,8 +30,8 @@ public sealed class EarlierBackupTests : IDisposable
     [Fact]
     public async Task The_backup_of_an_earlier_release_restores_and_continues_through_an_upgrade_and_a_rollback()
     {
-        string? path = Environment.GetEnvironmentVariable("MOLDAU_EARLIER");
-        Assert.SkipWhen(path is null, "an earlier release is not on this machine: set MOLDAU_EARLIER");
+        string? path = Environment.GetEnvironmentVariable("MOLDAU_WITHOUT_POINTS");
+        Assert.SkipWhen(path is null, "an earlier release is not on this machine: set MOLDAU_WITHOUT_POINTS");
         var earlier = new MoldauProgram(path);
         await using var cluster = new MovingCluster(
             _moldau,
