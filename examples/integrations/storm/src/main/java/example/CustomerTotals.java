@@ -56,7 +56,10 @@ public final class CustomerTotals {
             .map(total -> new Values(total.getStringByField("customer"), total.getValueByField("sum").toString()), record)
             .partitionPersist(sink, record, new TridentKafkaStateUpdater<String, String>(), new Fields());
 
-        StormSubmitter.submitTopology("customer-totals", new Config(), topology.build());
+        // With several batches in flight, Storm 2.8.3 can miscount after a failed batch.
+        Config config = new Config();
+        config.setMaxSpoutPending(1);
+        StormSubmitter.submitTopology("customer-totals", config, topology.build());
     }
 
     private static Iterable<Values> parse(TridentTuple record) {
