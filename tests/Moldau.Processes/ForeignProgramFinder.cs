@@ -76,6 +76,14 @@ public static class ForeignProgramFinder
             "apt-get install python3-confluent-kafka python3-requests python3-jsonschema"
         );
 
+    /// <summary>Gets Go with Debian's package of Confluent's client.</summary>
+    public static ForeignProgram ConfluentGo { get; } =
+        new(
+            "confluent-kafka-go",
+            Directory.Exists("/usr/share/gocode/src/github.com/confluentinc/confluent-kafka-go") ? OnPath("go") : null,
+            "apt-get install golang-go golang-github-confluentinc-confluent-kafka-go-dev pkg-config"
+        );
+
     /// <summary>Gets Node.js with playwright-core and axe-core, which open pages in a browser and look for what keeps people out.</summary>
     public static ForeignProgram BrowserControl { get; } =
         new(

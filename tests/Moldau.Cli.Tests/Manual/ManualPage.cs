@@ -18,16 +18,18 @@ internal static partial class ManualPage
     /// <param name="text">The page, or a part of it.</param>
     /// <param name="bootstrap">The cluster.</param>
     /// <param name="options">Is added to each call of <c>moldau</c>.</param>
-    public static async Task RunExamplesAsync(MoldauCli cli, string text, string bootstrap, string options = "")
+    /// <param name="executable">The program; by default that of this build.</param>
+    public static async Task RunExamplesAsync(MoldauCli cli, string text, string bootstrap, string options = "", string? executable = null)
     {
-        const string Prelude = """set -o pipefail; export MOLDAU_BOOTSTRAP=$1; options=$2; moldau() { "$0" "$@" $options; }; """;
+        const string Prelude =
+            """set -o pipefail; export MOLDAU_BOOTSTRAP=$1; options=$2 program=$3; cd "$4"; moldau() { "$program" "$@" $options; }; """;
         MatchCollection examples = Example().Matches(text);
         Assert.NotEmpty(examples);
         foreach (Match example in examples)
         {
             string command = example.Groups["command"].Value,
                 shown = example.Groups["output"].Value;
-            Finished run = await cli.ShellAsync(Prelude + command, bootstrap, options);
+            Finished run = await cli.ShellAsync(Prelude + command, bootstrap, options, executable ?? MoldauCli.Executable, cli.PathOf(""));
 
             // Pages show no tables: they have another form in a terminal than in a pipe.
             if (shown.Length == 0)
