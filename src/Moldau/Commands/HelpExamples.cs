@@ -17,6 +17,9 @@ internal static class HelpExamples
         return command;
     }
 
+    /// <summary>Returns the example lines of a command.</summary>
+    public static IReadOnlyList<string> Of(Command command) => Examples.GetValueOrDefault(command, []);
+
     /// <summary>Makes the help option of all commands print their examples.</summary>
     public static void AddTo(RootCommand root)
     {
@@ -29,7 +32,7 @@ internal static class HelpExamples
         public override int Invoke(ParseResult parseResult)
         {
             int code = plain.Invoke(parseResult);
-            if (!Examples.TryGetValue(parseResult.CommandResult.Command, out string[]? lines))
+            if (Of(parseResult.CommandResult.Command) is not { Count: > 0 } lines)
                 return code;
             TextWriter target = parseResult.InvocationConfiguration.Output;
             target.WriteLine("Examples:");

@@ -26,4 +26,10 @@ internal static class GeneratedTable
             $"{page} is out of date. Update it with: MOLDAU_WRITE_DOCS=1 dotnet run --project tests/Moldau.Cli.Tests -- --filter-class {test.FullName}"
         );
     }
+
+    /// <summary>Returns plain text as the Markdown of a table cell.</summary>
+    public static string Escape(string text) =>
+        string.Concat(
+            text.ReplaceLineEndings(" ").Select(static each => each is '\\' or '|' or '*' or '<' or '$' ? $"\\{each}" : $"{each}")
+        );
 }
