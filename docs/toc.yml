@@ -52,17 +52,17 @@
     - name: Operators
       href: dotnet/streams/operators.md
     - name: Deterministic results
-      href: dotnet/streams/guarantee.md
+      href: reference/streams/guarantee.md
     - name: Time
       href: dotnet/streams/time.md
     - name: State stores
-      href: dotnet/streams/state.md
+      href: reference/streams/state.md
     - name: Running
       href: dotnet/streams/running.md
     - name: Testing
       href: dotnet/streams/testing.md
     - name: Migrating from Kafka Streams
-      href: dotnet/streams/migration.md
+      href: reference/streams/migration.md
 - name: Deploy
   items:
   - name: Running as a service

@@ -206,7 +206,7 @@ public sealed partial class CommandAclTests(GuardedWard ward) : IClassFixture<Gu
 
     private static Dictionary<string, (string, string)[]> ReadTable()
     {
-        string section = ManualPage.Read("docs/security/authorization.md").Split("## ACLs that commands need")[1].Split("\n## ")[0];
+        string section = ManualPage.Read("docs/reference/authorization.md").Split("## ACLs that commands need")[1].Split("\n## ")[0];
         Dictionary<string, (string, string)[]> table = [];
         foreach (
             string[] cells in section

@@ -97,7 +97,7 @@ public sealed class OracleTests
         static long TimeOf(string record) => long.Parse(record.Split('@')[1]);
     }
 
-    /// <summary>Leaves out what may differ. docs/dotnet/streams/migration.md lists each of these.</summary>
+    /// <summary>Leaves out what may differ. docs/reference/streams/migration.md lists each of these.</summary>
     private static string Comparable(string topic, IEnumerable<string> records, ILookup<string, string[]> lines)
     {
         // Our answers that only remove a stale result (SubscriptionAnswer.OnlyIfJoined), whose first byte is 0x40.
