@@ -18,7 +18,7 @@ public sealed class TutorialTests(MoldauCli cli)
         Assert.SkipUnless(File.Exists("/usr/bin/rpmbuild"), "rpmbuild is not installed: apt-get install zip rpm");
         const string Install = """
             set -e
-            version=$(sed -n 's|.*<DevelopmentVersion>\(.*\)<.*|\1|p' "$0/Directory.Build.props")
+            version=$("$0/deploy/version.sh")
             "$0/deploy/release.sh" "$version" "$1/files" "$2"
             cd "$1/files" && sha256sum --check --quiet SHA256SUMS
             tar -xzf "moldau-$version-$2.tar.gz" --strip-components 1 -C "$1"
