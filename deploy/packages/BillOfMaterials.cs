@@ -4,6 +4,7 @@
 //   dotnet run BillOfMaterials.cs -- notices PUBLISHED...      adds LICENSE and THIRD-PARTY-NOTICES.txt to each folder
 
 #:property PublishAot=false
+#:property RunAnalyzersDuringBuild=false
 
 using System.Runtime.CompilerServices;
 using System.Text;
