@@ -64,19 +64,20 @@ internal sealed class Housekeeping : BackgroundLoop
     {
         if (!isStarted)
             return NextTurn.WhenWoken;
-        await WorkAsync();
+        long checkedMs = await WorkAsync();
         long now = directory.UptimeMs;
         foreach (Job job in jobs)
         {
             // As in Kafka, a job without an interval runs once.
-            if (job.DueMs <= now)
+            if (job.DueMs <= checkedMs)
                 job.DueMs = job.IntervalMs <= 0 ? long.MaxValue : AddDelay(now, job.IntervalMs);
         }
 
         return NextTurn.WithinMs(SleepMs(now));
     }
 
-    private async Task WorkAsync()
+    // Returns the time up to which due jobs have had their turn. One that becomes due during a long job runs in the next turn.
+    private async Task<long> WorkAsync()
     {
         if (!directory.IsOffline)
             await directory.RunBlocking(() => Guarded(MakeRoom));
@@ -88,12 +89,14 @@ internal sealed class Housekeeping : BackgroundLoop
         foreach (Job job in jobs)
         {
             if (directory.IsOffline || IsStopped)
-                return;
+                break;
             bool due = job.DueMs <= now && (job.OnlyWhen is null || job.OnlyWhen());
             if (!due && job.AlsoWhen?.Invoke() != true)
                 continue;
             await directory.RunBlocking(() => Guarded(job.Work));
         }
+
+        return now;
     }
 
     // The only place that handles a failure of background work: the directory goes offline, unless the work can be done later.
