@@ -37,13 +37,7 @@ internal static class LocalReads
 
         if (range.IsValidated)
             log.Distrust((Offset)range.From, (Offset)end);
-        LogReadResult found = log.Read((Offset)range.From, range.MaxBytes, (Offset)end, range.AtLeastOneBatch, mayBlock);
-        while (range.SkipsGaps && found.GapEnd > 0 && found.GapEnd < end)
-        {
-            found.Records.Region?.File.Release();
-            found = log.Read((Offset)found.GapEnd, range.MaxBytes, (Offset)end, range.AtLeastOneBatch, mayBlock);
-        }
-
+        LogReadResult found = ReadBatches(log, range, end, mayBlock);
         // Checked after the read, which local retention may have overtaken.
         bool hasMoved = found.Error == ErrorCode.OffsetOutOfRange && log.IsOnlyInTier(range.From);
         read = hasMoved
@@ -67,6 +61,22 @@ internal static class LocalReads
         read.Release();
         read = PartitionRead.Failed(error, found.LogStartOffset);
         return error != ErrorCode.None;
+    }
+
+    private static LogReadResult ReadBatches(PartitionLog log, in ReadRange range, long end, bool mayBlock)
+    {
+        LogReadResult found = log.Read((Offset)range.From, range.MaxBytes, (Offset)end, range.AtLeastOneBatch, mayBlock);
+        while (range.SkipsGaps && found.GapEnd > 0 && found.GapEnd < end)
+        {
+            LogReadResult next = log.Read((Offset)found.GapEnd, range.MaxBytes, (Offset)end, range.AtLeastOneBatch, mayBlock);
+            // If nothing readable follows, only the gap batch moves the consumer on, and to the offset that an error is about.
+            if (!next.NeedsDisk && (next.Error != ErrorCode.None || (next.SizeInBytes == 0 && range.AtLeastOneBatch)))
+                break;
+            found.Records.Region?.File.Release();
+            found = next;
+        }
+
+        return found;
     }
 
     // Separate method, so that other reads allocate no closure.
