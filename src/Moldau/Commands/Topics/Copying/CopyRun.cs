@@ -45,7 +45,9 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
         long total = ends.Readable.Sum(partition => Math.Max(0, ends.Of(partition) - partitions[partition].Next));
         var progress = new ProgressLine("copying", Terminal.IsInteractive && !session.Json ? Console.Error : null, session.Time);
         bool hasProgressed = true;
-        while (!session.Cancellation.IsCancellationRequested && !await ends.AreReachedAsync(consumer, hasProgressed))
+        while (
+            ends.Readable.Count > 0 && !session.Cancellation.IsCancellationRequested && !await ends.AreReachedAsync(consumer, hasProgressed)
+        )
         {
             IReadOnlyList<ConsumedRecord> records = await PollAsync(consumer, producer);
             hasProgressed = records.Count > 0;
