@@ -15,7 +15,7 @@ public sealed class MixedSnapshotTests
 
     /// <summary>Kafka's OFFSET_OUT_OF_RANGE does not say where its log begins.</summary>
     [Fact]
-    public async Task The_last_leader_is_refused_with_a_snapshot_that_ends_before_the_replica_on_Kafka_begins()
+    public async Task The_last_leader_is_held_with_a_snapshot_that_ends_before_the_replica_on_Kafka_begins()
     {
         KafkaPeer peer = Client.RequirePeer();
         var program = new MoldauProgram(MoldauProgram.BuiltExecutable());

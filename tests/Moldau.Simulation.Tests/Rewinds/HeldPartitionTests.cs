@@ -44,6 +44,8 @@ public sealed class HeldPartitionTests
                 Assert.Equal(before, Ends());
             }
 
+            string election = $"topic elect {Business.Events} --partition 0 --unclean";
+            Assert.Contains(cluster.HeldBy(1), each => each.Reason.Contains(election, StringComparison.Ordinal));
             await (
                 remedy == "elect" ? cluster.ElectOthersAsync(1)
                 : remedy == "accept" ? AcceptCopiedAsync(cluster)

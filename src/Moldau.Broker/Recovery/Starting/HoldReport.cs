@@ -46,9 +46,10 @@ internal sealed partial class HoldReport(DamageTable damage, ILogger logger)
         string away = string.Join(", ", held.SelectMany(static each => each.Away).Distinct().Order());
         string first =
             held[0].Note.Hold == Hold.ForReplicas ? $"bring these brokers back: {away}. To give up what only they have, unregister them, or"
-            : Array.Exists(held, static each => each.HasOthers)
-                ? "put the latest directory back if you have it. Or stop this broker, let another replica lead with 'moldau topic elect "
-                    + "--unclean', and start it again. To go on with the records that are here,"
+            : Array.Find(held, static each => each.HasOthers) is { Name: var name }
+                ? "put the latest directory back if you have it. Or stop this broker, let another replica lead each held partition, as "
+                    + $"with 'moldau topic elect {name.Topic} --partition {name.Partition} --unclean', and start the broker again. "
+                    + "To go on with the records that are here,"
             : "put the latest directory back if you have it. To go on with the records that are here,";
         return $"{first} restart this broker with {LossOverrides.SettingFor(held.Select(static each => each.Name), held[0].Note.Code)}";
     }
