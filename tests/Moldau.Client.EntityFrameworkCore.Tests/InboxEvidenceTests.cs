@@ -34,7 +34,7 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
             await Databases.RestoreAsync(backup, database);
         // A busy worker meets the loss with its next record, long before its next commit.
         await using TestApp app = await StartAsync(database, options =>
-            worker == "busy" ? options with { AutoCommitInterval = TimeSpan.FromMinutes(2) } : options
+            worker == "busy" ? options with { AutoCommitInterval = TestApp.Patience + TimeSpan.FromMinutes(1) } : options
         );
         if (worker != "stopped")
         {
@@ -98,6 +98,22 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
     }
 
     [Fact]
+    public async Task Changes_in_a_disposed_context_are_reported_although_it_has_tracked_another_entity_since()
+    {
+        handle = static async (services, value) =>
+        {
+            await using AsyncServiceScope scope = services.CreateAsyncScope();
+            ShopDb second = scope.ServiceProvider.GetRequiredService<ShopDb>();
+            await NoteAsync(second, value);
+            second.Attach(new Note { Id = 7, Text = "unchanged" });
+        };
+        await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Sqlite));
+        await Kafka.ProduceAsync("orders", "k", "0");
+        await Kafka.WaitUntilIdleAsync("billing");
+        Assert.Contains(511, app.Events);
+    }
+
+    [Fact]
     public async Task A_record_whose_query_always_times_out_fails_alone()
     {
         handle = static (services, value) =>
@@ -118,7 +134,8 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
     [InlineData("REVOKE INSERT ON notes FROM PUBLIC", "GRANT INSERT ON notes TO PUBLIC")]
     [InlineData("REVOKE INSERT ON messaging.kafka_inbox_record FROM PUBLIC", "GRANT INSERT ON messaging.kafka_inbox_record TO PUBLIC")]
     [InlineData("BEGIN; LOCK TABLE notes IN SHARE MODE", "ROLLBACK")]
-    public async Task A_missing_grant_or_a_locked_table_makes_no_dead_letters(string fault, string remedy)
+    [InlineData("BEGIN; INSERT INTO notes (id, text) SELECT generate_series(1, 1000), 'locked'", "ROLLBACK")]
+    public async Task A_missing_grant_or_a_lock_makes_no_dead_letters(string fault, string remedy)
     {
         TestDatabase database = await Databases.NewAsync(Engine.Postgres);
         await (await TestApp.StartAsync(database, Kafka.BootstrapServers, static _ => { })).DisposeAsync();

@@ -26,7 +26,7 @@ public abstract class ShopTest(Databases databases) : IAsyncLifetime
     protected static async Task<TestKafka> StartKafkaAsync(TestKafkaOptions options)
     {
         Dictionary<string, string> keys = new() { ["auto.create.topics.enable"] = "false", ["group.min.session.timeout.ms"] = "1000" };
-        TestKafka kafka = await TestKafka.StartAsync(options with { Configuration = keys, Timeout = TimeSpan.FromSeconds(60) });
+        TestKafka kafka = await TestKafka.StartAsync(options with { Configuration = keys, Timeout = TestApp.Patience });
         await kafka.Client.Admin.Topics.CreateAsync([new("orders", 1)], cancellation: Cancellation);
         return kafka;
     }

@@ -15,6 +15,9 @@ internal sealed class TestApp : IAsyncDisposable, ILoggerProvider, ILogger
 {
     private IHost host = null!;
 
+    /// <summary>Gets how long a test waits. On a busy machine, the first tests spend minutes on compiling EF Core and its queries.</summary>
+    public static TimeSpan Patience => TimeSpan.FromMinutes(3);
+
     public static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public IServiceProvider Services => host.Services;
@@ -67,7 +70,7 @@ internal sealed class TestApp : IAsyncDisposable, ILoggerProvider, ILogger
     public static async Task UntilAsync(Func<Task<bool>> condition)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
-        over.CancelAfter(TimeSpan.FromSeconds(60));
+        over.CancelAfter(Patience);
         for (int pauseMs = 20; !await condition(); pauseMs = Math.Min(250, pauseMs + 10))
             await Task.Delay(pauseMs, over.Token);
     }
@@ -108,7 +111,7 @@ internal sealed class TestApp : IAsyncDisposable, ILoggerProvider, ILogger
         return status;
     }
 
-    public Task DrainAsync() => Admin.WaitUntilDrainedAsync(TimeSpan.FromMinutes(2), Cancellation);
+    public Task DrainAsync() => Admin.WaitUntilDrainedAsync(Patience, Cancellation);
 
     public Task<OutboxStatus> UntilSentAsync() => UntilStatusAsync(static status => status is { Backlog: 0, StopReason: null });
 

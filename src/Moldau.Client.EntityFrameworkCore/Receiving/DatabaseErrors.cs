@@ -9,7 +9,10 @@ internal static class DatabaseErrors
 
     /// <summary>Returns whether a statement, or its wait for a lock, has timed out.</summary>
     public static bool IsTimeout(DbException error) =>
-        error.InnerException is TimeoutException || error.SqlState is "57014" or "55P03" || SqlServerNumberOf(error) is -2 or 1222;
+        error.InnerException is TimeoutException || error.SqlState is "57014" || SqlServerNumberOf(error) is -2 || IsLockTimeout(error);
+
+    /// <summary>Returns whether the database names the lock of another transaction as the cause.</summary>
+    public static bool IsLockTimeout(DbException error) => error.SqlState is "55P03" || SqlServerNumberOf(error) is 1222;
 
     /// <summary>Returns whether an error is usually about the database and not about the data, even if other writes succeed.</summary>
     public static bool SuggestsOutage(DbException error) =>

@@ -29,7 +29,8 @@ internal sealed class DatabaseProbe(Inbox inbox)
             throw inbox.Outage(e);
         }
 
-        if (!hasTimedOut && DatabaseErrors.SuggestsOutage(error))
+        // The probe meets neither the lock of a row, nor a lock that has just been released.
+        if (DatabaseErrors.IsLockTimeout(error) || (!hasTimedOut && DatabaseErrors.SuggestsOutage(error)))
             throw new SuspectedOutageException(error.Message, failure);
     }
 

@@ -78,7 +78,12 @@ internal sealed partial class HandlerWatch(Inbox inbox, DbContext own)
     {
         bool saves = data.EventId == CoreEventId.SaveChangesStarting;
         if (data is EntityEntryEventData { EntityEntry.State: var state })
-            others[db.ContextId] = (db, state is not (EntityState.Unchanged or EntityState.Detached));
+        {
+            // An entity that is loaded later does not settle the earlier changes, as a save does.
+            bool staysChanged = data.EventId == CoreEventId.StartedTracking && others.GetValueOrDefault(db.ContextId).IsChanged;
+            others[db.ContextId] = (db, staysChanged || state is not (EntityState.Unchanged or EntityState.Detached));
+        }
+
         // A save is refused before its first command, because SQLite would wait for the inbox's lock when it begins its transaction.
         bool writes = saves
             ? db.ChangeTracker.HasChanges()
