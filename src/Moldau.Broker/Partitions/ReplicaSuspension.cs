@@ -157,7 +157,10 @@ internal sealed class ReplicaSuspension(
         // Returns false while a leader waits for its followers. The reason may have ended meanwhile.
         bool TrySuspend(HostedPartition partition, PartitionRegistration registration)
         {
-            int others = registration.Isr.Count(broker => room.TryGetValue(broker, out var found) && found.Contains(partition.Name));
+            // The wait also ends when a follower fails and leaves the ISR. That follower cannot take over.
+            PartitionRegistration latest =
+                partition.Applied is { } applied && applied.PartitionEpoch > registration.PartitionEpoch ? applied : registration;
+            int others = latest.Isr.Count(broker => room.TryGetValue(broker, out var found) && found.Contains(partition.Name));
             bool resigns = others > 0 && HandsOver(partition, registration),
                 leaves =
                     others >= Math.Clamp(partition.Replicas.MinInSyncReplicas, 1, registration.Replicas.Length)
