@@ -12,7 +12,7 @@ internal static class Program
     {
         if (OperatingSystem.IsWindows())
             return RunOnWindowsAsync(args);
-        if (args is ["start", ..])
+        if (YoungGeneration.IsNode(ProgramName.Read(), args))
             YoungGeneration.Scale();
         InlineCompletions.Enable();
         return RunAsync(args);

@@ -22,6 +22,10 @@ internal static partial class YoungGeneration
     public static long? BytesFor(int cores, long heapBytes) =>
         Math.Min(Math.Min(cores * BytesPerCore, BytesMax), heapBytes / HeapParts) is >= BytesMin and var bytes ? bytes : null;
 
+    /// <summary>Returns whether a command line runs a node, given the name by which the program was called.</summary>
+    public static bool IsNode(string program, string[] args) =>
+        IsServerStart(program) || (args is [var first, ..] && (first == "start" || IsServerStart(first)));
+
     /// <summary>Starts the program again with a larger size. Returns if that is needless or impossible, or the environment sets a size.</summary>
     public static void Scale()
     {
@@ -47,6 +51,8 @@ internal static partial class YoungGeneration
             // The node runs with the built-in size.
         }
     }
+
+    private static bool IsServerStart(string name) => name is "kafka-server-start" or "kafka-server-start.sh";
 
     // The next runtime gives its socket for dotnet-dump and similar tools the same name, and would find that taken.
     private static void RemoveDiagnosticSocket()
