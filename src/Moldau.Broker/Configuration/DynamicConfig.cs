@@ -46,6 +46,9 @@ internal sealed class DynamicConfig(NodeOptions atStart, ILogger logger) : IMeta
     /// </summary>
     public void CheckChanges(Func<ConfigValues, Task<string?>> check) => checks.Add(check);
 
+    /// <summary>Gets or sets the function that returns why the named listener cannot use its truststore's file, or null.</summary>
+    public Func<string, Task<string?>> CheckTruststore { get; set; } = static _ => Task.FromResult<string?>(null);
+
     /// <summary>Gets or sets the function that reads the keystores and truststores of the listeners again.</summary>
     public Func<Task> ReloadCertificates { get; set; } = static () => Task.CompletedTask;
 
@@ -66,6 +69,8 @@ internal sealed class DynamicConfig(NodeOptions atStart, ILogger logger) : IMeta
     /// <param name="replacesAll">Whether keys that are not among the changes are deleted.</param>
     public async Task<string?> FindObjectionAsync(IReadOnlyCollection<ConfigChange> changes, bool replacesAll)
     {
+        if (!replacesAll && changes.All(RestatesTruststore))
+            return await FindTruststoreObjectionAsync(changes);
         ConfigLayers now = cached?.Layers ?? new ConfigLayers(file);
         // The controller may be one of Apache Kafka, which stores these changes.
         string? refusal = changes
@@ -99,6 +104,17 @@ internal sealed class DynamicConfig(NodeOptions atStart, ILogger logger) : IMeta
         foreach (Func<ConfigValues, Task<string?>> check in checks)
         {
             if (await check(next) is { } objection)
+                return objection;
+        }
+
+        return null;
+    }
+
+    private async Task<string?> FindTruststoreObjectionAsync(IEnumerable<ConfigChange> restated)
+    {
+        foreach (string listener in restated.Select(static change => ListenerPrefix.ListenerOf(change.Name)!).Distinct())
+        {
+            if (await CheckTruststore(listener) is { } objection)
                 return objection;
         }
 

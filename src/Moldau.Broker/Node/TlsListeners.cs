@@ -38,6 +38,7 @@ internal sealed class TlsListeners(NodeContext node) : IAcceptedStores
             if (listeners.Count == 1)
             {
                 node.DynamicConfig.CheckChanges(CheckAsync);
+                node.DynamicConfig.CheckTruststore = CheckTruststoreAsync;
                 node.DynamicConfig.ReloadCertificates = () => node.Scheduler.RunBlocking(Renew);
                 node.DynamicConfig.WhenChanged(next => _ = node.Scheduler.RunBlocking(Renew));
                 watch = BackgroundLoop.Every(
@@ -71,6 +72,16 @@ internal sealed class TlsListeners(NodeContext node) : IAcceptedStores
                 .FirstOrDefault(static found => found is not null)
         );
         return objection;
+    }
+
+    private async Task<string?> CheckTruststoreAsync(string listener)
+    {
+        ListenerTls? tls = All.FirstOrDefault(each => each.Options.Listener.Equals(listener, StringComparison.OrdinalIgnoreCase));
+        if (tls is null)
+            return $"this node has no TLS listener named {listener}";
+        string? objection = null;
+        await node.Scheduler.RunBlocking(() => objection = tls.ObjectionToTruststore());
+        return objection is null ? null : $"listener {tls.Options.Listener}: {objection}";
     }
 
     private static string? ObjectionOf(ListenerTls tls, string protocol, ConfigValues values)

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using Moldau.Broker.Configuration;
@@ -57,17 +58,16 @@ internal sealed class ListenerTls
     private bool ExpiresSoon => ValidUntil - time.GetUtcNow() < CertificateExpiryNotice;
 
     /// <summary>Returns why a configuration cannot replace the current one; null if it can. Blocking.</summary>
-    public string? ObjectionTo(TlsListenerOptions options)
+    public string? ObjectionTo(TlsListenerOptions options) => ObjectionTo(options, File.ReadAllBytes);
+
+    /// <summary>Returns why the truststore works neither with the keystore's file nor with the keys in use; null if it works. Blocking.</summary>
+    public string? ObjectionToTruststore()
     {
-        try
-        {
-            Replacement(options, StoreContents.Read(options.StoreValue, File.ReadAllBytes));
-            return null;
-        }
-        catch (TlsStoreException e)
-        {
-            return e.Message;
-        }
+        Loaded last = current;
+        string? truststore = last.Options.StoreValue("ssl.truststore.location");
+        return ObjectionTo(last.Options) is null
+            ? null
+            : ObjectionTo(last.Options, path => (path == truststore ? null : last.Contents.FileAt(path)) ?? File.ReadAllBytes(path));
     }
 
     /// <summary>Applies a configuration, or reads the files of the current one again. A problem is logged once. Blocking.</summary>
@@ -121,6 +121,19 @@ internal sealed class ListenerTls
             return problem is null;
         };
         return options;
+    }
+
+    private string? ObjectionTo(TlsListenerOptions options, Func<string, byte[]> readFile)
+    {
+        try
+        {
+            Replacement(options, StoreContents.Read(options.StoreValue, readFile));
+            return null;
+        }
+        catch (TlsStoreException e)
+        {
+            return e.Message;
+        }
     }
 
     private Loaded Replacement(TlsListenerOptions options, StoreContents contents)
@@ -203,6 +216,9 @@ internal sealed class ListenerTls
                 throw new TlsStoreException(
                     "the listener has no certificate; set ssl.keystore.location, or ssl.keystore.certificate.chain and ssl.keystore.key"
                 );
+            // The store chooses without a clock, and prefers host names to a later expiry only for a server.
+            if (!CanServe(key.Certificate, now) && CanServe(clientKey.Certificate, now))
+                key = clientKey;
             var trust = new CertificateTrust(stores.Trusted);
             // Windows takes these names from its own store only.
             SslCertificateTrust? names =
@@ -219,6 +235,15 @@ internal sealed class ListenerTls
                 stores.Trusted,
                 now
             );
+        }
+
+        private static bool CanServe(X509Certificate2 certificate, DateTimeOffset now)
+        {
+            const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
+            return CertificateTrust.TimeProblem(certificate, now) is null
+                && certificate
+                    .Extensions.OfType<X509EnhancedKeyUsageExtension>()
+                    .All(static usages => usages.EnhancedKeyUsages.Cast<Oid>().Any(static each => each.Value == ServerAuthentication));
         }
     }
 }

@@ -63,6 +63,27 @@ public sealed class TrustRenewalTests : IDisposable
         });
 
     [Fact]
+    public void Restating_the_truststore_needs_an_existing_listener_but_no_usable_keystore() =>
+        Run(async world =>
+        {
+            File.WriteAllText(Keystore, Damaged);
+            File.WriteAllText(Truststore, renewed.Pem);
+            await SetAsync(world, (Location, Truststore));
+            await ConnectAsync(world, Client(renewed, old.Pem));
+            await Assert.ThrowsAnyAsync<KafkaException>(() => SetAsync(world, ("listener.name.ssl.ssl.keystore.location", Keystore)));
+            await Assert.ThrowsAnyAsync<KafkaException>(() => SetAsync(world, ("listener.name.sll.ssl.truststore.location", Truststore)));
+        });
+
+    [Fact]
+    public void A_listener_prefers_a_valid_certificate_to_an_expired_one_with_host_names()
+    {
+        X509Certificate2 valid = old.Issue("CN=node");
+        X509Certificate2Collection entries = [old.Issue("CN=node", ["node"], new DateTimeOffset(valid.NotBefore).AddDays(1)), valid];
+        File.WriteAllBytes(Keystore, entries.Export(X509ContentType.Pkcs12)!);
+        Run(world => ConnectAsync(world, Client(old, old.Pem)));
+    }
+
+    [Fact]
     public void A_listener_reloads_each_store_while_the_other_is_unusable() =>
         Run(async world =>
         {
