@@ -92,6 +92,7 @@ internal sealed class ConsumerGroupsTool(ToolLine line, ToolCluster cluster)
         line.Needs("reset-offsets", "topic", "all-topics", "from-file");
         line.Excludes("group", "list", "all-groups");
         line.Excludes("topic", "list", "describe", "delete");
+        line.Excludes("dry-run", "delete", "delete-offsets");
         line.Excludes("dry-run", "execute");
         if (action == "describe" && line.Text("state") is not null)
             throw new ToolUsageException("With --describe, --state takes no value");

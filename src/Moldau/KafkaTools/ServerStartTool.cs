@@ -14,6 +14,10 @@ internal static class ServerStartTool
             new("daemon", "Run in the background, and log to kafkaServer.out in $LOG_DIR or ./logs.")
         );
 
+    /// <summary>Returns the command that starts this program again. A local .NET tool runs as <c>dotnet moldau.dll</c>.</summary>
+    public static string[] CommandOf(string process, string assembly) =>
+        Path.GetFileName(process) == "dotnet" ? [process, assembly] : [process];
+
     private static async Task<int> RunAsync(ToolLine line)
     {
         if (line.Words is not [var file])
@@ -40,11 +44,9 @@ internal static class ServerStartTool
             throw new ToolUsageException($"-daemon needs {Shell}; run the node in the foreground or as a service");
         string folder = Environment.GetEnvironmentVariable("LOG_DIR") is { Length: > 0 } given ? given : "logs";
         string log = Path.Join(Directory.CreateDirectory(folder).FullName, "kafkaServer.out");
+        string[] program = CommandOf(Environment.ProcessPath!, Environment.GetCommandLineArgs()[0]);
         // .NET cannot start a process whose output goes to a file.
-        using var shell = Process.Start(
-            Shell,
-            ["-c", "exec >\"$0\"; trap '' HUP; \"$@\" 2>&1 </dev/null &", log, Environment.ProcessPath!, .. start]
-        );
+        using var shell = Process.Start(Shell, ["-c", "exec >\"$0\"; trap '' HUP; \"$@\" 2>&1 </dev/null &", log, .. program, .. start]);
         await shell.WaitForExitAsync();
         return shell.ExitCode;
     }

@@ -75,6 +75,22 @@ trap 'kill $!; wait' EXIT
     }
 
     [Theory]
+    [InlineData("/usr/bin/dotnet", "/usr/bin/dotnet /app/moldau.dll")]
+    [InlineData("/app/moldau", "/app/moldau")]
+    public void A_daemon_is_started_as_the_tool_was(string process, string command) =>
+        Assert.Equal(command, string.Join(' ', ServerStartTool.CommandOf(process, "/app/moldau.dll")));
+
+    [Theory]
+    [InlineData("--delete")]
+    [InlineData("--delete-offsets --topic orders")]
+    public async Task A_deletion_has_no_dry_run(string action)
+    {
+        Finished refused = await RunAsync($"kafka-consumer-groups {action} --group {name} --dry-run");
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("dry-run", refused.Errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(0, "0.0")]
     [InlineData(1024, "1024.0")]
     [InlineData(0.001, "0.001")]
