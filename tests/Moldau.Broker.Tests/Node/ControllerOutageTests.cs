@@ -19,6 +19,8 @@ public sealed class ControllerOutageTests
             {
                 int coordinator = await FindCoordinatorAsync(cluster);
                 await cluster.StopAsync(FollowerOf(cluster, coordinator));
+                // A follower may stop before its leader has read the smaller ISR.
+                await cluster.World.Driver.Scheduler.Delay(TimeSpan.FromSeconds(1));
                 await LoseControllerAsync(cluster);
                 Assert.Equal(expected, await FetchOffsetsAsync(cluster, coordinator));
             },

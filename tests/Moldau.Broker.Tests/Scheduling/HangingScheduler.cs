@@ -25,7 +25,7 @@ internal sealed class HangingScheduler(IScheduler inner, string directory) : ISc
 
     public async Task RunBlockingOn(string device, Action work)
     {
-        if (device == directory)
+        if (device.EndsWith(directory, StringComparison.Ordinal))
             await over.Task;
         await inner.RunBlocking(work);
     }

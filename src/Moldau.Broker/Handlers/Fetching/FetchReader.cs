@@ -213,9 +213,7 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     // leader may send the consumer back.
     private static BrokerId? PreferredReplica(IPartition partition, string rack, in FetchOrigin origin, long offset, long readableEnd)
     {
-        bool isStuck =
-            partition.IsOutOfSync
-            || (origin.IsRepeated && offset >= readableEnd && partition.StalledFor.TotalMilliseconds >= DirectoryStall.LimitMinMs);
+        bool isStuck = partition.IsOutOfSync || (origin.IsRepeated && offset >= readableEnd && IsStalled(partition));
         return isStuck && partition.Leading is null && partition.Leadership.Leader is { Value: >= 0 } leader
             ? leader
             : partition.Replicas.FollowerInRack(rack, origin.Listener, offset);
@@ -231,7 +229,10 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
     // A node that is cut off, or whose metadata log hangs with the disk, does not learn of new leaders. A consumer that has waited for
     // records in vain may find some at another node. Without a successor it comes back, and continues.
     private static bool MayHaveSuccessor(IPartition partition) =>
-        partition.Replicas.HasOtherReplicas && (partition.IsHanging || partition.Standing != Standing.Current);
+        partition.Replicas.HasOtherReplicas
+        && (partition.IsHanging || partition.Standing != Standing.Current || (partition.IsOutOfSync && IsStalled(partition)));
+
+    private static bool IsStalled(IPartition partition) => partition.StalledFor.TotalMilliseconds >= DirectoryStall.LimitMinMs;
 
     // An id without a topic is answered as such.
     private ErrorCode Check(Access access, FetchTarget target, bool byId, IPartition? partition)
