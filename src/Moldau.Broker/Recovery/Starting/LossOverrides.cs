@@ -33,10 +33,19 @@ internal sealed partial class LossOverrides(NodeOptions options, ILogger logger)
     {
         if (accepted.Count > 0)
             Accepted(logger, string.Join(", ", accepted));
-        else if (!acceptance.IsEmpty)
-            Unused(logger);
         if (firstAllowed is not null)
             AllowedAll(logger, firstAllowed);
+    }
+
+    /// <summary>Logs the names in the setting that have had no effect.</summary>
+    public void ReportUnused()
+    {
+        if (acceptance.IsEmpty)
+            return;
+        IEnumerable<string> items = options.Values.Get(MoldauKeys.RecoveryAcceptLoss) ?? [];
+        string[] unused = [.. items.Select(static item => item.Split('@')[0].Trim()).Except(accepted.Select(static each => $"{each}"))];
+        if (unused.Length > 0)
+            Unused(logger, string.Join(", ", unused));
     }
 
     [LoggerMessage(
@@ -49,10 +58,10 @@ internal sealed partial class LossOverrides(NodeOptions options, ILogger logger)
     [LoggerMessage(
         817,
         LogLevel.Warning,
-        "moldau.recovery.accept.loss has no effect, because it names no held partition with its present code. Remove the setting, or "
-            + "copy its value from the latest message about the partition"
+        "moldau.recovery.accept.loss has no effect on {Partitions}: no such partition is held with that code. Remove these names, or "
+            + "copy the value from the latest message about the partition"
     )]
-    private static partial void Unused(ILogger logger);
+    private static partial void Unused(ILogger logger, string partitions);
 
     [LoggerMessage(
         818,

@@ -75,10 +75,19 @@ internal sealed class StartRecovery(
             compared = await CompareAsync(cancellation);
         }
 
-        await held.JudgeAtStartAsync(compared, outdated.All);
-        if (backup is not null)
-            await CompareWithAsync(backup, compared, cancellation);
-        held.Overrides.ReportUse();
+        try
+        {
+            await held.JudgeAtStartAsync(compared, outdated.All);
+            if (backup is not null)
+                await CompareWithAsync(backup, compared, cancellation);
+        }
+        finally
+        {
+            // A hold that has ended stays so if the start fails.
+            held.Overrides.ReportUse();
+        }
+
+        held.Overrides.ReportUnused();
         if (store.Claim is { Basis: ClaimBasis.None } claim)
             node.Logger.LossAdmitted(store.FirstLoss is { } loss ? $"{claim.Reason} ({loss.Subject})" : claim.Reason);
     }
@@ -147,21 +156,23 @@ internal sealed class StartRecovery(
         IEnumerable<PartitionLog> Trusted() =>
             Electable().Where(log => !lacking.Contains(log.Partition) && !log.Directory.IsOutdated && !IsHeld(log.TopicId, log.Partition));
 
-        bool isWhole = store.PreviousBrokerEpoch >= 0,
-            isGivenUp = held.Overrides.AllowsAll;
-        if (isGivenUp)
+        bool isWhole = store.PreviousBrokerEpoch >= 0;
+        HashSet<TopicPartition> givenUp = [];
+        if (held.Overrides.AllowsAll)
             held.Overrides.UsedAll("the comparison with the backup is skipped");
         else if (await saved.FindLaterAsync(Trusted, isWhole, cancellation) is { } later)
         {
-            isGivenUp = later.Partitions.All(partition => held.Overrides.Covers(partition, later.Code));
-            if (!isGivenUp)
+            if (!later.Partitions.All(partition => held.Overrides.Covers(partition, later.Code)))
                 throw new NodeStartException($"{later.Refusal} {LossOverrides.SettingFor(later.Partitions, later.Code)}");
             Array.ForEach(later.Partitions, held.Overrides.Used);
+            givenUp.UnionWith(later.Partitions);
         }
 
         // A strict broker must not learn that the store is down when it leads already.
-        if (node.IsStrict || !(isWhole || isGivenUp))
+        if (node.IsStrict)
             await saved.MarkShortenedAsync(Electable());
+        else if (!isWhole && !held.Overrides.AllowsAll)
+            await saved.MarkShortenedAsync(Electable().Where(log => !givenUp.Contains(log.Partition)));
     }
 
     // Returns the logs with which the broker could be elected, and which are not marked for a comparison with the backup.
