@@ -14,7 +14,10 @@ internal readonly record struct DamageCounts(long Found, long Repaired);
 /// </summary>
 internal sealed class DamageHistory(EventLog events, TimeProvider time)
 {
-    /// <summary>Maximum number of ended entries, and of damaged files. The events and the log have further ones.</summary>
+    /// <summary>
+    /// Maximum number of ended entries, of tracked files and of other files that are listed. The events and the log have further ones.
+    /// All tracked files are remembered, because they are announced only once. The node's replicas limit their number.
+    /// </summary>
     private const int KeptEntries = 500;
 
     private readonly Lock gate = new();
@@ -40,7 +43,7 @@ internal sealed class DamageHistory(EventLog events, TimeProvider time)
         get
         {
             lock (gate)
-                return [.. damagedFiles.Values, .. ended.Reverse()];
+                return [.. FirstFiles(isTracked: false), .. FirstFiles(isTracked: true), .. ended.Reverse()];
         }
     }
 
@@ -75,7 +78,7 @@ internal sealed class DamageHistory(EventLog events, TimeProvider time)
             files = new(files.Found + (known is null ? 1 : 0), files.Repaired + (file.IsRepaired ? 1 : 0));
             if (file.IsRepaired)
                 End(entry);
-            else if (damagedFiles.Count < KeptEntries)
+            else if (file.IsTracked || FirstFiles(isTracked: false).Count() < KeptEntries)
                 damagedFiles.Add(file.Path, entry);
         }
 
@@ -91,6 +94,9 @@ internal sealed class DamageHistory(EventLog events, TimeProvider time)
             return paths.Count(damagedFiles.Remove);
         }
     }
+
+    private IEnumerable<DamageEntry> FirstFiles(bool isTracked) =>
+        damagedFiles.Values.Where(each => each.IsTracked == isTracked).Take(KeptEntries);
 
     // Retention can leave a log that seems to lack its first segments. That counts as damage once it is neither being checked nor dropped.
     private bool ConfirmStart(DamageStatus status, out bool isNew)

@@ -20,6 +20,9 @@ internal sealed record HeldPartition(TopicPartition Name, string Directory, Hold
 /// </summary>
 internal sealed partial class HoldReport(DamageTable damage, ILogger logger)
 {
+    /// <summary>Maximum number of partitions in a message. Its setting must fit into a command's argument, 128 KiB on Linux.</summary>
+    private const int NamesPerMessage = 200;
+
     private readonly OrderedDictionary<TopicPartition, HeldPartition> reported = [];
 
     /// <summary>Reports the holds that are new, and the end of those that are no longer listed.</summary>
@@ -28,7 +31,7 @@ internal sealed partial class HoldReport(DamageTable damage, ILogger logger)
         foreach (TopicPartition gone in reported.Keys.Except(held.Select(static each => each.Name)).ToList())
             End(gone, "the replica is no longer on this broker, or its directory is offline");
         List<HeldPartition> added = held.FindAll(each => reported.GetValueOrDefault(each.Name)?.Note != each.Note);
-        foreach (HeldPartition[] same in added.GroupBy(static each => each.Note, static (_, group) => group.ToArray()))
+        foreach (HeldPartition[] same in added.GroupBy(static each => each.Note).SelectMany(static all => all.Chunk(NamesPerMessage)))
             Held(logger, same.Length, same[0].Name.ToString(), same[0].Directory, same[0].Reason, RemedyFor(same));
         foreach (HeldPartition each in added)
             Announce(reported[each.Name] = each, isOver: false, RemedyFor([each]));
