@@ -157,6 +157,9 @@ internal abstract class ApiHandler<TRequest, TResponse>(
 
         internal override ValueTask HandleAsync() => handler.HandleAsync(this);
 
+        /// <summary>Marks the context as too large for the pool.</summary>
+        internal void KeepOutOfPool() => LargestFrameBytes = Math.Max(LargestFrameBytes, FrameBytes);
+
         internal override void Release()
         {
             Reserved?.Dispose();
@@ -164,7 +167,7 @@ internal abstract class ApiHandler<TRequest, TResponse>(
             // A large message without records has many array elements, which a recycled one would keep.
             int recycledBytes = handler.Describes ? RecycledDescriptionBytes : RecycledMessageBytes;
             if ((FrameBytes > recycledBytes && !handler.HoldsFrame) || ResponseBytes > recycledBytes)
-                LargestFrameBytes = Math.Max(LargestFrameBytes, FrameBytes);
+                KeepOutOfPool();
             Response.Reset();
             if (LargestFrameBytes == 0)
                 handler.idle.TryReturn(this);

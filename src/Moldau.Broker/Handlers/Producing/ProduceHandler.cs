@@ -47,11 +47,24 @@ internal sealed class ProduceHandler(
     private const short FirstVersionWithLeader = 10,
         FirstVersionWithTopicIds = 13;
 
+    /// <summary>Maximum number of topics and partitions in a request whose context is pooled, and so keeps their objects.</summary>
+    private const int PooledElements = 8192;
+
     private readonly AppendThreads threads = new(partitions, scheduler);
 
     public override short AdvertisedMinVersion => 0;
 
     public override bool HoldsFrame => true;
+
+    // Sizes do not tell: the frame includes records, and empty topics or acks=0 add nothing to the response.
+    private static void LimitRetention(Context context)
+    {
+        int elements = 0;
+        foreach (ProduceRequest.TopicProduceData topic in context.Request.TopicData)
+            elements += 1 + topic.PartitionData.Count;
+        if (elements > PooledElements)
+            context.KeepOutOfPool();
+    }
 
     [AsyncMethodBuilder(typeof(LoopTaskBuilder))]
     protected internal override async ValueTask HandleAsync(Context context)
@@ -59,6 +72,7 @@ internal sealed class ProduceHandler(
         PendingAppends pending = context.Scratch as PendingAppends ?? new PendingAppends();
         context.Scratch = pending;
         pending.Clear();
+        LimitRetention(context);
         if (context.Request.TransactionalId is { } transactionalId)
             context.Connection.Usage?.Uses(transactionalId);
         if (context.Request.TransactionalId is not null && verification is not null)
