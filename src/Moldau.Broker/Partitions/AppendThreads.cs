@@ -107,7 +107,8 @@ internal sealed class AppendThreads(PartitionFinder partitions, IScheduler sched
                 Replicas.HasOtherReplicas: true,
                 Succession.IsReplaced: false,
                 StalledFor.TotalMilliseconds: >= DirectoryStall.ReportedMs and < DecisionMs
-            };
+            }
+        && partition.Replicas.MayLoseLeaderToStall;
 
     private async Task RunAllAsync<T>(Queue<T> left, Action<T> append, Action<T> refuse)
         where T : IDelayedAppend

@@ -58,6 +58,9 @@ internal sealed class PartitionReplicas(HostedPartition partition, GuardedState 
     /// <summary>Gets whether other brokers have replicas.</summary>
     public bool HasOtherReplicas => state.Replicas.Count > 1;
 
+    /// <summary>Gets whether the controller could elect another replica if the volume of this one stalls. Takes no lock.</summary>
+    public bool MayLoseLeaderToStall => partition.Applied is { Isr.Length: > 1 } && replication.DemotesStalls();
+
     /// <inheritdoc cref="PartitionState.InSyncFollowers"/>
     public BrokerId[]? InSyncFollowers()
     {

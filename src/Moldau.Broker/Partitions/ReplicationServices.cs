@@ -28,6 +28,9 @@ internal sealed record ReplicationServices(
     /// <summary>Gets what returns the demotions in effect.</summary>
     public Func<DemotionSet> Demotions { get; init; } = static () => DemotionSet.Empty;
 
+    /// <summary>Gets what returns whether a stalled directory of this broker can be demoted.</summary>
+    public Func<bool> DemotesStalls { get; init; } = static () => false;
+
     /// <summary>Gets what knows whether this broker may have been replaced; null if it never is.</summary>
     public PeerWatch? Peers { get; init; }
 

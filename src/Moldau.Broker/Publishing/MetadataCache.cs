@@ -1,4 +1,5 @@
 using Moldau.Metadata.Demoting;
+using Moldau.Metadata.Features;
 using Moldau.Metadata.Image;
 using Moldau.Protocol.Transport;
 
@@ -31,6 +32,12 @@ internal sealed class MetadataCache
 
     /// <summary>Gets the demotions in effect: none under a controller that would never end them, such as one of Apache Kafka.</summary>
     public DemotionSet Demotions => ControllerId is >= 0 and var id && !image.Cluster.HasDemotion(id) ? DemotionSet.Empty : demotions;
+
+    /// <summary>Gets whether there are enough brokers, and neither a running one nor the active controller lacks demotion.</summary>
+    public bool MayDemote =>
+        image.Cluster is { Brokers.Count: >= DelayComparison.BrokersMin } cluster
+        && (ControllerId < 0 || cluster.HasDemotion(ControllerId))
+        && cluster.Brokers.Values.All(static each => each.Fenced || each.SupportedFeatures.ContainsKey(FeatureCatalog.Demotion));
 
     /// <summary>Gets the leaders that are newer than the image.</summary>
     public SuccessorTable Successors { get; } = new();

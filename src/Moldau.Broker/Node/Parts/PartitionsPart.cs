@@ -132,6 +132,7 @@ internal sealed class PartitionsPart(
             new ReplicationServices(new PublishedBrokers(node.Metadata), isrChanges!.Request, node.Scheduler.Time, LagMs)
             {
                 Demotions = () => node.Metadata.Demotions,
+                DemotesStalls = DemotesStalls,
                 Peers = node.Peers,
                 HandOver = HandOver,
             },
@@ -139,6 +140,8 @@ internal sealed class PartitionsPart(
             node.Scheduler,
             node.Logger
         );
+
+    private bool DemotesStalls() => FastFailover.MayBeFencedEarly(node.Options.Values) && node.Metadata.MayDemote;
 
     public override async Task StopAsync(bool clean)
     {
