@@ -24,12 +24,12 @@ internal static class ConnectionStrings
         "options",
     ];
 
+    private static readonly string[] UserKeys = ["username", "user name", "user id", "userid", "uid"];
+
     /// <summary>Returns the settings that select a database, without credentials. A database can have several addresses.</summary>
-    public static string AddressOf(DbConnection connection)
-    {
-        var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
-        return string.Join(' ', AddressKeys.Where(settings.ContainsKey).Select(key => settings[key]));
-    }
+    public static string AddressOf(DbConnection connection) => ValuesOf(connection, AddressKeys);
+
+    public static string UserOf(DbConnection connection) => ValuesOf(connection, UserKeys);
 
     /// <summary>Returns whether SQLite gives each connection an empty database of its own.</summary>
     public static bool IsPrivateMemory(DbConnection connection)
@@ -38,5 +38,11 @@ internal static class ConnectionStrings
         return AddressOf(connection) == ":memory:" || ((Has(":memory:") || Has("mode=memory")) && !Has("cache=shared"));
 
         bool Has(string part) => text.Contains(part, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private static string ValuesOf(DbConnection connection, string[] keys)
+    {
+        var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
+        return string.Join(' ', keys.Where(settings.ContainsKey).Select(key => settings[key]));
     }
 }

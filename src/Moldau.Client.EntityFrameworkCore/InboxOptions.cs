@@ -30,7 +30,7 @@ public sealed record InboxOptions
 
     /// <summary>
     /// Gets whether the handler may change the database through other contexts than that of its scope, as for a log of its attempts. A
-    /// retry repeats such changes. Default false: the worker pauses and says why.
+    /// retry repeats such changes. Default false: the worker warns of them, and pauses if they cannot take effect.
     /// </summary>
     public bool AllowsOtherContexts { get; init; }
 }

@@ -114,6 +114,45 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
     }
 
     [Fact]
+    public async Task A_write_that_times_out_behind_a_locked_row_makes_no_dead_letters()
+    {
+        handle = static (services, value) =>
+        {
+            ShopDb db = services.GetRequiredService<ShopDb>();
+            db.Database.SetCommandTimeout(1);
+            return NoteAsync(db, value);
+        };
+        TestDatabase database = await Databases.NewAsync(Engine.Postgres);
+        await using TestApp app = await StartAsync(database);
+        await using var owner = new NpgsqlConnection(database.Connection);
+        await owner.OpenAsync(Cancellation);
+        await owner.ExecuteAsync("BEGIN; INSERT INTO notes (id, text) SELECT generate_series(1, 1000), 'locked'");
+        await SurviveAsync(app, () => owner.ExecuteAsync("ROLLBACK"));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_second_context_that_saves_or_discards_a_property_is_reported_and_the_worker_goes_on(bool saves)
+    {
+        handle = async (services, value) =>
+        {
+            await using AsyncServiceScope scope = services.CreateAsyncScope();
+            ShopDb second = scope.ServiceProvider.GetRequiredService<ShopDb>();
+            if (saves)
+            {
+                await NoteAsync(second, value);
+                await second.SaveChangesAsync(Cancellation);
+            }
+            else
+                second.Attach(new Note { Id = 7, Text = "before" }).Entity.Text = value;
+        };
+        await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Postgres));
+        await Kafka.ProduceAsync("orders", "k", "0");
+        await Kafka.WaitUntilIdleAsync("billing");
+        Assert.Contains(511, app.Events);
+        Assert.Equal(saves ? "0" : "", string.Concat(await app.NotesAsync()));
+    }
+
+    [Fact]
     public async Task A_record_whose_query_always_times_out_fails_alone()
     {
         handle = static (services, value) =>

@@ -279,7 +279,8 @@ public sealed class RelayTests(Databases databases) : ShopTest(databases)
         await using TestApp app = await TestApp.StartAsync(
             await Databases.NewAsync(Engine.Sqlite),
             cluster.BootstrapServers,
-            static kafka => kafka.AddOutbox<ShopDb>(Quick)
+            static kafka =>
+                kafka.ConfigureClient(static options => options with { MetadataMaxAge = TimeSpan.FromSeconds(1) }).AddOutbox<ShopDb>(Quick)
         );
         string[] keys = [.. Enumerable.Range(0, 8).Select(static n => $"{n}")];
         await AddAsync("before");
@@ -288,6 +289,17 @@ public sealed class RelayTests(Databases databases) : ShopTest(databases)
         Assert.InRange(offline, 1, keys.Length - 1);
 
         await cluster.StopNodeAsync(3);
+        // A batch that includes the partition before the client knows of its state waits for it.
+        KafkaClient client = app.Services.GetRequiredService<KafkaClient>();
+        await TestApp.UntilAsync(async () =>
+        {
+            // An idle producer does not refresh its metadata.
+            await app.SaveAsync(static outbox =>
+                outbox.Add(new ProducerRecord<string, string>("other", "traffic") { Topic = "stock", Partition = 0 })
+            );
+            await app.DrainAsync();
+            return client.Snapshot.Topic("stock")?.Partition(1) is { LeaderId: < 0 };
+        });
         await AddAsync("during");
         await AddAsync("later");
         await app.UntilStatusAsync(status => status.Backlog == 0 && status.Parked == offline && status.HeldBack == offline);

@@ -22,9 +22,10 @@ internal sealed class ServedDatabases(Database database)
     // Without the ambient state of a request, from which applications take the tenant.
     private ExecutionContext? flowOfRelay = ExecutionContext.Capture();
     private string? home;
+    private string? homeUser;
 
     /// <summary>Notes the database that the relay gets. Called in the flow that starts the relay.</summary>
-    public void Start(DbContext db) => (flowOfRelay, home) = (ExecutionContext.Capture(), AddressOf(db));
+    public void Start(DbContext db) => (flowOfRelay, home, homeUser) = (ExecutionContext.Capture(), AddressOf(db), UserOf(db));
 
     public bool IsHome(DbContext db) => AddressOf(db) == home;
 
@@ -40,6 +41,13 @@ internal sealed class ServedDatabases(Database database)
         if (known.ContainsKey(key))
             return;
         string address = AddressOf(db, connection);
+        string user = UserOf(db, connection);
+        if (
+            user.Length > 0
+            && user != (homeUser ??= AtHome(static own => UserOf(own)))
+            && !Equals(TableOf(db, plain), AtHome(static own => TableOf(own)))
+        )
+            address += $" of user {user}";
         if (address != (home ??= AtHome(static own => AddressOf(own))) && !HasRelay(db, plain))
             throw new InvalidOperationException(
                 $"no relay serves the outbox in '{address}', so that its records would never be sent: the relay of {database.Name} reads '{home}'. Each database needs a relay: start a host with AddOutbox whose context has this connection string"
@@ -53,6 +61,33 @@ internal sealed class ServedDatabases(Database database)
         db.Database.IsRelational()
             ? $"{ConnectionStrings.AddressOf(connection ?? db.Database.GetDbConnection())} {db.Model.FindEntityType(typeof(KafkaOutboxRecord))?.GetSchemaQualifiedTableName()}"
             : "";
+
+    // Empty unless the user can select the table, as through "$user" in PostgreSQL's search path.
+    private static string UserOf(DbContext db, DbConnection? connection = null) =>
+        Database.IsPostgres(db) && db.Model.FindEntityType(typeof(KafkaOutboxRecord)) is { } type && type.GetSchema() is null
+            ? ConnectionStrings.UserOf(connection ?? db.Database.GetDbConnection())
+            : "";
+
+    // Unlike the relay's row, the id of the table needs no grant, and exists before the relay has run.
+    private static object? TableOf(DbContext db, DbTransaction? plain = null)
+    {
+        if (plain is null)
+            db.Database.OpenConnection();
+        try
+        {
+            using DbCommand command = (plain?.Connection ?? db.Database.GetDbConnection()).CreateCommand();
+            command.CommandText = "SELECT to_regclass(quote_ident($1))::oid";
+            DbParameter name = command.CreateParameter();
+            name.Value = db.Model.FindEntityType(typeof(KafkaOutboxRecord))!.GetTableName();
+            command.Parameters.Add(name);
+            return command.ExecuteScalar();
+        }
+        finally
+        {
+            if (plain is null)
+                db.Database.CloseConnection();
+        }
+    }
 
     private static (string Id, long Batch)? RelayOf(DbContext db, DbTransaction? plain = null)
     {

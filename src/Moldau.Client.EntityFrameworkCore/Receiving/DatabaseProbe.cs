@@ -30,7 +30,8 @@ internal sealed class DatabaseProbe(Inbox inbox)
         }
 
         // The probe meets neither the lock of a row, nor a lock that has just been released.
-        if (DatabaseErrors.IsLockTimeout(error) || (!hasTimedOut && DatabaseErrors.SuggestsOutage(error)))
+        bool isSuspect = hasTimedOut ? call.MayWaitForRows : DatabaseErrors.SuggestsOutage(error);
+        if (isSuspect || DatabaseErrors.IsLockTimeout(error))
             throw new SuspectedOutageException(error.Message, failure);
     }
 

@@ -30,6 +30,9 @@ internal sealed partial class HandlerWatch(Inbox inbox, DbContext own)
 
     public bool HasCommandFailed { get; private set; }
 
+    /// <summary>Gets whether the last command can wait for a locked row. A plain query in PostgreSQL cannot.</summary>
+    public bool MayWaitForRows => !Database.IsPostgres(own) || Locking().IsMatch(LastCommand);
+
     // A context remembers for a second that nobody listens to its commands, also when a pool passes it on to a handler.
     public static bool Needs(string name) =>
         name == RelationalEventId.CommandExecuting.Name
@@ -69,10 +72,31 @@ internal sealed partial class HandlerWatch(Inbox inbox, DbContext own)
         }
         else if (transaction is not null && data.EventId != CoreEventId.ContextDisposed)
             ObserveOther(db, data, command);
+        else if (transaction is not null && others.ContainsKey(db.ContextId))
+            others[db.ContextId] = (db, DiscardsChanges(db));
     }
 
     [GeneratedRegex(@"\b(INSERT|(?<!(FOR|KEY)\s+)UPDATE|DELETE|MERGE|TRUNCATE)\s", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Writing();
+
+    [GeneratedRegex(@"\b(INSERT|UPDATE|DELETE|MERGE|TRUNCATE|SHARE|LOCK|CALL)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Locking();
+
+    // A changed property raises no event until somebody looks for changes, and the disposal is the last chance.
+    private static bool DiscardsChanges(DbContext db)
+    {
+        try
+        {
+            return db.ChangeTracker.HasChanges();
+        }
+        catch (InvalidOperationException)
+        {
+            // An invalid change, as that of a key, must not fail the disposal.
+            return true;
+        }
+    }
+
+    private static bool HasOneWriter(DbContext db) => db.Database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite";
 
     private void ObserveOther(DbContext db, EventData data, CommandEventData? command)
     {
@@ -84,12 +108,12 @@ internal sealed partial class HandlerWatch(Inbox inbox, DbContext own)
             others[db.ContextId] = (db, staysChanged || state is not (EntityState.Unchanged or EntityState.Detached));
         }
 
-        // A save is refused before its first command, because SQLite would wait for the inbox's lock when it begins its transaction.
+        // A write may be deliberate. With SQLite it would wait for the inbox's lock, so a save is refused before its first command.
         bool writes = saves
             ? db.ChangeTracker.HasChanges()
             : command is { CommandSource: not CommandSource.LinqQuery } && Writing().IsMatch(command.Command.CommandText);
         if (writes && db.Database.IsRelational() && db.Database.CurrentTransaction?.GetDbTransaction() != transaction)
-            Object(db, "writes outside the inbox's transaction, which a retry would repeat,", IsTwin(db));
+            Object(db, "writes outside the inbox's transaction, which a retry would repeat,", HasOneWriter(db) && IsTwin(db));
     }
 
     private void CheckUnsaved(DbContextId lease, DbContext db, bool wasChanged)
