@@ -31,7 +31,10 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
     /// <exception cref="KafkaException">A record was not delivered, or a cluster cannot be reached.</exception>
     public async Task<int> RunAsync()
     {
-        ConsumerOptions options = session.Properties.ApplyTo(new ConsumerOptions { IsolationLevel = IsolationLevel.ReadCommitted }) with
+        // Large polls, because each one costs a request for the id of the topic.
+        ConsumerOptions options = session.Properties.ApplyTo(
+            new ConsumerOptions { IsolationLevel = IsolationLevel.ReadCommitted, PollRecordsMax = 10_000 }
+        ) with
         {
             GroupId = null,
             AutoCommit = false,
@@ -51,6 +54,9 @@ internal sealed class CopyRun(Session session, KafkaClient target, CopyPlan plan
         {
             IReadOnlyList<ConsumedRecord> records = await PollAsync(consumer, producer);
             hasProgressed = records.Count > 0;
+            // The consumer follows the name, so these records may be those of a topic that was created again.
+            if (hasProgressed)
+                await Guard.CheckTopicAsync();
             await SendAsync(producer, records, ends);
             if (pending.Count >= PendingMax || session.Time.GetElapsedTime(savedAt) >= SaveInterval)
                 await SaveAsync(producer);
