@@ -23,10 +23,13 @@ namespace Moldau.Mirroring.Hosting;
 /// </summary>
 internal sealed class MirrorService : IAsyncDisposable
 {
+    private static readonly TimeSpan ReservationInterval = TimeSpan.FromSeconds(20);
+
     private readonly MirrorHost host;
     private readonly MirrorWorker worker;
     private readonly ReservedNames reserved;
     private readonly BackgroundLoop watch;
+    private BackgroundLoop? reserving;
     private volatile MirrorCoordinator? coordinator;
 
     /// <summary>Starts the service.</summary>
@@ -70,6 +73,8 @@ internal sealed class MirrorService : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await watch.StopAsync();
+        if (reserving is not null)
+            await reserving.StopAsync();
         await worker.StopAsync();
         if (coordinator is { } last)
             await last.StopAsync();
@@ -106,6 +111,8 @@ internal sealed class MirrorService : IAsyncDisposable
         {
             MetadataImage image = host.Image;
             reserved.Update(host.TopicsIn(image));
+            if (reserving is null && reserved.HasDeleted)
+                reserving = BackgroundLoop.Run(host.Node.Scheduler, "mirror names", KeepNamesAsync, host.Node.Memory);
             bool isWaiting = await ReplaceCoordinatorAsync(image);
             worker.Wake();
             coordinator?.Wake();
@@ -117,6 +124,25 @@ internal sealed class MirrorService : IAsyncDisposable
                         next.Topics != image.Topics || !ReferenceEquals(next.Configs, image.Configs)
                     )
                     .OrCancelled(stopped);
+        }
+    }
+
+    private async Task KeepNamesAsync(CancellationToken stopped)
+    {
+        while (true)
+        {
+            await host.Scheduler.Delay(ReservationInterval, stopped);
+            if (!reserved.HasDeleted)
+                continue;
+            try
+            {
+                NodeAnswer answer = await new NodeRequest([]).SendAsync(host, host.StatePartition?.Leader ?? -1, stopped);
+                reserved.KeepFor(answer.Mirrors);
+            }
+            catch (KafkaException)
+            {
+                // The coordinator is changing. Its last answer holds until the next turn.
+            }
         }
     }
 

@@ -123,6 +123,9 @@ internal sealed record PartitionStatus(int Partition, int Leader)
     /// <summary>Gets whether the topic is compacted, and the copy has begun at a time instead of the log start.</summary>
     public bool LacksOlderKeys { get; init; }
 
+    /// <summary>Gets whether the latest records were copied while the source's registry could not be read.</summary>
+    public bool MayLackSchemas { get; init; }
+
     /// <summary>Gets the schema ids in records that were copied while the source's registry could not be read.</summary>
     public IReadOnlyList<int> MissingSchemaIds
     {

@@ -10,6 +10,27 @@ public sealed class CopyRuleTests
     private static readonly CopyPosition Begun = new(LeaderEpoch: 3) { Start = 0, IsBegun = true };
 
     [Fact]
+    public void Consent_for_consumed_records_does_not_cover_what_the_source_deletes_later()
+    {
+        CopyPosition accepted = CopyRules.Located(Begun, 2, 5, 20, isByTime: false).WithConsent(to: 7);
+        Assert.True(CopyRules.Located(accepted, 2, 7, 20, isByTime: false) is { Stop: null, SkipTo: 7 });
+
+        CopyPosition stopped = CopyRules.Located(accepted, 2, 8, 20, isByTime: false);
+        Assert.True(stopped is { Stop: { Kind: StopKind.Overtaken, IsAccepted: false }, SkipTo: 0 });
+        Assert.True(CopyRules.Located(stopped.WithConsent(), 2, 9, 20, isByTime: false) is { Stop: null, SkipTo: 9 });
+    }
+
+    [Fact]
+    public void Records_that_are_copied_without_schemas_are_noted_although_they_show_no_id()
+    {
+        var facts = new CopyFacts(0, FetchedRun.Read(Batch(0), 0), 1, [], MayHaveMissed: false) { MissingSchemaIds = [] };
+        CopyPosition noted = CopyRules.Fetched(Begun, facts);
+        Assert.True(noted.ToStatus(0, 1, 0).MayLackSchemas);
+        Assert.Same(noted, CopyRules.Fetched(noted, facts));
+        Assert.False(CopyRules.Fetched(noted, facts with { MissingSchemaIds = null }).ToStatus(0, 1, 0).MayLackSchemas);
+    }
+
+    [Fact]
     public void A_damaged_batch_is_not_copied_under_a_new_checksum()
     {
         byte[] good = Batch(0),

@@ -1,8 +1,39 @@
+using Moldau.Protocol.Messages;
+
 namespace Moldau.Mirroring.Tests;
 
 /// <summary>Tests topics and partitions that the source gets around an ending.</summary>
 public sealed class LaterTopicTests
 {
+    [Fact]
+    [Trait("category", "long")]
+    public void The_name_of_a_deleted_copy_stays_reserved_while_the_source_is_away() =>
+        TwoSites.Run(
+            static async sites =>
+            {
+                await sites.Source.CreateAsync("t");
+                await sites.CreateAsync();
+                await sites.CopiedAsync("t");
+                sites.Source.Hosts[0].Kill();
+                await sites.WaitAsync(5);
+                await sites.Here.Admin.Topics.DeleteAsync(["t"]);
+                await sites.WaitAsync(90);
+
+                var request = new MetadataRequest
+                {
+                    AllowAutoTopicCreation = true,
+                    Topics = [new() { Name = "t" }, new() { Name = "free" }],
+                };
+                await using var connection = await sites.Here.OpenAsync();
+                await connection.SendAsync(request, version: 12);
+                await sites.WaitAsync(2);
+
+                Assert.NotEmpty((await sites.Here.Admin.Topics.DescribeAsync(["free"]))[0].Partitions);
+                Assert.Empty((await sites.Here.Admin.Topics.DescribeAsync(["t"]))[0].Partitions);
+            },
+            here: [("auto.create.topics.enable", "true")]
+        );
+
     [Fact]
     public void Partitions_that_the_source_adds_or_recreates_after_a_promotion_are_listed() =>
         TwoSites.Run(static async sites =>

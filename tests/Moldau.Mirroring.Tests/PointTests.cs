@@ -92,6 +92,24 @@ public sealed class PointTests
             Assert.Equal(2, await sites.Here.CommittedAsync("job", "in"));
         });
 
+    [Fact]
+    public void A_refused_topic_holds_the_point_until_it_is_excluded() =>
+        TwoSites.Run(static async sites =>
+        {
+            await StartAsync(sites);
+            await sites.Here.CreateAsync("taken");
+            await sites.Source.CreateAsync("taken");
+            await sites.Source.WriteAsync("taken", 0, "B");
+            await sites.Source.CommitAsync("job", "in", 2);
+            await sites.WaitAsync(10);
+            await sites.UntilAsync(static status => status.Point!.Holds is [{ Topic: "taken" }]);
+            Assert.Equal(1, await sites.Here.CommittedAsync("job", "in"));
+
+            await sites.Here.Mirrors.AlterAsync(sites.Definition with { ExcludedFromPoint = ["taken"] }, isDryRun: false, default);
+            await sites.CompleteAsync();
+            Assert.Equal(2, await sites.Here.CommittedAsync("job", "in"));
+        });
+
     [Theory]
     [InlineData(100)]
     [InlineData(int.MaxValue)]

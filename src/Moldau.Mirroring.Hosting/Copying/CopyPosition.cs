@@ -56,6 +56,9 @@ internal sealed record CopyPosition(int LeaderEpoch)
     /// <summary>Gets why the copy waits for consent; null if it does not.</summary>
     public CopyStop? Stop { get; init; }
 
+    /// <summary>Gets the offset up to which an accepted stop may skip records; null if there is no limit.</summary>
+    public long? ConsentTo { get; init; }
+
     /// <summary>Gets the offset below which the operator has accepted that tombstones may be missed; 0 if there is none.</summary>
     public long UncheckedTo { get; init; }
 
@@ -97,7 +100,13 @@ internal sealed record CopyPosition(int LeaderEpoch)
             : this;
 
     /// <summary>Returns this position with its stop accepted.</summary>
-    public CopyPosition WithConsent() => this with { Stop = Stop! with { IsAccepted = true }, Revision = Revision + 1 };
+    public CopyPosition WithConsent(long? to = null) =>
+        this with
+        {
+            Stop = Stop! with { IsAccepted = true },
+            ConsentTo = to,
+            Revision = Revision + 1,
+        };
 
     /// <summary>Describes the partition by the recorded facts alone.</summary>
     public PartitionStatus ToStatus(int partition, int leader, long nowMs) =>
@@ -115,6 +124,7 @@ internal sealed record CopyPosition(int LeaderEpoch)
             IsFirstCopy =
                 !IsBegun || IsCatchingUp || (StartsAtTime is null && Progress is { CompleteTo: 0, CompleteAtMs: > 0, SourceEnd: > 0 }),
             MissingSchemaIds = MissingSchemaIds ?? [],
+            MayLackSchemas = MissingSchemaIds is not null,
             ResumesAt = ResumesAt,
         };
 }

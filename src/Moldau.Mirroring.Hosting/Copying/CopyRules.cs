@@ -131,6 +131,9 @@ internal static class CopyRules
                     StartsAtTime = isByTime,
                     IsCatchingUp = first < end,
                 };
+        // The source has deleted more than the groups had read when the gap was accepted.
+        if (position.Stop is { IsAccepted: true } && first > position.ConsentTo && first > next)
+            return position with { Stop = SourceChecks.OfRange(next, first, end) };
         if (position.Stop is { IsAccepted: true } accepted)
             return accepted.Kind == StopKind.Overtaken
                 ? position with
@@ -198,7 +201,8 @@ internal static class CopyRules
     {
         IReadOnlyList<int> known = position.MissingSchemaIds ?? [];
         int[]? all = missing is null ? null : [.. known.Union(missing).Take(SchemaIds.CountMax)];
-        return (all?.Length ?? 0) == known.Count ? position : position with { MissingSchemaIds = all };
+        // An empty list is recorded too, since not all ids can be found.
+        return all?.Length == position.MissingSchemaIds?.Count ? position : position with { MissingSchemaIds = all };
     }
 
     // Without a batch it is unknown where the next one begins, unless the source has none.

@@ -39,7 +39,7 @@ internal static class ConsumedGaps
                 let readers = groups.Where(each => each.ContainsKey(start.Key)).ToList()
                 where readers.Count > 0 && readers.TrueForAll(each => each[start.Key]?.Offset >= start.Value)
                 where ReferenceEquals(state.Positions.GetValueOrDefault(stop.Key), stop.Position)
-                select StateRecord.Of(stop.Key, stop.Position.WithConsent()),
+                select StateRecord.Of(stop.Key, stop.Position.WithConsent(readers.Min(each => each[start.Key]?.Offset))),
             cancellation
         );
     }

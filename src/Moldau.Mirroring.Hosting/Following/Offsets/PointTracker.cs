@@ -58,6 +58,8 @@ internal sealed class PointTracker
         [
             .. from each in pass.Survey.NotCopied where each.Kind == CopiedKind.Topic && !copies.ContainsKey(each.Name) select each.Name,
         ];
+        // A job may write to a topic that lacks its copy. One that comes from this cluster has its records here.
+        refused.ExceptWith(pass.Survey.Lacking.Select(static each => each.Name).Except(pass.Survey.Circular));
         List<TopicMetadata> topics =
         [
             .. from each in await admin.Topics.ListNamesAsync(cancellation)
@@ -81,6 +83,7 @@ internal sealed class PointTracker
                 TopicPartition each in topic
                     .Partitions.Select(each => new TopicPartition(topic.Name, each.Number))
                     .Union(copy?.Partitions ?? [])
+                    .DefaultIfEmpty(new TopicPartition(topic.Name, 0))
                     .Where(counts.Invoke)
             )
             {
@@ -122,7 +125,7 @@ internal sealed class PointTracker
         PointHold[] holds =
             (reached is null || ReferenceEquals(reached, earlier)) && snapshots is [.., var due, _] ? [.. HoldsOf(due)] : [];
         bool isFinal = pass.IsDecisive && snapshots.Count > 0 && !HoldsOf(latest).Any(each => pass.Final.Contains(each.Topic));
-        long? schemasAtMs = reports.Values.Any(static each => each.MissingSchemaIds.Count > 0) ? pass.SchemasAtMs : long.MaxValue;
+        long? schemasAtMs = reports.Values.Any(static each => each.MayLackSchemas) ? pass.SchemasAtMs : long.MaxValue;
         return new PointStep(
             reached,
             isFinal ? latest : null,
