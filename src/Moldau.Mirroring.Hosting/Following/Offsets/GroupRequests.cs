@@ -55,7 +55,7 @@ internal sealed class GroupRequests(KafkaClient client, CancellationToken cancel
             static (OffsetFetchResponse _) => ErrorCode.None,
             cancellation
         );
-        if ((response.Groups.FirstOrDefault()?.ErrorCode ?? response.ErrorCode) != (short)ErrorCode.GroupAuthorizationFailed)
+        if ((response.Groups is [var first, ..] ? first.ErrorCode : response.ErrorCode) != (short)ErrorCode.GroupAuthorizationFailed)
             return false;
         try
         {
