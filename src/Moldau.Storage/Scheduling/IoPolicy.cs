@@ -82,10 +82,12 @@ internal sealed record IoPolicy(VolumeEstimate Volume, bool WritesOnce = false)
     /// <param name="bytes">The bytes that wait.</param>
     /// <param name="bytesPerSecond">
     /// The traffic of the log. A busy log gathers enough for an operation of its own while it waits for some rounds of flushes, however
-    /// small its appends are.
+    /// small its appends are. A quiet log does not, and thousands of them would use up the IOPS.
     /// </param>
     public bool Journals(long bytes, double bytesPerSecond) =>
-        bytes <= JournalEntryBytes && !(FlushesInRounds && bytesPerSecond * 4 * ConcurrentFlushes >= Volume.BytesPerSecond);
+        FlushesInRounds
+            ? bytes <= IoCost.OperationBytes / 2 && bytesPerSecond * 4 * ConcurrentFlushes < Volume.BytesPerSecond
+            : bytes <= JournalEntryBytes;
 
     /// <summary>
     /// Returns the time between two flushes in place of a leader's log. While bandwidth is scarce, the logs share the flushes that the volume could
