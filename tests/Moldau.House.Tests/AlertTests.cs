@@ -18,7 +18,7 @@ public sealed partial class AlertTests
         string[] explained =
         [
             .. Heading()
-                .Matches(Repository.Read("docs/monitoring/README.md"))
+                .Matches(Repository.Read("docs/runbooks/alerts.md"))
                 .Select(static match => match.Groups[1].Value)
                 .Order(StringComparer.Ordinal),
         ];
@@ -37,6 +37,6 @@ public sealed partial class AlertTests
     [GeneratedRegex(@"- alert: (\w+)")]
     private static partial Regex Alert();
 
-    [GeneratedRegex(@"^### (Moldau\w+)\s*$", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^## (Moldau\w+)\s*$", RegexOptions.Multiline)]
     private static partial Regex Heading();
 }

@@ -53,7 +53,7 @@ public sealed partial class OverviewAlertTests : IDisposable
     [Fact]
     public void The_manual_of_the_doctor_names_each_rule_and_each_shipped_alert()
     {
-        string manual = Read("docs/monitoring/doctor.md");
+        string manual = Read("docs/reference/doctor-rules.md");
         foreach (Match rule in ShippedRule().Matches(Read("deploy/monitoring/alerts.yml")).Cast<Match>())
             Assert.Contains($"`{rule.Groups["name"].Value}`", manual, StringComparison.Ordinal);
         Assert.All(typeof(RuleNames).GetFields(), rule =>
