@@ -2,13 +2,13 @@ using System.Text.RegularExpressions;
 
 namespace Moldau.House.Tests;
 
-/// <summary>Compares the table of projects in ARCHITECTURE.md with the project files.</summary>
+/// <summary>Compares the table of projects in src/README.md with the project files.</summary>
 public sealed partial class ArchitecturePageTests
 {
     [Fact]
     public void The_table_lists_every_project_below_those_that_it_references()
     {
-        string table = Repository.Read("ARCHITECTURE.md").Split("| project | content |")[1].Split("| folder of")[0];
+        string table = Repository.Read("src/README.md").Split("| project | content |")[1].Split("| folder of")[0];
         List<string> listed = [.. ListedProject().Matches(table).Select(static match => match.Groups[1].Value)];
         string[] projects =
         [

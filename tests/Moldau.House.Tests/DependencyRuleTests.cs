@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace Moldau.House.Tests;
 
-/// <summary>Dependencies between projects point one way only; this table is the rule, and ARCHITECTURE.md tells it in words.</summary>
+/// <summary>Dependencies between projects point one way only; this table is the rule, and src/README.md tells it in words.</summary>
 public sealed class DependencyRuleTests
 {
     private static readonly string[] PureCores =

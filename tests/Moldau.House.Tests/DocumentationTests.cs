@@ -19,6 +19,8 @@ public sealed partial class DocumentationTests
         [
             "ARCHITECTURE.md",
             "CONTRIBUTING.md",
+            "docs/internals/recipes.md",
+            "src/README.md",
             .. Directory
                 .GetDirectories(Path.Combine(Repository.Root, "src"))
                 .Select(folder => $"src/{Path.GetFileName(folder)}/README.md")

@@ -6,9 +6,9 @@ public sealed class PackageRuleTests
     private const string InternalNotice = "This package is internal to Moldau";
 
     [Fact]
-    public void The_README_lists_exactly_the_packages_for_users()
+    public void The_manual_lists_exactly_the_packages_for_users()
     {
-        string section = Repository.Read("README.md").Split("\n## Packages\n")[1].Split("\n## ")[0];
+        string section = Repository.Read("docs/start/install.md").Split("\n## Packages\n")[1].Split("\n## ")[0];
         Assert.Equal(
             SourceProject.All.Where(static project => project.IsUserPackage).Select(static project => project.PackageId).Order(),
             section
