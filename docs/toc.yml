@@ -2,14 +2,44 @@
   href: ../README.md
 - name: Find a task
   href: README.md
+- name: Start
+  items:
+  - name: Install
+    href: start/install.md
+  - name: Tutorial
+    href: start/tutorial.md
+  - name: Java and Spring
+    href: start/java.md
+  - name: Python
+    href: start/python.md
+  - name: Go
+    href: start/go.md
+  - name: Node.js
+    href: start/nodejs.md
+  - name: .NET with Confluent.Kafka
+    href: start/confluent-kafka.md
 - name: Concepts
-  href: concepts/README.md
-- name: Replication and durability
-  href: concepts/durability.md
+  items:
+  - name: Topics, partitions and brokers
+    href: concepts/README.md
+  - name: Consumers and groups
+    href: concepts/consumers.md
+  - name: Retention and compaction
+    href: concepts/retention.md
+  - name: Delivery guarantees and transactions
+    href: concepts/guarantees.md
+  - name: Replication and durability
+    href: concepts/durability.md
+  - name: Glossary
+    href: concepts/glossary.md
 - name: Everyday tasks
   items:
   - name: Command line
     href: tasks/command-line.md
+  - name: Topics
+    href: tasks/topics.md
+  - name: Consumer groups
+    href: tasks/groups.md
   - name: Web console
     href: tasks/console.md
   - name: Topics, users and ACLs from git
@@ -51,20 +81,16 @@
     items:
     - name: Operators
       href: dotnet/streams/operators.md
-    - name: Deterministic results
-      href: reference/streams/guarantee.md
     - name: Time
       href: dotnet/streams/time.md
-    - name: State stores
-      href: reference/streams/state.md
     - name: Running
       href: dotnet/streams/running.md
     - name: Testing
       href: dotnet/streams/testing.md
-    - name: Migrating from Kafka Streams
-      href: reference/streams/migration.md
 - name: Deploy
   items:
+  - name: Sizing
+    href: deploy/sizing.md
   - name: Running as a service
     href: deploy/running-as-a-service.md
   - name: Containers
@@ -75,8 +101,6 @@
     href: deploy/kubernetes.md
   - name: Clusters and the KRaft quorum
     href: deploy/clusters.md
-  - name: Sizing
-    href: deploy/sizing.md
   - name: Dedicated controllers
     href: deploy/separate-controllers.md
   - name: Listeners
@@ -85,6 +109,8 @@
     href: deploy/settings.md
   - name: Tiered storage
     href: deploy/tiered-storage.md
+  - name: Production checklist
+    href: deploy/checklist.md
   - name: Migrating from Apache Kafka
     href: deploy/migrating.md
   - name: Mirroring another cluster
@@ -105,7 +131,7 @@
     href: ../SECURITY.md
 - name: Monitor, tune, troubleshoot
   items:
-  - name: Metrics, consumer lag and alerts
+  - name: Metrics and consumer lag
     href: monitoring/README.md
   - name: The doctor
     href: monitoring/doctor.md
@@ -119,94 +145,180 @@
     href: monitoring/client-activity.md
 - name: Runbooks
   items:
-  - name: Backups and disaster recovery
-    href: runbooks/backups.md
-  - name: Failing over to a mirror
-    href: runbooks/failover.md
+  - name: Alerts
+    href: runbooks/alerts.md
+  - name: Add, replace or decommission a node
+    href: runbooks/nodes.md
+  - name: Certificates expire
+    href: runbooks/certificates.md
+  - name: Upgrading
+    href: runbooks/upgrading.md
   - name: A disk is full or lost
     href: runbooks/disks.md
+  - name: Files are corrupt
+    href: runbooks/corruption.md
+  - name: A transaction blocks consumers
+    href: runbooks/hanging-transactions.md
+  - name: Backups and disaster recovery
+    href: runbooks/backups.md
   - name: Restoring volume snapshots
     href: runbooks/volume-snapshots.md
   - name: A rolled-back node or a held partition
     href: runbooks/held-partitions.md
-  - name: Files are corrupt
-    href: runbooks/corruption.md
-  - name: Add, replace or decommission a node
-    href: runbooks/nodes.md
-  - name: Upgrading
-    href: runbooks/upgrading.md
+  - name: Failing over to a mirror
+    href: runbooks/failover.md
   - name: Rolling back to Apache Kafka
     href: runbooks/rolling-back.md
 - name: Integrations
   items:
-  - name: Spark, Hadoop, Storm and Connect
+  - name: Overview
     href: integrations/README.md
+  - name: Spark
+    href: integrations/spark.md
+  - name: Hadoop
+    href: integrations/hadoop.md
+  - name: Storm
+    href: integrations/storm.md
+  - name: Kafka Connect and Kafka Streams
+    href: integrations/connect.md
   - name: Iceberg tables
     href: integrations/tables.md
   - name: Schema registry
     href: integrations/schema-registry.md
 - name: Reference
   items:
-  - name: Commands and exit codes
-    href: ../src/Moldau/README.md
-  - name: Configuration
-    href: reference/configuration.md
-  - name: Cluster-wide settings
-    href: reference/cluster-wide-settings.md
-  - name: Kafka's commands
-    href: reference/kafka-commands.md
-  - name: Built-in services
-    href: reference/built-in-services.md
-  - name: Events
-    href: reference/events.md
-  - name: Client metrics
-    href: reference/client-metrics.md
-  - name: Outbox and inbox
-    href: reference/outbox.md
-  - name: Memory
-    href: reference/memory.md
-  - name: Failover, stalled volumes and slow brokers
-    href: reference/failover.md
-  - name: Disks and JBOD
-    href: reference/disks.md
-  - name: Lost, empty and returning disks
-    href: reference/recovery.md
-  - name: Corruption and self-healing
-    href: reference/corruption.md
-  - name: The fault model
-    href: reference/fault-model.md
-  - name: Moldau's own files and tagged fields
-    href: reference/files-and-tags.md
-  - name: Object storage
-    href: reference/object-stores.md
-  - name: Tiered storage configs
-    href: reference/tiered-storage-settings.md
-  - name: Backups
-    href: reference/backups.md
-  - name: Mirrors
-    href: reference/mirrors.md
-  - name: Console access
-    href: reference/console-access.md
-  - name: Container images
-    href: reference/images.md
-  - name: Helm chart
-    href: reference/helm-chart.md
-  - name: Packages and services
-    href: reference/service.md
-  - name: Keystores and truststores
-    href: reference/certificates.md
-  - name: Operating Iceberg tables
-    href: reference/tables.md
-  - name: Kafka APIs and versions
-    href: reference/apis.md
-  - name: Differences from Apache Kafka
-    href: reference/differences-from-kafka.md
-  - name: Benchmark results
-    href: ../bench/RESULTS.md
+  - name: Commands and console
+    items:
+    - name: Commands
+      href: reference/commands.md
+    - name: Command line details
+      href: reference/command-line.md
+    - name: Overview and exit codes
+      href: ../src/Moldau/README.md
+    - name: Kafka's commands
+      href: reference/kafka-commands.md
+    - name: Resource files
+      href: reference/resources.md
+    - name: Web console
+      href: reference/console.md
+  - name: Configuration and deployment
+    items:
+    - name: Configuration
+      href: reference/configuration.md
+    - name: Cluster-wide settings
+      href: reference/cluster-wide-settings.md
+    - name: Built-in services
+      href: reference/built-in-services.md
+    - name: Memory
+      href: reference/memory.md
+    - name: Packages and services
+      href: reference/service.md
+    - name: Container images
+      href: reference/images.md
+    - name: Helm chart
+      href: reference/helm-chart.md
+  - name: Security
+    items:
+    - name: Authentication
+      href: reference/authentication.md
+    - name: Authorization
+      href: reference/authorization.md
+    - name: Keystores and truststores
+      href: reference/certificates.md
+    - name: Console access
+      href: reference/console-access.md
+  - name: Monitoring
+    items:
+    - name: Metrics
+      href: reference/metrics.md
+    - name: Monitoring details
+      href: reference/monitoring.md
+    - name: Client metrics
+      href: reference/client-metrics.md
+    - name: Events
+      href: reference/events.md
+    - name: The doctor's rules
+      href: reference/doctor-rules.md
+    - name: The doctor's options and limitations
+      href: reference/doctor.md
+  - name: Disks and failures
+    items:
+    - name: Disks and JBOD
+      href: reference/disks.md
+    - name: Failover, stalled volumes and slow brokers
+      href: reference/failover.md
+    - name: Lost, empty and returning disks
+      href: reference/recovery.md
+    - name: Corruption and self-healing
+      href: reference/corruption.md
+    - name: The fault model
+      href: reference/fault-model.md
+  - name: Object storage, backups and mirrors
+    items:
+    - name: Object storage
+      href: reference/object-stores.md
+    - name: Tiered storage
+      href: reference/tiered-storage.md
+    - name: Tiered storage configs
+      href: reference/tiered-storage-settings.md
+    - name: Backups
+      href: reference/backups.md
+    - name: Mirrors
+      href: reference/mirrors.md
+  - name: .NET libraries
+    items:
+    - name: Client
+      href: reference/client.md
+    - name: Workers
+      href: reference/workers.md
+    - name: Outbox and inbox
+      href: reference/outbox.md
+    - name: Share groups
+      href: reference/share-groups.md
+    - name: Testing
+      href: reference/testing.md
+  - name: Stream processing
+    items:
+    - name: Operators
+      href: reference/streams/operators.md
+    - name: Deterministic results
+      href: reference/streams/guarantee.md
+    - name: Time
+      href: reference/streams/time.md
+    - name: State stores
+      href: reference/streams/state.md
+    - name: Instances
+      href: reference/streams/instances.md
+    - name: Migrating from Kafka Streams
+      href: reference/streams/migration.md
+  - name: Tables and schemas
+    items:
+    - name: Contents of Iceberg tables
+      href: reference/table-contents.md
+    - name: Operating Iceberg tables
+      href: reference/tables.md
+    - name: Schema registry
+      href: reference/schema-registry.md
+  - name: Compared with Apache Kafka
+    items:
+    - name: Kafka APIs and versions
+      href: reference/apis.md
+    - name: Differences from Apache Kafka
+      href: reference/differences-from-kafka.md
+    - name: Moldau's own files and tagged fields
+      href: reference/files-and-tags.md
+    - name: Benchmark results
+      href: ../bench/RESULTS.md
 - name: Internals
   items:
   - name: Architecture
     href: ../ARCHITECTURE.md
+  - name: Projects and layers
+    href: ../src/README.md
+  - name: Recipes
+    href: internals/recipes.md
+  - name: Models
+    href: ../specs/README.md
   - name: Architecture decisions
     href: adr/README.md
   - name: Performance
