@@ -129,6 +129,12 @@ internal sealed class LogCopy(PartitionLog log, LogDirectory target, string fold
 
     private void Begin(LogState source)
     {
+        // A power cut must not leave the copy of a new log without that log: a start takes that for a lost directory.
+        FromSource(() =>
+        {
+            source.Directory.FlushNames();
+            return true;
+        });
         // The log may have been here before.
         target.Journal.Forget(source.Partition);
         target.Files.CreateDirectory(folder);

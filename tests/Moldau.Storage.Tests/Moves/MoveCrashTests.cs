@@ -8,6 +8,24 @@ namespace Moldau.Storage.Tests.Moves;
 public sealed class MoveCrashTests
 {
     [Fact]
+    public async Task A_power_cut_during_the_move_of_a_new_log_is_no_sign_of_a_loss()
+    {
+        var disk = new SimulatedDisk(1);
+        await using TestStore store = await TestStore.Open(disk, "/one,/two");
+        PartitionLog log = store.Create("t");
+        LogMove move = store.Logs.BeginMove(log, store.Logs.Directories.First(directory => directory != log.Directory));
+        move.IsHeld = true;
+        move.Step(4000);
+        for (ulong seed = 1; seed <= 32; seed++)
+        {
+            SimulatedDisk image = disk.Clone(seed);
+            image.PowerCut();
+            await using TestStore restarted = await TestStore.Open(image, "/one,/two");
+            Assert.Null(restarted.Logs.FirstLoss);
+        }
+    }
+
+    [Fact]
     public async Task After_a_power_cut_at_any_moment_one_log_has_every_acknowledged_record()
     {
         foreach ((long operation, SimulatedDisk image, LogPromise promise) in await RecordAsync(FlushPolicy.Fsync))
