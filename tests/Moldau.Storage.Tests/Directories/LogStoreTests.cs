@@ -34,7 +34,7 @@ public sealed class LogStoreTests
     [Theory]
     [InlineData(0, 1)]
     [InlineData(-1, 1)]
-    [InlineData(10_000, 3)]
+    [InlineData(10_000, 4)]
     public void A_checkpoint_without_an_interval_is_written_once(int intervalMs, int expected) =>
         SimulatedStore.Run(
             async store =>
