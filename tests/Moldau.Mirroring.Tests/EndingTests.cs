@@ -132,7 +132,9 @@ public sealed class EndingTests
 
                 Assert.Contains(plan.Unknown, each => each.Contains($"broker {silent} leads", StringComparison.Ordinal));
             },
-            nodesHere: 3
+            nodesHere: 3,
+            // If either node is the active controller, fast failover would replace the silent leader before the plan asks it.
+            here: [("broker.session.timeout.ms", "60000")]
         );
 
     // Both clusters give their first producers the same ids, and each begins with sequence 0.
