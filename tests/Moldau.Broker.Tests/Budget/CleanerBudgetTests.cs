@@ -68,6 +68,7 @@ public sealed class CleanerBudgetTests
                 Assert.Contains("the compaction of t-0", lines.Of(SmallNode.OutOfMemory).First(), StringComparison.Ordinal);
                 Assert.DoesNotContain(world.Machine.Disk.ListFiles("/data/t-0"), static name =>
                     name.EndsWith(".cleaned", StringComparison.Ordinal)
+                    && !name.EndsWith(".moldau-journal.cleaned", StringComparison.Ordinal)
                 );
                 Assert.Null(world.Node.Failure);
             }

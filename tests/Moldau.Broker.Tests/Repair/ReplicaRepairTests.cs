@@ -18,6 +18,9 @@ public sealed class ReplicaRepairTests
         BaseOffset = 6,
         Epoch = 15;
 
+    // After a crash, the replay of the journal would overwrite damage in the latest records.
+    private static readonly (string, string) NoJournal = ("moldau.journal.bytes", "0");
+
     [Theory]
     [InlineData(Value)]
     [InlineData(BaseOffset)]
@@ -160,16 +163,19 @@ public sealed class ReplicaRepairTests
 
     [Fact]
     public void An_epoch_that_the_partition_has_not_reached_is_repaired_after_a_crash() =>
-        DamagedCluster.Run(async cluster =>
-        {
-            await cluster.CreateAsync(1, 2);
-            await cluster.WriteAsync(2);
-            await cluster.RestartAsync(2, () => cluster.Flip(2, 41, RecordBatchLayout.LeaderEpoch + 2), isKilled: true);
+        DamagedCluster.Run(
+            async cluster =>
+            {
+                await cluster.CreateAsync(1, 2);
+                await cluster.WriteAsync(2);
+                await cluster.RestartAsync(2, () => cluster.Flip(2, 41, RecordBatchLayout.LeaderEpoch + 2), isKilled: true);
 
-            await cluster.WriteAsync(1);
+                await cluster.WriteAsync(1);
 
-            await cluster.AssertEqualAsync(1, 2);
-        });
+                await cluster.AssertEqualAsync(1, 2);
+            },
+            NoJournal
+        );
 
     [Fact]
     public void A_follower_whose_active_segment_is_emptied_stays_online() =>
@@ -473,40 +479,43 @@ public sealed class ReplicaRepairTests
 
     [Fact]
     public void A_batch_that_is_sent_again_while_its_first_copy_is_damaged_is_not_appended_twice() =>
-        DamagedCluster.Run(async cluster =>
-        {
-            await cluster.World.CreateTopicAsync(
-                "t",
-                [
-                    [1, 2],
-                ]
-            );
-            await cluster.World.StopAsync(2);
-            await cluster.WriteAsync(1);
-            var options = new RecordBatchOptions
+        DamagedCluster.Run(
+            async cluster =>
             {
-                ProducerId = new ProducerId(7),
-                ProducerEpoch = 0,
-                BaseSequence = 0,
-            };
-            await cluster.WriteAsync(Batches.Of(options, cluster.NowMs, "001"));
-            await cluster.WriteAsync(1);
-            await cluster.World.StartAsync(2);
-            await cluster.AssertEqualAsync(1, 2);
-            await cluster.World.StopAsync(2);
-            await cluster.RestartAsync(1, () => cluster.Flip(1, 1), isKilled: true);
-            await cluster.World.UntilAsync(() => cluster.Registration.Leader == 1);
-            ProduceRequest again = Batches.Produce("t", 0, Batches.Of(options, cluster.NowMs, "001"));
+                await cluster.World.CreateTopicAsync(
+                    "t",
+                    [
+                        [1, 2],
+                    ]
+                );
+                await cluster.World.StopAsync(2);
+                await cluster.WriteAsync(1);
+                var options = new RecordBatchOptions
+                {
+                    ProducerId = new ProducerId(7),
+                    ProducerEpoch = 0,
+                    BaseSequence = 0,
+                };
+                await cluster.WriteAsync(Batches.Of(options, cluster.NowMs, "001"));
+                await cluster.WriteAsync(1);
+                await cluster.World.StartAsync(2);
+                await cluster.AssertEqualAsync(1, 2);
+                await cluster.World.StopAsync(2);
+                await cluster.RestartAsync(1, () => cluster.Flip(1, 1), isKilled: true);
+                await cluster.World.UntilAsync(() => cluster.Registration.Leader == 1);
+                ProduceRequest again = Batches.Produce("t", 0, Batches.Of(options, cluster.NowMs, "001"));
 
-            Assert.Equal(
-                (short)ErrorCode.KafkaStorageError,
-                (await cluster.World.AskAsync(1, again, 9)).Responses[0].PartitionResponses[0].ErrorCode
-            );
-            await cluster.World.StartAsync(2);
-            await cluster.AssertEqualAsync(1, 2);
-            await cluster.PassAsync(1);
-            Assert.Equal(1, (await cluster.World.AskAsync(1, again, 9)).Responses[0].PartitionResponses[0].BaseOffset);
-        });
+                Assert.Equal(
+                    (short)ErrorCode.KafkaStorageError,
+                    (await cluster.World.AskAsync(1, again, 9)).Responses[0].PartitionResponses[0].ErrorCode
+                );
+                await cluster.World.StartAsync(2);
+                await cluster.AssertEqualAsync(1, 2);
+                await cluster.PassAsync(1);
+                Assert.Equal(1, (await cluster.World.AskAsync(1, again, 9)).Responses[0].PartitionResponses[0].BaseOffset);
+            },
+            NoJournal
+        );
 
     [Fact]
     public void A_coordinator_does_not_load_a_changed_offset() =>
