@@ -145,7 +145,8 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
             else
                 second.Attach(new Note { Id = 7, Text = "before" }).Entity.Text = value;
         };
-        await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Postgres));
+        // The contexts for PostgreSQL are pooled, and EF Core raises no event when one returns to its pool (docs/reference/outbox.md).
+        await using TestApp app = await StartAsync(await Databases.NewAsync(saves ? Engine.Postgres : Engine.Sqlite));
         await Kafka.ProduceAsync("orders", "k", "0");
         await Kafka.WaitUntilIdleAsync("billing");
         Assert.Contains(511, app.Events);
