@@ -265,6 +265,8 @@ public sealed class DeadLetterTests
                     ],
                     (await CopiesAsync(world, 2)).Select(static copy => copy.Value)
                 );
+                // The copies can be read before their writer has its response.
+                await world.Scheduler.Delay(TimeSpan.FromSeconds(1));
                 Assert.Empty((await world.ReportAsync()).Outlook!.DeadLetters);
             },
             log,
