@@ -60,7 +60,7 @@ internal static class UpkeepLies
 
     /// <summary>Retention removes a segment whose records count.</summary>
     public static Lie LostSegments { get; } =
-        new("lost-segments", "nobody has asked for more than", DiskLieCatalog.LostFirstSegments(Window));
+        new("lost-segments", "nobody has asked for more than", DiskLieCatalog.WithoutManifests(DiskLieCatalog.LostFirstSegments(Window)));
 
     /// <summary>Metadata snapshots lack the configurations.</summary>
     public static Lie LostConfigs { get; } = new("lost-configs", "is shown", MetadataLies.SnapshotsWithoutConfigs);

@@ -27,7 +27,7 @@ public sealed class MemoryTests
     public void A_node_that_goes_on_after_an_interrupted_append_is_found()
     {
         var unguarded = new Lie("unguarded", "is acknowledged at offset", Lie.None.Disk);
-        LieSearch.Find(unguarded, kept: 31, static (seed, lie) =>
+        LieSearch.Find(unguarded, kept: 1, static (seed, lie) =>
             new MemoryFaults(aimsAtAppends: true, isUnguarded: lie != Lie.None).Play(() => NodeScenario.Play(seed))
         );
     }

@@ -35,6 +35,9 @@ internal sealed class NodeFaults(SimulatedWorld world, SimulatedNode node, IRead
 
     private async Task NextAsync()
     {
+        // One hidden failure rarely shows: the next append writes the same page again.
+        for (int i = 0; i < 50 && node.Host.Disk.Lie.HidesFailedFlush; i++)
+            node.Host.Disk.Faults.FailFlush(pathContains: "/moldau.journal-");
         // The power goes out most often when something has just been promised or written: that is where a node can be wrong.
         switch (random.Below(16))
         {

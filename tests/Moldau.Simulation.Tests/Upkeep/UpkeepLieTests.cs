@@ -7,10 +7,10 @@ namespace Moldau.Simulation.Tests.Upkeep;
 public sealed class UpkeepLieTests
 {
     [Fact]
-    public void Cleaned_segments_that_are_not_durable_are_found() => Find(UpkeepLies.LostCleanedSegments, 9);
+    public void Cleaned_segments_that_are_not_durable_are_found() => Find(UpkeepLies.LostCleanedSegments, 201);
 
     [Fact]
-    public void Tombstones_that_are_removed_early_are_found() => Find(UpkeepLies.EarlyTombstoneRemoval, 201);
+    public void Tombstones_that_are_removed_early_are_found() => Find(UpkeepLies.EarlyTombstoneRemoval, 14);
 
     [Fact]
     public void Index_entries_that_lead_to_other_batches_are_found() => Find(UpkeepLies.MisleadingIndexes, 1);
@@ -19,7 +19,7 @@ public sealed class UpkeepLieTests
     public void Records_that_a_search_by_time_skips_are_found() => Find(UpkeepLies.SkippedRecords, 1);
 
     [Fact]
-    public void Producers_that_a_cleaned_log_forgets_are_found() => Find(UpkeepLies.ForgottenProducers, 3);
+    public void Producers_that_a_cleaned_log_forgets_are_found() => Find(UpkeepLies.ForgottenProducers, 1);
 
     [Fact]
     public void A_recovery_point_above_durable_records_is_found() => Find(UpkeepLies.EarlyRecoveryPoint, 201);
@@ -31,7 +31,7 @@ public sealed class UpkeepLieTests
     public void A_moved_log_that_is_not_durable_is_found() => Find(UpkeepLies.LostMoves, 201);
 
     [Fact]
-    public void A_failed_flush_that_counts_as_done_is_found() => Find(UpkeepLies.HiddenFlushFailures, 38);
+    public void A_failed_flush_that_counts_as_done_is_found() => Find(UpkeepLies.HiddenFlushFailures, 203);
 
     [Fact]
     public void Deleted_records_that_come_back_are_found() => Find(UpkeepLies.ForgottenDeletions, 201);
