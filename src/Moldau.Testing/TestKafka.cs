@@ -147,6 +147,7 @@ public sealed class TestKafka : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
         await ClockSteps.RunAsync(Clock, nodes, time);
+        await nodes.ReplaceOverdueAsync();
         if (!await Poll.Real.UntilAsync(nodes.AreReady, options.Timeout))
             throw new TimeoutException($"a partition has no leader {options.Timeout.TotalSeconds:0.#} s after the clock was moved");
     }

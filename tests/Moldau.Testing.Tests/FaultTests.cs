@@ -135,7 +135,8 @@ public sealed class FaultTests(ITestOutputHelper output)
     [Fact]
     public async Task The_others_replace_a_paused_node_when_its_session_has_expired()
     {
-        await using TestKafka kafka = await TestKafka.StartAsync(nodes: 3);
+        using var log = new OutputLog(output);
+        await using TestKafka kafka = await TestKafka.StartAsync(new TestKafkaOptions { Nodes = 3, LoggerFactory = log });
         await kafka.CreateTopicAsync("orders", partitions: 3);
         kafka.Pause(3);
         await kafka.AdvanceAsync(TimeSpan.FromMinutes(2));

@@ -9,10 +9,10 @@ using Moldau.Raft;
 namespace Moldau.Testing.Nodes;
 
 /// <summary>
-/// Makes a cluster replace a node that was killed or cut off, without the wait for its session and fetch timeouts. The node itself sends
+/// Makes a cluster replace a node that cannot be reached, without the wait for its session and fetch timeouts. The node itself sends
 /// nothing: if it could still ask for votes, it might be elected again, as a leader that nobody can reach.
 /// </summary>
-/// <param name="gone">The node, whose network is cut.</param>
+/// <param name="gone">The node, whose network is cut or paused.</param>
 /// <param name="nodes">All nodes.</param>
 /// <param name="reachable">Returns the nodes that can be reached at the moment.</param>
 internal sealed class Failover(BrokerNode gone, ClusterNodes nodes, Func<IEnumerable<BrokerNode>> reachable)

@@ -31,6 +31,7 @@ internal sealed class TestNodes : IAsyncDisposable
     private readonly MemoryObjectStore? store;
     private readonly NodeNetwork?[] networks;
     private readonly NodeClock?[] clocks;
+    private readonly long[] pausedAt;
     private readonly Task[] endings;
     private readonly CancellationTokenSource disposed = new();
 
@@ -45,6 +46,7 @@ internal sealed class TestNodes : IAsyncDisposable
         store = options.Store == TestKafkaOptions.MemoryStore ? new MemoryObjectStore(clock, options.Store) : null;
         networks = new NodeNetwork?[options.Nodes];
         clocks = new NodeClock?[options.Nodes];
+        pausedAt = new long[options.Nodes];
         endings = [.. addresses.Select(static _ => Task.CompletedTask)];
         nodes = new ClusterNodes(options.Nodes, Create, TestServices.Of(options));
     }
@@ -113,7 +115,36 @@ internal sealed class TestNodes : IAsyncDisposable
     public void Reconnect(int node) => networks[Index(node)]?.Reconnect();
 
     /// <summary>Holds back everything that a node sends and receives.</summary>
-    public void Pause(int node) => networks[Index(node)]?.Pause();
+    public void Pause(int node)
+    {
+        if (networks[Index(node)] is not { Paused: null } network)
+            return;
+        pausedAt[node - 1] = clock.GetTimestamp();
+        network.Pause();
+    }
+
+    /// <summary>
+    /// Has the others replace each node whose pause has outlasted an election and a session. On a busy machine the clock moves faster than
+    /// they can act, and a controller that is elected late would begin the session anew.
+    /// </summary>
+    /// <exception cref="TimeoutException">The others have a majority, but have not replaced such a node in time.</exception>
+    public async Task ReplaceOverdueAsync()
+    {
+        for (int node = 1; node <= nodes.Count; node++)
+        {
+            if (networks[node - 1]?.Paused is not { } pause || nodes.Find(node) is not { } paused)
+                continue;
+            NodeOptions configured = paused.Context.Options;
+            long limitMs =
+                (long)configured.Values.Get(QuorumKeys.ControllerQuorumFetchTimeoutMs)
+                + configured.Values.Get(NodeKeys.BrokerSessionTimeoutMs);
+            if (
+                clock.GetElapsedTime(pausedAt[node - 1]).TotalMilliseconds >= limitMs
+                && Reachable().Any(other => other.Context.Metadata.Image.Cluster.IsActive(configured.NodeId))
+            )
+                await new Failover(paused, nodes, Reachable).RunAsync(isObsolete: () => pause.IsCompleted, options.Timeout);
+        }
+    }
 
     /// <summary>Ends a pause.</summary>
     public void Resume(int node) => networks[Index(node)]?.Resume();
