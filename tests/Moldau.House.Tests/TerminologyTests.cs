@@ -48,14 +48,15 @@ public sealed partial class TerminologyTests
             select (page, CodeAndTargets().Replace(MarkdownPages.ReadProse(page), ""))
         );
 
-    // Each release changes what "an earlier release" means. The two exceptions give rules for releases that are yet to come.
+    // Each release changes what "an earlier release" means. The pages for developers give rules for future releases.
+    // The versions in the reference of commands are those of schemas.
     [Fact]
     public void The_manual_names_the_releases_that_it_means()
     {
         string[] found =
         [
             .. from page in MarkdownPages.All
-            where page is not ("ARCHITECTURE.md" or "CONTRIBUTING.md")
+            where page is not ("ARCHITECTURE.md" or "CONTRIBUTING.md" or "docs/reference/commands.md")
             from Match match in UnnamedRelease().Matches(MarkdownPages.ReadProse(page))
             select $"{page}: instead of \"{match.Value}\", name the release as docs/runbooks/upgrading.md does",
         ];
