@@ -17,6 +17,9 @@ internal sealed record Lie(string Name, string Finding, DiskLie Disk)
     /// <summary>Creates, for one world, what alters messages; null: nothing does.</summary>
     public Func<MessageLie>? Messages { get; init; }
 
+    /// <summary>Gets whether a single node runs without its journal, which would bring back what a segment loses.</summary>
+    public bool DisablesJournal { get; init; }
+
     /// <summary>Gets whether damage to files is kept from the checks, so that a node's report of it is a false alarm.</summary>
     public bool HidesDamage { get; init; }
 

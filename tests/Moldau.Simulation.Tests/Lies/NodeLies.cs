@@ -11,7 +11,8 @@ internal static class NodeLies
         Log = ".log";
 
     /// <summary>Records are acknowledged that a power cut loses.</summary>
-    public static Lie LostRecords { get; } = new("lost-records", "was before", DiskLieCatalog.LostFlushes(Log, Topic));
+    public static Lie LostRecords { get; } =
+        new("lost-records", "was before", DiskLieCatalog.LostFlushes(Log, Topic)) { DisablesJournal = true };
 
     /// <summary>The same, so that the log ends before an acknowledged record.</summary>
     public static Lie ShorterLog { get; } = LostRecords with { Name = "shorter-log", Finding = "is gone: the log ends at" };
@@ -25,7 +26,8 @@ internal static class NodeLies
         new("forgotten-sequences", "is there twice", DiskLieCatalog.EmptyProducerSnapshots(Topic));
 
     /// <summary>Committed offsets are acknowledged that a power cut loses.</summary>
-    public static Lie LostCommits { get; } = new("lost-commits", "was acknowledged, and", DiskLieCatalog.LostFlushes(Log, Offsets));
+    public static Lie LostCommits { get; } =
+        new("lost-commits", "was acknowledged, and", DiskLieCatalog.LostFlushes(Log, Offsets)) { DisablesJournal = true };
 
     /// <summary>Gets all of them.</summary>
     public static IReadOnlyList<Lie> All { get; } = [LostRecords, ShorterLog, DamagedLog, ForgottenSequences, LostCommits];

@@ -10,7 +10,7 @@ public sealed class NodeLieTests
     public void Lost_records_are_found() => Find(NodeLies.LostRecords, 210);
 
     [Fact]
-    public void A_log_that_ends_too_early_is_found() => Find(NodeLies.ShorterLog, 232);
+    public void A_log_that_ends_too_early_is_found() => Find(NodeLies.ShorterLog, 46);
 
     [Fact]
     public void A_damaged_log_is_found() => Find(NodeLies.DamagedLog, 1);

@@ -34,6 +34,8 @@ internal sealed class NodeScenario
         if (lie.Messages?.Invoke() is { } messages)
             world.Network.Seam = transport => new LyingTransport(transport, messages);
         NodeProperties.Draw(node.Properties, world.Random);
+        if (lie.DisablesJournal)
+            node.Properties["moldau.journal.bytes"] = "0";
     }
 
     /// <summary>Plays it and returns the trace hash.</summary>
