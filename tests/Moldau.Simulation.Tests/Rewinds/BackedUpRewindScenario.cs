@@ -13,15 +13,18 @@ namespace Moldau.Simulation.Tests.Rewinds;
 /// One node or three with a backup, whose disks all go back to an earlier time, so that the backup is the only witness. If it has nothing
 /// later they go on. Otherwise they refuse again and again, and the operator takes one of the remedies.
 /// </summary>
-internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom random, Lie lie)
+internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom random, Lie lie, bool putsBackLate)
 {
     private const int Copied = 30;
 
-    private readonly int[] ids = Numbers(1, random.Pick([1, 3]));
+    private readonly int[] ids = Numbers(1, putsBackLate ? 3 : random.Pick([1, 3]));
     private int saved = Copied;
 
-    /// <summary>Plays a seed.</summary>
-    public static RewindOutcome Play(ulong seed, Lie lie, Action<string>? lines = null)
+    /// <summary>
+    /// Plays a seed. <paramref name="putsBackLate"/> steers it to a rare course: only records are later, a follower outside the
+    /// ISR runs on its copy, and the operator puts the latest directories back after the backup has saved that run.
+    /// </summary>
+    public static RewindOutcome Play(ulong seed, Lie lie, Action<string>? lines = null, bool putsBackLate = false)
     {
         using SimulatedWorld world = new(seed);
         world.Weather.PacketBytesMax = Math.Max(world.Weather.PacketBytesMax, 1460);
@@ -31,7 +34,7 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
             async () =>
             {
                 var incident = new Incident(world, new SimulatedObjectStore(world.Driver.Scheduler));
-                outcome = await new BackedUpRewindScenario(incident, world.Random, lie).RunAsync();
+                outcome = await new BackedUpRewindScenario(incident, world.Random, lie, putsBackLate).RunAsync();
             },
             TimeSpan.FromMinutes(20)
         );
@@ -41,11 +44,13 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
     private async Task<string> RunAsync()
     {
         await incident.BeginAsync(ids.Length, ids, hasBackup: true);
-        bool isCold = random.Chance(500),
-            hasLaterTopic = random.Chance(300),
-            hasLaterSetting = random.Chance(300);
+        bool isCold = !putsBackLate && random.Chance(500),
+            hasLaterTopic = !putsBackLate && random.Chance(300),
+            hasLaterSetting = !putsBackLate && random.Chance(300);
         if (isCold)
             await incident.StopAsync(ids);
+        if (putsBackLate)
+            await incident.StopAsync(3);
         DiskCopy[] copies = Copy();
         if (isCold)
             await incident.StartAsync(ids);
@@ -56,11 +61,11 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
                 new ConfigResource(ConfigResourceType.Topic, Lines.Topic),
                 [new("retention.ms", ConfigOperation.Set, "-1")]
             );
-        int later = random.Pick([0, 1, 20]);
+        int later = putsBackLate ? 20 : random.Pick([0, 1, 20]);
         await incident.Cluster.ProduceAsync(Lines.Topic, Copied, later);
         saved += later;
         await incident.Cluster.SavedAsync();
-        bool stops = random.Chance(500);
+        bool stops = !putsBackLate && random.Chance(500);
         if (stops)
             await incident.StopAsync(ids);
         await KillAsync();
@@ -91,9 +96,11 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
 
     private async Task<string> RemedyAsync(DiskCopy[] latest)
     {
+        if (putsBackLate)
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
         bool hasRun = Array.Exists(ids, id => incident[id].IsServing);
         await KillAsync();
-        switch (random.Below(3))
+        switch (putsBackLate ? 0 : random.Below(3))
         {
             case 0 when hasRun:
                 PutBack(latest);

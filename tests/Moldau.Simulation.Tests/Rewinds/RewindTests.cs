@@ -60,13 +60,21 @@ public sealed class RewindTests
             .. from nodes in (int[])[1, 3]
             from remedy in (string[])["whole", "latest put back", "given up", "restored"]
             select $"all disks with a backup on {nodes}: {remedy}",
-            "all disks with a backup on 3: latest put back, and the backup given up",
         ];
-        // In the first seed followers run on their copies and take producer ids, so that the latest directories are refused in turn.
-        foreach (int seed in Enumerable.Range(1, 400).Select(static each => 8 * each).Prepend(1950504).TakeWhile(_ => unplayed.Count > 0))
+        foreach (int seed in Enumerable.Range(1, 400).Select(static each => 8 * each).TakeWhile(_ => unplayed.Count > 0))
             unplayed.ExceptWith(BackedUpRewindScenario.Play((ulong)seed, Lie.None).Rounds);
         Assert.Empty(unplayed);
     }
+
+    [Fact]
+    [Trait("category", "full")]
+    public void The_latest_directories_are_refused_in_turn_if_followers_have_taken_producer_ids_on_their_copies() =>
+        Assert.Contains(
+            Enumerable
+                .Range(1, 40)
+                .SelectMany(static seed => BackedUpRewindScenario.Play((ulong)seed, Lie.None, putsBackLate: true).Rounds),
+            static round => round.EndsWith("latest put back, and the backup given up", StringComparison.Ordinal)
+        );
 
     [Fact]
     public void The_same_seed_rewinds_in_the_same_way() =>
