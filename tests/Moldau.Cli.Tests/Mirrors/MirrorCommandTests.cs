@@ -52,7 +52,7 @@ public sealed class MirrorCommandTests(TwoClusters clusters) : IClassFixture<Two
         {
             await using Transaction open = await producer.BeginTransactionAsync(cancellation: Cancellation);
             await open.ProduceAsync(new ProducerRecord("orders-eu", "5"u8.ToArray()) { Partition = 0 }, Cancellation);
-            Finished waited = await clusters.RunAsync("mirror promote prod --yes --timeout 1");
+            Finished waited = await clusters.RunAsync("mirror promote prod --yes --timeout 4");
             AssertFails(waited, 1, "nothing was changed");
             Assert.Matches("Waits for +orders-eu-0 has an open transaction", waited.Output);
             await open.CommitAsync(Cancellation);
