@@ -15,7 +15,7 @@ if [ -z "$node" ]; then
   node=$published/moldau
 fi
 
-dotnet run -c Release --no-build --project bench/Moldau.Benchmarks -- --filter '*' --job dry --inProcess >"$log" 2>&1 || { tail -50 "$log" >&2; exit 1; }
+MOLDAU_SMOKE=1 dotnet run -c Release --no-build --project bench/Moldau.Benchmarks -- --filter '*' --job dry --inProcess >"$log" 2>&1 || { tail -50 "$log" >&2; exit 1; }
 if grep -A20 'Benchmarks with issues' "$log" >&2; then exit 1; fi
 ran=$(grep -c '^// Benchmark: ' "$log" || true)
 [ "$ran" -gt 0 ] || { echo "no benchmark ran" >&2; exit 1; }

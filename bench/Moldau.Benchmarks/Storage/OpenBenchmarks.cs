@@ -12,7 +12,8 @@ namespace Moldau.Benchmarks.Storage;
 [MemoryDiagnoser]
 public class OpenBenchmarks
 {
-    private const int Logs = 10_000;
+    // Creating them all takes minutes on a slow disk, which a smoke test need not spend.
+    private static readonly int Logs = Environment.GetEnvironmentVariable("MOLDAU_SMOKE") is null ? 10_000 : 200;
 
     private readonly string folder = Directory.CreateTempSubdirectory("moldau-bench-").FullName;
     private readonly ThreadPoolScheduler scheduler = new(TimeProvider.System, static (_, failure) =>
