@@ -9,7 +9,7 @@ namespace Moldau.Client.EntityFrameworkCore;
 
 /// <summary>
 /// Passes the diagnostic events of EF Core to <see cref="PendingRecords"/> and <see cref="HandlerWatch"/>. Unlike an interceptor, this
-/// reaches every context of the process, whoever has built its options. Thread-safe.
+/// reaches every context of the process, regardless of how its options were built. Thread-safe.
 /// </summary>
 internal sealed class ContextEvents : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
 {

@@ -125,7 +125,7 @@ internal sealed class TestNodes : IAsyncDisposable
 
     /// <summary>
     /// Has the others replace each node whose pause has outlasted an election and a session. On a busy machine the clock moves faster than
-    /// they can act, and a controller that is elected late would begin the session anew.
+    /// they can act, and a controller that is elected late would restart the session.
     /// </summary>
     /// <exception cref="TimeoutException">The others have a majority, but have not replaced such a node in time.</exception>
     public async Task ReplaceOverdueAsync()
