@@ -38,8 +38,11 @@ internal static class Limits
     /// <summary>The share of a volume that its journal takes at most: a 32nd.</summary>
     public const int JournalShare = 32;
 
-    /// <summary>The logs in a journal file from which its rounds may be spaced. With fewer, a wait gathers little.</summary>
-    public const int JournalIntervalLogs = 32;
+    /// <summary>
+    /// The busy logs from which the journal spaces its rounds and avoids commits of the file system. With fewer, a wait gathers little, and
+    /// a commit has few inodes to write.
+    /// </summary>
+    public const int ManyLogs = 32;
 
     /// <summary>The size below which only age or a checkpoint ends the turn of a journal file.</summary>
     public const int JournalTurnBytesMin = 16 * 1024 * 1024;
@@ -138,6 +141,9 @@ internal static class Limits
     /// The part of these bytes that may stay without a producer snapshot, so that not each of ten thousand small logs gets one.
     /// </summary>
     public const long RecoveryScanBytesKept = RecoveryScanBytesMax / 2;
+
+    /// <summary>Logs that get their producer snapshots together, and share the commits of the file system.</summary>
+    public const int SnapshotGroupLogs = 256;
 
     /// <summary>Batches remembered per producer to recognise a retry, as Kafka's clients have up to five requests in flight.</summary>
     public const int BatchesPerProducer = 5;

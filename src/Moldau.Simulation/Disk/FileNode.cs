@@ -109,6 +109,31 @@ internal sealed class FileNode : DiskNode
         Settle();
     }
 
+    /// <summary>Flushes, except for the latest writes if they all begin at or behind a position.</summary>
+    public void FlushTo(long length)
+    {
+        int covered = pending.FindLastIndex(change => change.Data is null || change.Position < length) + 1;
+        if (covered == pending.Count)
+        {
+            Flush();
+            return;
+        }
+
+        // The flush sees the file as it was before these writes.
+        (PagedBytes present, List<Change> later) = (cache, pending[covered..]);
+        (cache, pending) = (baseline.Share(), pending[..covered]);
+        foreach (Change change in pending)
+        {
+            if (change.Data is null)
+                cache.SetLength(change.Position);
+            else
+                cache.Write(change.Position, change.Data);
+        }
+
+        Flush();
+        (cache, pending) = (present, later);
+    }
+
     /// <summary>
     /// Some of it reached the platter; the rest never will, though the cache shows it and counts as clean (as Linux does).
     /// </summary>

@@ -327,9 +327,9 @@ public sealed class SimulatedDisk : IFileSystem
         throw Failed(failure, DiskOperationKind.Flush, path);
     }
 
-    internal void Flush(FileNode node, string path)
+    internal void Flush(FileNode node, string path, long length)
     {
-        Send(node, 0, long.MaxValue);
+        Send(node, 0, length);
         if (node.HasNewLength)
             Volume?.Commit();
         if (Start(DiskOperationKind.Flush, path, 0, 0, 0) is { } failure)
@@ -340,7 +340,7 @@ public sealed class SimulatedDisk : IFileSystem
         }
         else if (!Lie.LosesFlush(path))
         {
-            node.Flush();
+            node.FlushTo(length);
         }
     }
 

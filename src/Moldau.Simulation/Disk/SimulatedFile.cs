@@ -76,13 +76,17 @@ internal sealed class SimulatedFile : IFile
         node.Modified = disk.Now;
     }
 
-    public void Flush()
+    public void Flush() => Flush(long.MaxValue);
+
+    public void FlushTo(int length) => Flush(length);
+
+    private void Flush(long length)
     {
         Check();
         if (flushFailed)
             throw new DiskException(DiskFailure.Flush, path, $"{path}: an earlier flush failed");
         flushFailed = true;
-        disk.Flush(node, path);
+        disk.Flush(node, path, length);
         flushFailed = false;
     }
 

@@ -11,6 +11,8 @@ namespace Moldau.Storage.Directories;
 /// </summary>
 internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
 {
+    private long savedMs;
+
     /// <summary>Writes all checkpoints when the directory is closed.</summary>
     public void WriteAll()
     {
@@ -27,7 +29,7 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
 
     /// <summary>
     /// Writes the recovery points. First it saves producer snapshots and indexes of the logs with the most bytes since their last snapshot,
-    /// until a restart would read less than the limit.
+    /// until a restart would read less than the limit, or they have had their share of the IOPS.
     /// </summary>
     public void WriteRecoveryPoints()
     {
@@ -139,19 +141,29 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
     private void Save(PartitionLog[] logs)
     {
         long writtenMs = directory.UptimeMs;
-        long unsaved = logs.Sum(static log => log.State.Recovery.BytesSinceSnapshot);
-        foreach (LogState log in logs.Select(static log => log.State).OrderByDescending(static log => log.Recovery.BytesSinceSnapshot))
+        int allowed = directory.Io.Policy.SnapshotLogs(TimeSpan.FromMilliseconds(writtenMs - savedMs));
+        savedMs = writtenMs;
+        foreach (LogState[] group in Unsaved(logs).Take(allowed).Chunk(Limits.SnapshotGroupLogs))
         {
-            if (unsaved <= Limits.RecoveryScanBytesKept)
-                break;
-            unsaved -= log.Recovery.BytesSinceSnapshot;
-            RecoveryAdvance.Run(log);
+            RecoveryAdvance.Run(group);
             // On a busy disk a thousand logs take many seconds, and a start would write again all that has arrived meanwhile.
             if (directory.UptimeMs - writtenMs < Limits.SlowJobPauseMs)
                 continue;
             WriteGuardedRecoveryPoints();
             WriteHighWatermarks();
             writtenMs = directory.UptimeMs;
+        }
+    }
+
+    private static IEnumerable<LogState> Unsaved(PartitionLog[] logs)
+    {
+        long unsaved = logs.Sum(static log => log.State.Recovery.BytesSinceSnapshot);
+        foreach (LogState log in logs.Select(static log => log.State).OrderByDescending(static log => log.Recovery.BytesSinceSnapshot))
+        {
+            if (unsaved <= Limits.RecoveryScanBytesKept)
+                break;
+            unsaved -= log.Recovery.BytesSinceSnapshot;
+            yield return log;
         }
     }
 

@@ -4,14 +4,24 @@ namespace Moldau.Storage.Files;
 internal static class FileFlush
 {
     /// <summary>Flushes a file if it exists. Blocking.</summary>
-    public static void FlushIfPresent(this IFileSystem files, string path)
+    public static void FlushIfPresent(this IFileSystem files, string path) => IfPresent(files, path, static file => file.Flush());
+
+    /// <summary>Writes the dirty pages of a small file to the device if it exists, so that its flush only needs a commit. Blocking.</summary>
+    public static void WriteBackIfPresent(this IFileSystem files, string path) =>
+        IfPresent(files, path, static file =>
+        {
+            if ((int)file.Length is > 0 and var bytes && file.TryWriteBack(0, bytes, waits: false))
+                file.TryWriteBack(0, bytes, waits: true);
+        });
+
+    private static void IfPresent(IFileSystem files, string path, Action<IFile> work)
     {
         if (!files.FileExists(path))
             return;
         try
         {
             using IFile file = files.Open(path, FileOpen.ReadWrite);
-            file.Flush();
+            work(file);
         }
         catch (FileNotFoundException)
         {

@@ -131,6 +131,12 @@ public interface IFile : IRegionFile, IDisposable
     void Flush();
 
     /// <summary>
+    /// Makes the first bytes of the file durable, as <see cref="Flush"/> does for all. Later bytes may stay in the page cache, which can
+    /// save a commit of the file system. Blocking.
+    /// </summary>
+    void FlushTo(int length) => Flush();
+
+    /// <summary>
     /// Begins to write the dirty pages of a range to the device, so that a later flush has less to do. Nothing becomes durable. Returns
     /// false if the system cannot do that. Blocking. A failure is final, as that of a flush is.
     /// </summary>

@@ -95,25 +95,31 @@ internal sealed class LogFile(FileHandleCache cache, string path)
         return opened;
     }
 
-    /// <summary>Flushes the file. Blocking.</summary>
+    /// <summary>Flushes the file, at least up to the start of a batch. Blocking.</summary>
     /// <exception cref="FileNotFoundException">Retention or the deletion of the topic has removed the file.</exception>
     /// <exception cref="DiskException">The flush failed, or writes were lost while the file was closed.</exception>
-    public void Flush()
+    public void Flush(int end = int.MaxValue)
     {
         using OpenFile file = Acquire();
-        UnflushedWrites covered;
+        UnflushedWrites covered,
+            later;
         int unwatched;
         lock (gate)
         {
-            covered = flushing = flushing.And(written);
-            (written, unwatched, dirtyBytes) = (default, unwatchedEnd, 0);
+            // Only a flush of the whole file settles the writes that were without a descriptor.
+            later = unwatchedEnd == 0 ? written.After(end, file.File) : default;
+            covered = flushing = flushing.And(later.IsEmpty ? written : written.Before(later.From));
+            (written, unwatched, dirtyBytes) = (later, unwatchedEnd, Math.Clamp(later.To - later.From, 0, dirtyBytes));
         }
 
         if (failedFlush is { } earlier)
             throw new DiskException(DiskFailure.Flush, Path, earlier.Message, earlier);
         try
         {
-            file.File.Flush();
+            if (later.IsEmpty)
+                file.File.Flush();
+            else
+                file.File.FlushTo(later.From);
             if (!covered.Before(unwatched).AreIn(file.File))
                 throw new DiskException(DiskFailure.Flush, Path, $"{Path}: the disk has lost writes while the file was closed");
         }

@@ -45,7 +45,10 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : IFile
 
     public void SetLength(long length) => DiskErrors.Translate(path, () => RandomAccess.SetLength(handle, length));
 
-    public void Flush()
+    public void Flush() => FlushTo(0);
+
+    // 0 stands for the whole file.
+    public void FlushTo(int length)
     {
         // One at a time. Linux marks pages clean when writing them fails, so a second flush would succeed without having written anything.
         lock (flushGate)
@@ -55,7 +58,8 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : IFile
             flushFailed = true;
             try
             {
-                DiskFlush.File(handle, path);
+                if (length == 0 || !UnixFiles.TryFlushTo(handle, length, path))
+                    DiskFlush.File(handle, path);
                 flushFailed = false;
             }
             catch (IOException failure)

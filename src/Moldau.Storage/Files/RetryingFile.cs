@@ -36,6 +36,8 @@ internal sealed class RetryingFile(RetryingFileSystem owner, IFile file) : IFile
 
     public void Flush() => file.Flush();
 
+    public void FlushTo(int length) => file.FlushTo(length);
+
     public bool TryWriteBack(long position, int bytes, bool waits) => file.TryWriteBack(position, bytes, waits);
 
     public bool TryHold() => file.TryHold();

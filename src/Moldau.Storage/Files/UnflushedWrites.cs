@@ -26,6 +26,17 @@ internal readonly record struct UnflushedWrites(int From, int To, long FirstOffs
     /// <summary>Returns the batches before a position.</summary>
     public UnflushedWrites Before(int position) => this with { To = Math.Min(To, position) };
 
+    /// <summary>Returns the batches from the one at a position on; none if the file ends before its offset.</summary>
+    public UnflushedWrites After(int position, IFile file)
+    {
+        if (position <= From)
+            return this;
+        Span<byte> first = stackalloc byte[sizeof(long)];
+        return position < To && file.Read(position, first) == first.Length
+            ? new(position, To, BinaryPrimitives.ReadInt64BigEndian(first))
+            : default;
+    }
+
     /// <summary>Returns whether a file still has the batches, by their checksums and offsets. Blocking.</summary>
     public bool AreIn(IFile file)
     {

@@ -25,6 +25,9 @@ internal static partial class UnixFiles
     private const int NoCacheMac = 48; // F_NOCACHE
     private const int NoReuse = 5; // POSIX_FADV_NOREUSE
     private const int HugePage = 14; // MADV_HUGEPAGE
+    private const int ReadableAndWritable = 3; // PROT_READ | PROT_WRITE
+    private const int SharedMapping = 1; // MAP_SHARED
+    private const int Synchronous = 4; // MS_SYNC
     private const short WriteLock = 1; // F_WRLCK
     private const short NoLock = 2; // F_UNLCK
 
@@ -98,6 +101,24 @@ internal static partial class UnixFiles
         return !waits && errno is NotPermitted or InvalidArgument or NotImplemented or NotSupported ? null : errno;
     }
 
+    /// <summary>
+    /// See <see cref="IFile.FlushTo"/>. Linux has no fdatasync for a range, other than msync of a shared mapping. Returns false on other
+    /// systems, and if the file cannot be mapped.
+    /// </summary>
+    /// <exception cref="IOException">The flush has failed.</exception>
+    public static bool TryFlushTo(SafeFileHandle handle, int length, string path)
+    {
+        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
+            return false;
+        // The mapping is writable because msync silently skips that of a read-only descriptor. No page of it is touched.
+        nint mapping = mmap(0, (nuint)length, ReadableAndWritable, SharedMapping, handle, 0);
+        if (mapping == -1)
+            return false;
+        int errno = Retry(() => msync(mapping, (nuint)length, Synchronous));
+        _ = munmap(mapping, (nuint)length);
+        return errno == 0 ? true : throw new IOException($"{path}: flush: {Marshal.GetPInvokeErrorMessage(errno)}", errno);
+    }
+
     private static int Retry(Func<int> call)
     {
         while (true)
@@ -134,6 +155,15 @@ internal static partial class UnixFiles
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int sync_file_range(SafeFileHandle handle, long position, long length, uint flags);
+
+    [LibraryImport("libc")]
+    private static partial nint mmap(nint address, nuint length, int protection, int flags, SafeFileHandle handle, long position);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int msync(nint address, nuint length, int flags);
+
+    [LibraryImport("libc")]
+    private static partial int munmap(nint address, nuint length);
 
     private sealed class FolderCalls : IFolderCalls
     {

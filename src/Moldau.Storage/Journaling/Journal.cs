@@ -143,7 +143,7 @@ internal sealed class Journal
             }
 
             CopyTime = directory.Io.Now - began;
-            IoCost cost = frame.IsEmpty ? default : AppendFrame();
+            IoCost cost = frame.IsEmpty ? default : AppendFrame(copied.Count);
             foreach ((LogState log, LogMark end) in copied)
                 log.Flush.Journaled = end;
             return cost;
@@ -181,7 +181,7 @@ internal sealed class Journal
             frame.Truncate();
             frame.AddForgetting(partition);
             // Beyond the size of the file if need be: a partition is forgotten at most once for each of its entries.
-            AppendFrame();
+            AppendFrame(entries: 1);
             lock (logsGate)
                 Array.ForEach(files, file => file.Logs.Remove(partition));
         }
@@ -245,7 +245,7 @@ internal sealed class Journal
             return files[0].Logs.ContainsKey(partition) || files[1].Logs.ContainsKey(partition);
     }
 
-    private IoCost AppendFrame()
+    private IoCost AppendFrame(int entries)
     {
         if (!isCreated)
         {
@@ -255,10 +255,11 @@ internal sealed class Journal
             isCreated = true;
         }
 
+        int paddingBytes = directory.Io.Policy.JournalPaddingBytes(frame.Length, entries, CurrentLogs);
         if (HasRecords)
-            return Current.Append(frame);
+            return Current.Append(frame, paddingBytes);
         turnedMs = directory.UptimeMs;
-        IoCost cost = Current.Append(frame);
+        IoCost cost = Current.Append(frame, paddingBytes);
         directory.Housekeeping.Wake();
         return cost;
     }

@@ -13,10 +13,8 @@ namespace Moldau.Storage.Journaling;
 /// <remarks>The first frame is overwritten in place. It lies within one sector, which a power cut does not tear.</remarks>
 internal sealed class JournalFile(LogDirectory directory, int number)
 {
-    private const int GrowthBytesMax = 1024 * 1024;
-
-    // Few frames of this size fit into the zeros, which would nearly double the bytes that their flushes write.
-    private const int LargeFrameBytes = GrowthBytesMax / 8;
+    // The size of a generation that is erased at once, and of the room that a cleared file keeps.
+    private const int SmallBytes = 1024 * 1024;
 
     private static readonly byte[] Zeros = new byte[64 * 1024];
 
@@ -51,7 +49,9 @@ internal sealed class JournalFile(LogDirectory directory, int number)
     }
 
     /// <summary>Appends a frame and flushes it. Returns the cost. Blocking. If that fails, the next frame takes its place.</summary>
-    public IoCost Append(JournalFrame frame)
+    /// <param name="frame">The frame.</param>
+    /// <param name="paddingBytes">The most zeros to write behind it, if the file has to grow.</param>
+    public IoCost Append(JournalFrame frame, int paddingBytes)
     {
         // Only a size that is durable may be declared, so the first frame follows one flush behind.
         long declared = flushedBytes,
@@ -61,7 +61,7 @@ internal sealed class JournalFile(LogDirectory directory, int number)
         Volatile.Write(ref recordsEnd, Math.Max(recordsEnd, start + frame.Length));
         file!.Write(start, frame.Seal(generation, (int)start));
         if (start + frame.Length > allocated)
-            Grow(file, start + frame.Length, frame.Length < LargeFrameBytes && directory.Io.Policy.PadsJournal ? GrowthBytesMax : 0);
+            Grow(file, start + frame.Length, paddingBytes);
         file.Flush();
         (declaredBytes, flushedBytes) = (declared, allocated);
         Position += frame.Length;
@@ -74,11 +74,11 @@ internal sealed class JournalFile(LogDirectory directory, int number)
     /// </summary>
     public void Clear()
     {
-        long kept = JournalFrame.FirstFrameBytes + (Position > GrowthBytesMax ? Position : 0);
+        long kept = JournalFrame.FirstFrameBytes + (Position > SmallBytes ? Position : 0);
         // Zeros keep room for the next frames. Beyond that, truncating is cheaper.
-        bool truncates = recordsEnd > kept + GrowthBytesMax;
+        bool truncates = recordsEnd > kept + SmallBytes;
         if (truncates)
-            allocated = flushedBytes = Math.Min(flushedBytes, kept + GrowthBytesMax);
+            allocated = flushedBytes = Math.Min(flushedBytes, kept + SmallBytes);
         // The files take turns, and the other one has the next generation.
         JournalGeneration next = generation with { Number = generation.Number + 2 };
         WriteFirstFrame(next, flushedBytes);

@@ -131,7 +131,7 @@ internal sealed class JournalRounds
     private TimeSpan TimeUntilDue()
     {
         TimeSpan interval = intervalMs is { } configured ? TimeSpan.FromMilliseconds(configured) : directory.Io.Policy.JournalInterval;
-        if (interval == TimeSpan.Zero || directory.Journal.CurrentLogs < Limits.JournalIntervalLogs)
+        if (interval == TimeSpan.Zero || directory.Journal.CurrentLogs < Limits.ManyLogs)
             return TimeSpan.Zero;
         return TimeSpan.FromMilliseconds(Math.Round((roundBegan + interval - directory.Io.Now).TotalMilliseconds));
     }

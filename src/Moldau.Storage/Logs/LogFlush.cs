@@ -16,6 +16,17 @@ internal enum FlushScope
     All,
 }
 
+/// <summary>Represents the records that a log had at some time, which are all that a later flush has to cover.</summary>
+internal readonly record struct LogPrefix(LogMark End, int Revision)
+{
+    /// <summary>Returns the present records of a log.</summary>
+    public static LogPrefix Of(LogState log)
+    {
+        lock (log.Gate)
+            return new(log.End, log.Revision);
+    }
+}
+
 /// <summary>
 /// Flushes a log. The files to flush are collected under the lock, flushed without it while appends continue, and then the flushed offset
 /// is raised. Files are flushed in the order of the log, so the flushed part is always a prefix.
@@ -30,8 +41,11 @@ internal static class LogFlush
     }
 
     /// <summary>Flushes a log. Blocking. The group commit notifies the appends that wait for the flushed offset.</summary>
+    /// <param name="log">The log.</param>
+    /// <param name="scope">The segments.</param>
+    /// <param name="prefix">The records that suffice if nothing else of the log has changed; null for all.</param>
     /// <exception cref="IOException">The flush failed. What it covered may be lost.</exception>
-    public static void Run(LogState log, FlushScope scope)
+    public static void Run(LogState log, FlushScope scope, LogPrefix? prefix = null)
     {
         // A caller that holds the lock is about to change the log.
         bool isOnlyFlush = !log.Flush.Gate.IsHeldByCurrentThread;
@@ -40,7 +54,7 @@ internal static class LogFlush
         {
             try
             {
-                for (int attempt = 0; attempt < Limits.FlushRetries && !TryRun(log, scope, isOnlyFlush); attempt++) { }
+                for (int attempt = 0; attempt < Limits.FlushRetries && !TryRun(log, scope, prefix, isOnlyFlush); attempt++) { }
 
                 log.Manifest.Update();
             }
@@ -56,17 +70,26 @@ internal static class LogFlush
     /// meanwhile, and a power cut must not bring that one back without its last records: the removal is flushed too.
     /// </summary>
     /// <exception cref="IOException">The flush failed.</exception>
-    public static void RunForJournal(LogState log)
+    public static void RunForJournal(LogState log, LogPrefix? prefix = null)
     {
-        Run(log, FlushScope.All);
+        Run(log, FlushScope.All, prefix);
         if (log.Flush.HasNewRemovals)
             Run(log, FlushScope.All);
     }
 
-    private static bool TryRun(LogState log, FlushScope scope, bool isOnlyFlush)
+    private static bool TryRun(LogState log, FlushScope scope, LogPrefix? prefix, bool isOnlyFlush)
     {
-        if (Collect(log, scope, isOnlyFlush) is not { } plan)
-            return true;
+        Plan? plan;
+        lock (log.Gate)
+        {
+            if ((plan = Collect(log, scope, isOnlyFlush)) is null)
+                return true;
+            if (prefix is { } enough && Shorten(log, plan, enough) is { } shorter)
+                plan = shorter;
+            else
+                log.Flush.UnflushedSinceMs = -1;
+        }
+
         try
         {
             Execute(log, plan);
@@ -106,45 +129,55 @@ internal static class LogFlush
             log.Directory.FlushNames();
     }
 
+    // Called with the lock held.
     private static Plan? Collect(LogState log, FlushScope scope, bool isOnlyFlush)
     {
-        lock (log.Gate)
+        if (log.Closed)
+            return null;
+        LogSegment[] segments = log.Segments;
+        LogMark target = scope == FlushScope.All ? log.End : new LogMark(log.Active.BaseOffset, log.Active.BaseOffset, 0);
+        List<SegmentPlan> steps = [];
+        // Starts one segment earlier: a segment that was flushed completely and rolled since has indexes to flush.
+        for (int i = Math.Max(0, LogState.Floor(segments, log.Flush.InPlace.Offset) - 1); i < segments.Length; i++)
         {
-            if (log.Closed)
-                return null;
-            LogSegment[] segments = log.Segments;
-            LogMark target = scope == FlushScope.All ? log.End : new LogMark(log.Active.BaseOffset, log.Active.BaseOffset, 0);
-            List<SegmentPlan> steps = [];
-            // Starts one segment earlier: a segment that was flushed completely and rolled since has indexes to flush.
-            for (int i = Math.Max(0, LogState.Floor(segments, log.Flush.InPlace.Offset) - 1); i < segments.Length; i++)
-            {
-                bool rolled = i < segments.Length - 1;
-                if (!rolled && scope == FlushScope.Rolled)
-                    break;
-                bool indexes = segments[i].IndexesUnflushed;
-                if (segments[i].FlushedSize < segments[i].Size || indexes || segments[i].Transactions.Dirty)
-                    steps.Add(new SegmentPlan(segments[i], segments[i].Size, indexes));
-            }
-
-            if (steps.Count == 0 && !log.Flush.HasNewNames && !log.Epochs.Dirty && target.Offset <= log.Flush.InPlace.Offset)
-                return null;
-            var plan = new Plan(
-                target,
-                log.Truncations,
-                steps,
-                log.Recovery.TakeUnflushed(),
-                log.Epochs.Dirty ? log.Epochs.TakeDirty() : null,
-                log.Flush.HasNewNames,
-                log.Flush.HasNewTopicId,
-                log.Flush.Removals
-            );
-
-            log.Flush.IsFlushingOnlyRecords = isOnlyFlush && plan is { Names: false, TopicId: false, Epochs: null };
-            log.Flush.HasNewNames = false;
-            log.Flush.UnflushedSinceMs = -1;
-            return plan;
+            bool rolled = i < segments.Length - 1;
+            if (!rolled && scope == FlushScope.Rolled)
+                break;
+            bool indexes = segments[i].IndexesUnflushed;
+            if (segments[i].FlushedSize < segments[i].Size || indexes || segments[i].Transactions.Dirty)
+                steps.Add(new SegmentPlan(segments[i], segments[i].Size, indexes));
         }
+
+        if (steps.Count == 0 && !log.Flush.HasNewNames && !log.Epochs.Dirty && target.Offset <= log.Flush.InPlace.Offset)
+            return null;
+        var plan = new Plan(
+            target,
+            log.Truncations,
+            steps,
+            log.Recovery.TakeUnflushed(),
+            log.Epochs.Dirty ? log.Epochs.TakeDirty() : null,
+            log.Flush.HasNewNames,
+            log.Flush.HasNewTopicId,
+            log.Flush.Removals
+        );
+
+        log.Flush.IsFlushingOnlyRecords = isOnlyFlush && plan is { Names: false, TopicId: false, Epochs: null };
+        log.Flush.HasNewNames = false;
+        return plan;
     }
+
+    // Returns null unless the plan has nothing but records of the segment in which the prefix ends.
+    private static Plan? Shorten(LogState log, Plan plan, in LogPrefix prefix) =>
+        plan is { Segments: [{ Indexes: false } only], Snapshots: [], Epochs: null, Names: false, TopicId: false }
+        && only.Segment == log.Active
+        && prefix.End.SegmentBase == log.Active.BaseOffset
+        && prefix.Revision == log.Revision
+            ? plan with
+            {
+                Target = prefix.End,
+                Segments = [only with { Bytes = prefix.End.Position, IsPrefix = true }],
+            }
+            : null;
 
     // If only descriptors were missing the directory stays online, and everything still has to be flushed.
     private static void Restore(LogState log, Plan plan)
@@ -164,7 +197,7 @@ internal static class LogFlush
     {
         try
         {
-            step.Segment.Log.Flush();
+            step.Segment.Log.Flush(step.IsPrefix ? step.Bytes : int.MaxValue);
         }
         catch (FileNotFoundException)
         {
@@ -216,5 +249,5 @@ internal static class LogFlush
         int Removals
     );
 
-    private readonly record struct SegmentPlan(LogSegment Segment, int Bytes, bool Indexes);
+    private readonly record struct SegmentPlan(LogSegment Segment, int Bytes, bool Indexes, bool IsPrefix = false);
 }

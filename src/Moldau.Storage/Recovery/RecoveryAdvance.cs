@@ -12,26 +12,26 @@ namespace Moldau.Storage.Recovery;
 /// </summary>
 internal static class RecoveryAdvance
 {
-    /// <summary>Saves a log. Blocking. Called without its locks, by one thread at a time.</summary>
-    public static void Run(LogState log)
+    /// <summary>
+    /// Saves some logs. Each step is done for all of them before the next, so that only its first flush has to wait for a commit of the file
+    /// system. Blocking. Called without their locks, by one thread at a time.
+    /// </summary>
+    public static void Run(LogState[] logs)
+    {
+        List<Snapshot> written = [];
+        foreach (LogState log in logs)
+            UnlessClosed(log, () => Write(log, written));
+        written.ForEach(static each => UnlessClosed(each.Log, () => Flush(each)));
+        written.ForEach(static each => UnlessClosed(each.Log, () => Add(each)));
+        written.ForEach(static each => UnlessClosed(each.Log, () => each.Log.Files.FlushDirectory(each.Log.Folder)));
+    }
+
+    private static void UnlessClosed(LogState log, Action step)
     {
         try
         {
-            LogWriteBack.Run(log, IoClass.Release);
-            if (TakeSnapshot(log) is not { } snapshot)
-                return;
-            using RunningIo running = log.Directory.Io.Begin(IoClass.Release);
-            IoCost records = IoCost.OfAppend(LogWriteBack.DirtyBytes(log)),
-                small = IoCost.OfAppend(Limits.BlockBytes);
-            // The transaction index is left to the flush of the log: a concurrent one must not take it for durable before it is.
-            snapshot.Segment.Offsets.File.Flush();
-            snapshot.Segment.Times.File.Flush();
-            if (log.Flush.InPlace.Offset < snapshot.Offset)
-                LogFlush.Run(log, FlushScope.All);
-            Add(log, snapshot);
-            log.Files.FlushDirectory(log.Folder);
-            // Two indexes, the snapshot and the folder.
-            running.End(records.And(small).And(small).And(small).And(small));
+            if (!log.Closed)
+                step();
         }
         catch (IOException)
         {
@@ -44,8 +44,37 @@ internal static class RecoveryAdvance
         }
     }
 
-    private static Snapshot? TakeSnapshot(LogState log)
+    private static void Write(LogState log, List<Snapshot> written)
     {
+        LogWriteBack.Run(log, IoClass.Release);
+        if (Take(log, out byte[] content) is not { } snapshot)
+            return;
+        ProducerSnapshotFile.Write(log.Files, snapshot.Temporary, content);
+        int pieceBytes = 2 * log.Directory.Io.ShareOf(IoClass.Release).Bytes;
+        using RunningIo running = log.Directory.Io.Begin(IoClass.Release);
+        IoCost cost = ThreadIo.Measure(() => LogWriteBack.TryWrite([log], pieceBytes));
+        foreach (string path in snapshot.SmallFiles)
+        {
+            log.Files.WriteBackIfPresent(path);
+            cost = cost.And(IoCost.OfWrite(Limits.BlockBytes));
+        }
+
+        running.End(cost);
+        written.Add(snapshot);
+    }
+
+    // The transaction index is left to the flush of the log: a concurrent one must not take it for durable before it is.
+    private static void Flush(Snapshot snapshot)
+    {
+        foreach (string path in snapshot.SmallFiles)
+            snapshot.Log.Files.FlushIfPresent(path);
+        if (snapshot.Log.Flush.InPlace.Offset < snapshot.Offset)
+            LogFlush.Run(snapshot.Log, FlushScope.All, snapshot.Records);
+    }
+
+    private static Snapshot? Take(LogState log, out byte[] content)
+    {
+        content = [];
         lock (log.Gate)
         {
             if (log.Closed)
@@ -53,31 +82,34 @@ internal static class RecoveryAdvance
             log.Recovery.BytesSinceSnapshot = 0;
             log.Active.Offsets.File.Persist();
             log.Active.Times.File.Persist();
-            ProducerStateTable producers = log.Producers;
-            return new Snapshot(log.Active, producers, log.Revision, producers.EndOffset, ProducerSnapshotFile.Encode(producers.Ordered()));
+            content = ProducerSnapshotFile.Encode(log.Producers.Ordered());
+            return new Snapshot(log, log.Active, log.Producers, LogPrefix.Of(log), log.Producers.EndOffset);
         }
     }
 
-    private static void Add(LogState log, Snapshot snapshot)
+    private static void Add(Snapshot snapshot)
     {
-        string temporary = Path.Join(log.Folder, "moldau.producers" + SegmentNames.Temporary);
-        ProducerSnapshotFile.Write(log.Files, temporary, snapshot.Content);
-        log.Files.FlushIfPresent(temporary);
+        LogState log = snapshot.Log;
         lock (log.SwapGate)
             lock (log.Gate)
             {
                 // A truncation or a repair has replaced the producers, or a roll has written a later snapshot.
-                bool isOutdated = log.Closed || log.Revision != snapshot.Revision || log.Producers != snapshot.Producers;
+                bool isOutdated = log.Closed || log.Revision != snapshot.Records.Revision || log.Producers != snapshot.Producers;
                 if (isOutdated || snapshot.Offset <= (log.Recovery.Snapshots is [.., var last] ? last : 0))
                 {
-                    log.Files.DeleteFile(temporary);
+                    log.Files.DeleteFile(snapshot.Temporary);
                     return;
                 }
 
-                log.Files.Rename(temporary, log.Recovery.SnapshotPath(snapshot.Offset));
+                log.Files.Rename(snapshot.Temporary, log.Recovery.SnapshotPath(snapshot.Offset));
                 log.Recovery.AddSnapshot(snapshot.Offset, isFlushed: true);
             }
     }
 
-    private sealed record Snapshot(LogSegment Segment, ProducerStateTable Producers, int Revision, long Offset, byte[] Content);
+    private sealed record Snapshot(LogState Log, LogSegment Segment, ProducerStateTable Producers, LogPrefix Records, long Offset)
+    {
+        public string Temporary => Path.Join(Log.Folder, "moldau.producers" + SegmentNames.Temporary);
+
+        public string[] SmallFiles => [Segment.Offsets.File.Path, Segment.Times.File.Path, Temporary];
+    }
 }

@@ -32,6 +32,11 @@ internal sealed record IoPolicy(VolumeEstimate Volume, bool WritesOnce = false)
     private const double ReleaseShare = 0.15,
         ReplaySeconds = 2;
 
+    // The share of the IOPS for the snapshots that shorten a recovery, and the operations for one: records, two indexes, the snapshot,
+    // and the file system's blocks for a new name.
+    private const double SnapshotShare = 0.1,
+        SnapshotOperations = 8;
+
     /// <summary>Gets the bytes that may be appended and not be durable before producers wait.</summary>
     public int BacklogBytes => BytesIn(Math.Max(BacklogSeconds, 8 * Latency), 2 * MiB, 128 * MiB);
 
@@ -56,9 +61,6 @@ internal sealed record IoPolicy(VolumeEstimate Volume, bool WritesOnce = false)
 
     /// <summary>Gets whether logs are flushed in place in rounds, each of which has one commit of the file system.</summary>
     public bool FlushesInRounds => WritesOnce && !IsLocal;
-
-    /// <summary>Gets whether there is bandwidth for the zeros with which a journal file grows ahead of its frames.</summary>
-    public bool PadsJournal => 3 * Volume.AppendedBytesPerSecond < AmpleShare * Volume.BytesPerSecond;
 
     /// <summary>Gets the time between two rounds of the journal. While IOPS are the limit, the rounds leave two thirds of them to other work.</summary>
     public TimeSpan JournalInterval => TimeSpan.FromSeconds(Volume.Limit == VolumeLimit.Iops ? Math.Min(3 / Volume.Iops, 0.02) : 0);
@@ -106,6 +108,27 @@ internal sealed record IoPolicy(VolumeEstimate Volume, bool WritesOnce = false)
     /// turns keep the files small, and leave few dirty pages for the system to write in a burst.
     /// </summary>
     public TimeSpan JournalTurn(int logs) => TimeSpan.FromSeconds(Math.Max(1, 2 * logs / (ReleaseShare * Volume.Iops)));
+
+    /// <summary>
+    /// Returns the zeros with which a journal file grows ahead of a frame, so that the flushes of the next frames need no commit of the file
+    /// system. A commit also writes a block for each log that has got records, which for small entries is more than the zeros.
+    /// </summary>
+    /// <param name="frameBytes">The size of the frame.</param>
+    /// <param name="entries">Its entries.</param>
+    /// <param name="logs">The logs in the file.</param>
+    public int JournalPaddingBytes(int frameBytes, int entries, int logs)
+    {
+        if (!IsLocal && entries >= Limits.ManyLogs && (long)entries * Limits.BlockBytes > frameBytes)
+            return (int)Math.Clamp((long)logs * Limits.BlockBytes, MiB, Math.Max(MiB, FlightBytes));
+        // Few large frames fit into the zeros, which would nearly double the bytes that their flushes write.
+        return frameBytes < MiB / 8 && 3 * Volume.AppendedBytesPerSecond < AmpleShare * Volume.BytesPerSecond ? MiB : 0;
+    }
+
+    /// <summary>Returns how many logs a checkpoint may give a producer snapshot, some time after the previous checkpoint.</summary>
+    public int SnapshotLogs(TimeSpan passed) =>
+        IsLocal
+            ? int.MaxValue
+            : (int)Math.Clamp(passed.TotalSeconds * SnapshotShare * Volume.Iops / SnapshotOperations, Limits.ManyLogs, int.MaxValue);
 
     /// <summary>Returns what a class of background work may have in flight.</summary>
     /// <param name="classes">The classes that have work.</param>

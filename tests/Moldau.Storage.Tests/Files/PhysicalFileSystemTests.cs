@@ -50,6 +50,21 @@ public sealed class PhysicalFileSystemTests : IDisposable
         Assert.Equal(accessed, File.GetLastAccessTimeUtc(At("log")));
     }
 
+    // Linux skips the flush of a mapping that could not be written, so such a file must be left to fdatasync.
+    [Theory]
+    [InlineData(FileOpen.ReadWrite, true)]
+    [InlineData(FileOpen.Read, false)]
+    public void Only_a_writable_file_is_flushed_in_part(FileOpen mode, bool isFlushed)
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "other systems flush whole files");
+        File.WriteAllText(At("log"), "abcdef");
+        using IFile file = files.Open(At("log"), mode);
+
+        Assert.Equal(isFlushed, UnixFiles.TryFlushTo(file.Handle!, 3, At("log")));
+        file.FlushTo(3);
+        Assert.Equal("abcdef"u8, File.ReadAllBytes(At("log")));
+    }
+
     [Fact]
     public void Creating_in_an_absent_folder_is_a_disk_failure()
     {
