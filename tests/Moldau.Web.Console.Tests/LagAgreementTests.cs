@@ -5,10 +5,12 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Producing;
+using Moldau.Operations.Diagnosing;
 using Moldau.Processes;
 using Moldau.Protocol;
 using Moldau.Protocol.Transport;
 using Moldau.Testing;
+using Moldau.Web.Visitors;
 
 namespace Moldau.Web.Tests;
 
@@ -51,6 +53,75 @@ public sealed class LagAgreementTests
         await ExpectAsync($">3</td><td[^>]*>{records}</td><td[^>]*>{time}</td>", () => browser.PageAsync($"group?id={Group}"));
     }
 
+    // Partition 0 has 20 records of an hour ago, and 5 more that were deleted. Partition 1 has 3 records, and partition 2 none.
+    [Theory]
+    [InlineData(GroupProtocol.Classic, null, null, 23, "up to 23")]
+    [InlineData(GroupProtocol.Classic, 3L, null, 20, "up to 20")]
+    [InlineData(GroupProtocol.Consumer, 1L, 2L, 22, "2 to 22")]
+    public async Task All_show_the_same_bounds_if_an_assigned_partition_has_no_commit(
+        GroupProtocol protocol,
+        long? committed,
+        long? lag,
+        long atMost,
+        string text
+    )
+    {
+        int port = FreePorts.NextPair();
+        await using TestKafka kafka = await TestKafka.StartAsync(
+            new TestKafkaOptions { Configuration = new Dictionary<string, string> { ["moldau.metrics.listener"] = $"127.0.0.1:{port}" } }
+        );
+        await FillAsync(kafka, committed);
+        await using var member = new Consumer(
+            kafka.Client,
+            new ConsumerOptions
+            {
+                GroupId = Group,
+                GroupProtocol = protocol,
+                AutoCommit = false,
+            }
+        );
+        member.Subscribe([Topic]);
+        while (member.Assignment.Count < 3)
+            await member.PollAsync(TimeSpan.FromMilliseconds(100), Cancellation);
+        ClientOptions client = ConsoleCluster.WithoutTimeouts(kafka.BootstrapServers);
+        await using var console = new WebConsole(
+            new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
+            client,
+            TimeProvider.System,
+            NullLogger.Instance
+        );
+        using var browser = new Browser(console.Url);
+
+        await ExpectAsync($"^{lag} {atMost - (lag ?? 0)}$", async () =>
+        {
+            string metrics = await MetricsAsync(port);
+            return $"{ValueIn(metrics, "sum_lag")} {ValueIn(metrics, "records_without_commit")}";
+        });
+        JsonNode listed = JsonNode.Parse(await RunAsync(kafka, "group", "list", "--lag", "--json"))![0]!;
+        Assert.Equal((lag, atMost), ((long?)listed["lag"], (long)listed["lagAtMost"]!));
+        await ExpectAsync($@">{Group}</a></td><td[^>]*>[^<]*</td>\s*<td[^>]*>{text}</td>", () => browser.PageAsync("groups"));
+        await ExpectAsync($@">{Group}</a></td><td[^>]*>[^<]*</td>\s*<td[^>]*>{text}</td>", () => browser.PageAsync($"topic?name={Topic}"));
+        await ExpectAsync($"(?s)its lag is {text}\\..*<b>{text}</b>", () => browser.PageAsync($"group?id={Group}"));
+        await using var access = new ServerAccess(client, TimeProvider.System, Cancellation);
+        Diagnosis diagnosis = await Doctor.ExamineAsync(access, new DoctorOptions { Watch = TimeSpan.Zero });
+        Assert.Contains(diagnosis.Gaps, gap => gap.What == $"the lag of group {Group} ({text} records)");
+    }
+
+    private static async Task FillAsync(TestKafka kafka, long? committed)
+    {
+        await kafka.CreateTopicAsync(Topic, partitions: 3);
+        DateTimeOffset old = TimeProvider.System.GetUtcNow().AddHours(-1);
+        for (int i = 0; i < 28; i++)
+            await kafka.ProduceAsync(new ProducerRecord(Topic, new byte[1]) { Partition = i / 25, Timestamp = old });
+        await kafka.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [Partition] = 5 }, Cancellation);
+        if (committed is { } offset)
+            await kafka.Client.Admin.Groups.AlterOffsetsAsync(
+                Group,
+                [new CommittedOffset(new TopicPartition(Topic, 1), offset)],
+                Cancellation
+            );
+    }
+
     private static async Task ProduceAsync(TestKafka kafka)
     {
         await kafka.CreateTopicAsync(Topic);
@@ -84,15 +155,20 @@ public sealed class LagAgreementTests
     // Returns the lag in records and in whole hours.
     private static async Task<string> ScrapeAsync(int port)
     {
-        using var http = new HttpClient();
-        string metrics = await http.GetStringAsync(new Uri($"http://127.0.0.1:{port}/metrics"), Cancellation);
-        return $"{Value("lag")} {Value("lag_seconds") / 3600}";
-
-        long? Value(string name) =>
-            Regex.Match(metrics, $@"^kafka_consumergroup_group_{name}\{{.*\}} (\d+)", RegexOptions.Multiline) is { Success: true } found
-                ? long.Parse(found.Groups[1].Value)
-                : null;
+        string metrics = await MetricsAsync(port);
+        return $"{ValueIn(metrics, "lag")} {ValueIn(metrics, "lag_seconds") / 3600}";
     }
+
+    private static async Task<string> MetricsAsync(int port)
+    {
+        using var http = new HttpClient();
+        return await http.GetStringAsync(new Uri($"http://127.0.0.1:{port}/metrics"), Cancellation);
+    }
+
+    private static long? ValueIn(string metrics, string name) =>
+        Regex.Match(metrics, $@"^kafka_consumergroup_group_{name}\{{.*\}} (\d+)", RegexOptions.Multiline) is { Success: true } found
+            ? long.Parse(found.Groups[1].Value)
+            : null;
 
     private static async Task<string> DescribeAsync(TestKafka kafka)
     {

@@ -17,6 +17,7 @@ namespace Moldau.Coordinators.Groups;
 public sealed class GroupShard : ICoordinatorShard
 {
     private readonly GroupConfig config;
+    private readonly IShardContext context;
     private readonly GroupDirectory directory;
     private readonly ListGroupsOperation list;
     private readonly DeleteGroupsOperation delete;
@@ -29,6 +30,7 @@ public sealed class GroupShard : ICoordinatorShard
     public GroupShard(GroupConfig config, IShardContext context)
     {
         this.config = config;
+        this.context = context;
         OffsetStore = new OffsetStore(Undo);
         directory = new GroupDirectory(OffsetStore, context, Undo);
         Classic = new ClassicProtocol(config, directory, OffsetStore, Undo);
@@ -172,7 +174,8 @@ public sealed class GroupShard : ICoordinatorShard
                         .. OffsetStore
                             .Committed.Offsets(group.GroupId)
                             .Select(static entry => (entry.Partition, entry.Offset.TopicId, entry.Offset.Offset)),
-                    ]
+                    ],
+                    [.. directory.Find(group.GroupId)?.AssignedPartitions(context.Cluster) ?? []]
                 )),
         ];
         result.Answer(token, groupsInOrder);

@@ -27,6 +27,9 @@ internal interface IGroup
     /// <summary>Returns whether members subscribe to a topic, so that its offsets are neither deleted nor expire.</summary>
     bool IsSubscribedTo(string topic);
 
+    /// <summary>Returns the partitions in which members are expected to commit offsets.</summary>
+    IEnumerable<TopicPartition> AssignedPartitions(IClusterView cluster) => [];
+
     /// <summary>Returns the time from which the retention of an offset counts; null if it cannot expire now.</summary>
     long? RetentionStartMs(CommittedOffset offset);
 

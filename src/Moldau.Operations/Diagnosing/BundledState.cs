@@ -92,8 +92,9 @@ internal static class BundledState
         {
             ["partition"] = $"{position.Partition}",
             ["committed"] = position.IsCommitted ? position.Offset : null,
-            ["lag"] = position.Lag,
-            ["lagSeconds"] = position.Seconds,
+            ["lag"] = position.Total.Records,
+            ["lagAtMost"] = position.Total.AtMost,
+            ["lagSeconds"] = position.Total.Records is null ? null : position.Seconds,
         };
 
     private static JsonArray Names(IEnumerable<TopicPartition> partitions) => JsonArrays.Of(partitions.Select(static each => $"{each}"));

@@ -297,7 +297,7 @@ internal static class RuleNames
     public const string GroupBlocked = "group-blocked";
 
     /// <summary>A member did not advance past one offset while it was watched, or has never committed.</summary>
-    /// <remarks>Alert: <c>MoldauConsumerBehind</c>.</remarks>
+    /// <remarks>Alerts: <c>MoldauConsumerBehind</c>, <c>MoldauConsumerNotCommitting</c>.</remarks>
     public const string GroupStuck = "group-stuck";
 
     /// <summary>A group is consuming, but needs more than a minute to catch up, or never will.</summary>

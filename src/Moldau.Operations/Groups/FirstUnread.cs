@@ -58,23 +58,19 @@ internal sealed class FirstUnread
     /// <param name="session">The cluster.</param>
     /// <param name="places">The offsets of the groups.</param>
     /// <param name="ends">The ends of the partitions.</param>
+    /// <param name="starts">The first offsets of the partitions; 0 where one is missing.</param>
     /// <param name="distanceMax">The number of offsets before the end beyond which no record is read.</param>
     /// <param name="isolation">Whether the records of aborted and open transactions count.</param>
-    /// <param name="starts">The first offsets of the partitions; null if they have to be looked up.</param>
     public static async Task<Dictionary<RecordPlace, Backlog>> MeasureAsync(
         IClusterAccess session,
         IEnumerable<RecordPlace> places,
         IReadOnlyDictionary<TopicPartition, long> ends,
+        IReadOnlyDictionary<TopicPartition, long> starts,
         long distanceMax = long.MaxValue,
-        IsolationLevel isolation = IsolationLevel.ReadUncommitted,
-        IReadOnlyDictionary<TopicPartition, long>? starts = null
+        IsolationLevel isolation = IsolationLevel.ReadUncommitted
     )
     {
         RecordPlace[] known = [.. places.Distinct().Where(place => place.Offset >= 0 && ends.ContainsKey(place.Partition))];
-        starts ??= await StartsAsync(
-            session,
-            [.. known.Where(place => place.Offset < ends[place.Partition]).Select(static place => place.Partition).Distinct()]
-        );
         RecordPlace NextOf(RecordPlace place) => place with { Offset = Math.Max(place.Offset, starts.GetValueOrDefault(place.Partition)) };
         using var consumers = new SemaphoreSlim(ParallelConsumers);
         var unread = new FirstUnread(session, consumers, isolation);
@@ -90,13 +86,6 @@ internal sealed class FirstUnread
         long now = session.Time.GetUtcNow().ToUnixTimeMilliseconds();
         return known.ToDictionary(static place => place, place => unread.BacklogAt(place, NextOf(place), ends[place.Partition], now));
     }
-
-    private static async Task<Dictionary<TopicPartition, long>> StartsAsync(IClusterAccess session, TopicPartition[] partitions) =>
-        partitions.Length == 0
-            ? []
-            : (await session.Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Earliest, cancellation: session.Cancellation))
-                .Where(static each => each.Error == ErrorCode.None)
-                .ToDictionary(static each => each.Partition, static each => each.Offset);
 
     private Backlog BacklogAt(RecordPlace place, RecordPlace next, long end, long nowMs)
     {

@@ -71,6 +71,16 @@ internal static class LogOffsets
             : ErrorCode.None;
     }
 
+    /// <summary>Returns the first offsets of the partitions that answer.</summary>
+    public static async Task<Dictionary<TopicPartition, long>> StartsAsync(IClusterAccess cluster, TopicPartition[] partitions) =>
+        partitions.Length == 0
+            ? []
+            : Found(await cluster.Admin.Partitions.ListOffsetsAsync(partitions, OffsetSpec.Earliest, cancellation: cluster.Cancellation));
+
+    /// <summary>Returns the offsets that were listed without an error.</summary>
+    public static Dictionary<TopicPartition, long> Found(IEnumerable<ListedOffset> listed) =>
+        listed.Where(static each => each.Error == ErrorCode.None).ToDictionary(static each => each.Partition, static each => each.Offset);
+
     /// <summary>Returns the offset that each partition has for a specification; -1 if there is none.</summary>
     /// <exception cref="KafkaException">A partition does not exist or has no leader.</exception>
     public static async Task<Dictionary<TopicPartition, long>> ListAsync(

@@ -1,7 +1,6 @@
 using Moldau.Client.Admin;
 using Moldau.Operations;
 using Moldau.Operations.Groups;
-using Moldau.Protocol;
 using Moldau.Web.Markup;
 
 namespace Moldau.Web.Pages;
@@ -18,35 +17,43 @@ internal static class GroupPage
         IClusterAccess cluster = page.Cluster;
         GroupDescription group = await DescribedGroup.FindAsync(cluster, page.Required("id"));
         bool hidesTopics = false;
-        (Table partitions, IReadOnlyList<GroupPartition> read) =
-            group.Type == GroupPositions.ShareType
-                ? await ShareAsync(cluster, group, () => hidesTopics = true)
-                : await ConsumersAsync(cluster, group, () => hidesTopics = true);
+        IReadOnlyList<GroupPartition> read = await LagReader.ReadAsync(cluster, group, () => hidesTopics = true);
+        Table partitions = group.Type == GroupPositions.ShareType ? TableOfShareGroup(read) : TableOf(read);
+        LagSum? total = hidesTopics ? LagSum.Of(null) : LagSum.Add(read.Select(static each => each.Total));
         if (partitions.Count == 0 && !hidesTopics && DescribedGroup.IsMissing(group))
             throw new PageException(404, $"There is no group '{group.Id}'.");
         PageFrame.Begin(html, $"Group {group.Id}", "groups", RefreshSeconds, bar => WriteActions(html, bar, group));
-        if (hidesTopics)
-            html.WriteGaps([$"The {GroupPositions.ExplainHidden(group.Id)}."]);
-        if (read.Where(static each => each.End is null).Select(static each => each.Partition).ToArray() is [_, ..] silent)
-            html.WriteGaps([GroupTable.NotCounted(silent)]);
-        if (read.Select(static each => each.Warning).OfType<string>().ToArray() is [_, ..] warnings)
-            html.WriteGaps([.. warnings.Take(WarningsMax).Select(static text => $"{char.ToUpperInvariant(text[0])}{text[1..]}.")]);
-        html.Write($"<p class=\"links\"><a href=\"events?q={Uri.EscapeDataString(group.Id)}\">Its events</a></p>");
+        WriteGaps(html, group, read, hidesTopics);
+        html.Write($"<p class=\"links\"><a href=\"events?q={Uri.EscapeDataString(group.Id)}\">Events</a></p>");
         Figure.Write(
             html,
             new Figure("State", GroupTable.StateOf(group.State)),
+            new("Lag (records)", GroupTable.CellOf(total)),
             new("Members", Cell.Count(group.Members.Count)),
             new("Type", Cell.Of(group.Type)),
             new("Assignor", Cell.Of(group.Protocol)),
             new("Coordinator", new Cell($"broker {group.Coordinator}"))
         );
         var chart = new Chart(html, cluster.Time.GetUtcNow());
-        chart.WriteCounts("Consumer lag (records)", page.Trends.LagsOf(group.Id));
+        chart.WriteCounts($"Consumer lag (records){(total is { IsExact: false } ? ", at least" : "")}", page.Trends.LagsOf(group.Id));
         chart.WriteSpans();
         html.Write($"<h2>Partitions</h2>");
         partitions.Write(html, hidesTopics ? "" : "The group has no committed offsets yet.");
         WriteMembers(html, group);
         PageFrame.End(html);
+    }
+
+    private static void WriteGaps(Html html, GroupDescription group, IReadOnlyList<GroupPartition> read, bool hidesTopics)
+    {
+        if (hidesTopics)
+            html.WriteGaps([$"The {GroupPositions.ExplainHidden(group.Id)}."]);
+        if (read.Where(static each => each.End is null).Select(static each => each.Partition).ToArray() is [_, ..] silent)
+            html.WriteGaps([GroupTable.NotCounted(silent)]);
+        html.WriteGaps(read.Select(static each => each.Warning).OfType<string>().Take(WarningsMax).Select(Sentence));
+        if (!hidesTopics && LagText.ExplainUncommitted(read) is { } uncommitted)
+            html.Write($"<p class=\"warning\">{Sentence(uncommitted)}</p>");
+
+        static string Sentence(string phrase) => $"{char.ToUpperInvariant(phrase[0])}{phrase[1..]}.";
     }
 
     private static void WriteMembers(Html html, GroupDescription group)
@@ -76,8 +83,8 @@ internal static class GroupPage
 
     private static void WriteActions(Html html, ActionBar bar, GroupDescription group)
     {
-        const string Reset = "Reset its offsets",
-            Delete = "Delete the group";
+        const string Reset = "Reset offsets",
+            Delete = "Delete group";
         if (group.Members.Count > 0)
         {
             bar.Dialog(Reset, WriteRefusal);
@@ -89,7 +96,7 @@ internal static class GroupPage
                 $"""
                 <form action="offsets"><input type="hidden" name="id" value="{group.Id}">
                 <label>To <input name="to" required size="40" placeholder="beginning, end, an offset, -1h30m or a time"></label>
-                <label>Topic <input name="topic" placeholder="all"></label><button>Show what would change</button></form>
+                <label>Topic <input name="topic" placeholder="all"></label><button>Preview</button></form>
                 """
             ));
         bar.Form(
@@ -100,7 +107,7 @@ internal static class GroupPage
                 html.Write(
                     $"""
                     <label class="wide">Type {group.Id} to confirm <input name="confirmed" required autocomplete="off"></label>
-                    <button class="danger">Delete it with its offsets</button>
+                    <button class="danger">Delete group and offsets</button>
                     """
                 ),
             Emphasis.Danger
@@ -109,41 +116,31 @@ internal static class GroupPage
         void WriteRefusal() => html.Write($"<p>Stop the members to reset the group's offsets, or to delete it.</p>");
     }
 
-    private static async Task<(Table, IReadOnlyList<GroupPartition>)> ConsumersAsync(
-        IClusterAccess cluster,
-        GroupDescription group,
-        Action hidesTopics
-    )
+    private static Table TableOf(IReadOnlyList<GroupPartition> partitions)
     {
         var table = new Table(
             new("Topic", "topic"),
             new("Partition", "partition", true),
-            new("Committed", "committed", true),
-            new("End", "end", true),
+            new("Committed offset", "committed", true),
+            new("End offset", "end", true),
             new("Lag (records)", "lag", true),
             new("Lag (time)", "lagSeconds", true),
-            new("Read by", "member")
+            new("Consumer", "member")
         );
-        IReadOnlyList<CommittedOffset> committed = await cluster.Admin.Groups.AllOffsetsAsync(group.Id, hidesTopics, cluster.Cancellation);
-        IReadOnlyList<GroupPartition> read = await GroupPartition.ReadAsync(cluster, group, committed);
-        foreach (GroupPartition each in read)
+        foreach (GroupPartition each in partitions)
             table.Add(
                 Cell.Topic(each.Partition.Topic),
                 Cell.Id(each.Partition.Partition),
                 Cell.Id(each.Committed),
                 Cell.Id(each.End),
-                Cell.Count(each.Lag),
+                LagOf(each),
                 Cell.Seconds(each.LagSeconds),
                 Cell.Of(each.Owner?.ClientId)
             );
-        return (table, read);
+        return table;
     }
 
-    private static async Task<(Table, IReadOnlyList<GroupPartition>)> ShareAsync(
-        IClusterAccess cluster,
-        GroupDescription group,
-        Action hidesTopics
-    )
+    private static Table TableOfShareGroup(IReadOnlyList<GroupPartition> partitions)
     {
         var table = new Table(
             new("Topic", "topic"),
@@ -152,22 +149,16 @@ internal static class GroupPage
             new("Lag (records)", "lag", true),
             new("Lag (time)", "lagSeconds", true)
         );
-        IReadOnlyList<ShareGroupOffset> starts = await cluster.Admin.ShareGroups.AllOffsetsAsync(
-            group.Id,
-            hidesTopics,
-            cluster.Cancellation
-        );
-        CommittedOffset[] oldest = [.. starts.Select(static start => new CommittedOffset(start.Partition, start.StartOffset))];
-        IReadOnlyList<GroupPartition> read = await GroupPartition.ReadAsync(cluster, group, oldest);
-        Dictionary<TopicPartition, long?> seconds = read.ToDictionary(static each => each.Partition, static each => each.LagSeconds);
-        foreach (ShareGroupOffset each in starts)
+        foreach (GroupPartition each in partitions)
             table.Add(
                 Cell.Topic(each.Partition.Topic),
                 Cell.Id(each.Partition.Partition),
-                Cell.Id(each.StartOffset >= 0 ? each.StartOffset : null),
-                Cell.Count(each.Lag >= 0 ? each.Lag : null),
-                Cell.Seconds(seconds.GetValueOrDefault(each.Partition))
+                Cell.Id(each.Committed),
+                LagOf(each),
+                Cell.Seconds(each.LagSeconds)
             );
-        return (table, read);
+        return table;
     }
+
+    private static Cell LagOf(GroupPartition partition) => GroupTable.CellOf(partition.Total?.AtMost is null ? null : partition.Total);
 }

@@ -69,7 +69,7 @@ internal sealed class GroupTable
         return new GroupTable(selected, measured.FindAll(each => !refused.ContainsKey(each.Group)), await members, gaps);
     }
 
-    /// <summary>Reads the groups that have offsets in a topic.</summary>
+    /// <summary>Reads the groups that have offsets or members in a topic.</summary>
     public static async Task<GroupTable> ReadOfTopicAsync(IClusterAccess cluster, string topic)
     {
         (GroupListing[] all, List<string> gaps) = await Coordinated.GroupsAsync(cluster);
@@ -95,6 +95,10 @@ internal sealed class GroupTable
     /// <summary>Returns the sentence about topics or partitions whose ends are unknown.</summary>
     public static string NotCounted<T>(IReadOnlyCollection<T> places) =>
         $"The lag is unknown where a partition has no leader, or does not answer: {Cell.List(places, NamedMax).Text}.";
+
+    /// <summary>Returns a lag in records, with its bounds if it is not exact. It is sorted by the upper one.</summary>
+    public static Cell CellOf(LagSum? lag) =>
+        lag is { } total ? new Cell(LagText.Of(total), total.AtMost ?? total.Records) : Cell.Count(null);
 
     /// <summary>Returns how the state of a group stands out.</summary>
     public static Cell StateOf(string state) =>
@@ -125,12 +129,12 @@ internal sealed class GroupTable
             new("Type", "type"),
         ]);
         foreach (
-            (GroupListing group, long? lag) in groups
-                .Select(group => (group, Lag: LagOf(group)))
-                .OrderByDescending(static row => row.Lag ?? -1)
+            (GroupListing group, LagSum? lag) in groups
+                .Select(group => (group, Lag: LagTotals.Sum(lags[group.Id])))
+                .OrderByDescending(static row => CellOf(row.Lag).Number ?? -1)
         )
         {
-            (Cell time, Cell records) = CellsOf(group, lag);
+            (Cell time, Cell records) = (TimeOf(group, lag), CellOf(lag));
             string label = $"Consumer lag over time, now {records.Text}";
             Cell[] line = trends is null ? [] : [new(label) { Content = html => Sparkline.Write(html, trends.LagsOf(group.Id), label) }];
             Cell[] read = trends is null ? [] : [TopicsOf(group)];
@@ -144,11 +148,13 @@ internal sealed class GroupTable
     /// <summary>Writes which groups or values are missing.</summary>
     public void WriteGaps(Html html) => html.WriteGaps(gaps);
 
-    /// <summary>Writes why a time is incomplete, if one is.</summary>
+    /// <summary>Writes why a lag or a time is incomplete, if one is.</summary>
     public void WriteWhyUnknown(Html html)
     {
         if (delays.Values.Any(static delay => !delay.IsComplete))
             html.Write($"<p class=\"hint\">{GroupsPage.WhyUnknown}</p>");
+        if (lags.Any(static group => LagTotals.Sum(group)?.Uncommitted > 0))
+            html.Write($"<p class=\"hint\">{GroupsPage.WhyRange}</p>");
     }
 
     /// <summary>Writes the part of a topic's page.</summary>
@@ -159,11 +165,9 @@ internal sealed class GroupTable
         WriteWhyUnknown(html);
     }
 
-    private long? LagOf(GroupListing group) => LagTotals.Sum(lags[group.Id].Select(static each => each.Lag));
-
-    // A member may have partitions in which it has not committed yet.
     private Cell TopicsOf(GroupListing group)
     {
+        // The lag is missing if the reader may not describe one of the topics.
         IEnumerable<string> assigned = (members[group.Id] ?? [])
             .SelectMany(static each => each.Assignment)
             .Select(static each => each.Topic);
@@ -173,17 +177,15 @@ internal sealed class GroupTable
         );
     }
 
-    // A partition that is not counted may have any lag, so that the others give only a lower bound.
-    private (Cell Time, Cell Records) CellsOf(GroupListing group, long? lag)
+    // A partition whose lag is unknown may have older records, so that the others give only a lower bound.
+    private Cell TimeOf(GroupListing group, LagSum? lag)
     {
-        bool isPartial = lags[group.Id].Any(static each => each.IsPartial || each.IsBeyondEnd);
-        if (lag is not > 0)
-            return isPartial ? (Unknown, Unknown) : (Cell.Seconds(lag), Cell.Count(lag));
-        GroupDelay delay = delays[group.Id];
-        Cell time = delay.Seconds is null ? Unknown : Bound(Cell.Seconds(delay.Seconds), isPartial || !delay.IsComplete);
-        return (time, Bound(Cell.Count(lag), isPartial));
-
-        static Cell Bound(Cell cell, bool isLower) => isLower ? cell with { Text = $"at least {cell.Text}" } : cell;
+        if (lag is not { } total || total is { IsExact: true, Known: 0 })
+            return Cell.Seconds(lag?.Known);
+        if (delays.GetValueOrDefault(group.Id) is not { Seconds: not null } delay)
+            return Unknown;
+        Cell time = Cell.Seconds(delay.Seconds);
+        return total.IsExact && delay.IsComplete ? time : time with { Text = $"at least {time.Text}" };
     }
 
     private static async Task<List<GroupLag>> MeasureAsync(
@@ -238,11 +240,9 @@ internal sealed class GroupTable
     {
         try
         {
-            return (await GroupPositions.Of(cluster, group).ReadVisibleAsync()).Any(each =>
-                each.Partition.Topic == topic && each.Offset >= 0
-            );
+            return (await LagTotals.FindAsync(cluster, group)).Any(each => each.Partition.Topic == topic);
         }
-        catch (KafkaException e) when (e.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.GroupIdNotFound)
+        catch (KafkaException e) when (e.Code == ErrorCode.GroupIdNotFound)
         {
             return false;
         }

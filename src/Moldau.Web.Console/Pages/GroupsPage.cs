@@ -10,6 +10,10 @@ internal static class GroupsPage
         "Unknown, or at least: the oldest unread record of a partition was not read. It needs the permission to read the topic "
         + "and an answer within two seconds. The page of the group shows each partition.";
 
+    /// <summary>The explanation of a lag with an upper bound.</summary>
+    public const string WhyRange =
+        "Up to, or a range: members have partitions without a committed offset, so it is unknown how many records they have read there.";
+
     private const int PageSize = 500,
         RefreshSeconds = 10;
 

@@ -194,8 +194,7 @@ internal sealed class ClusterTrends(IScheduler scheduler)
     }
 
     // Without one of the partitions, the line would fall.
-    private static long? LagOf(IEnumerable<GroupLag> topics) =>
-        topics.Any(static each => each.IsPartial || each.IsBeyondEnd) ? null : LagTotals.Sum(topics.Select(static each => each.Lag));
+    private static long? LagOf(IEnumerable<GroupLag> topics) => LagTotals.Sum(topics) is { HasGaps: false } total ? total.Records : null;
 
     private async Task MeasureDisksAsync(IClusterAccess cluster)
     {

@@ -61,6 +61,7 @@ public sealed class LeaderLookupsTests
             Assert.Equal(ErrorCode.None, partition.Log.DeleteRecords((Offset)2));
             LeaderLookups lookups = LookupsOf(world);
             Assert.Equal(new Following(3, 3000), Assert.Single(await FindAsync(world, lookups, 0)));
+            Assert.Equal(new Following(3, null, Start: 2), Assert.Single(await FindAsync(world, lookups, Place.Uncommitted)));
             await lookups.CloseAsync();
         });
 

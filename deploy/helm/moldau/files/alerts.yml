@@ -143,6 +143,14 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind"
 
+      # Without a committed offset there is no lag. The console consumer of Kafka never commits.
+      - alert: MoldauConsumerNotCommitting
+        expr: delta(kafka_consumergroup_group_records_without_commit{group!~"console-consumer-.*"}[10m]) > 0 and kafka_consumergroup_group_records_without_commit > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Records arrive in partitions in which group {{ $labels.group }} has no committed offset: its lag is unknown"
+
       # A transaction is late 5 minutes after the longest timeout, so that the alert needs no further time.
       - alert: MoldauLateTransaction
         expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0

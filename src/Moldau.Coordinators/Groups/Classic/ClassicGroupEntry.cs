@@ -1,3 +1,4 @@
+using Moldau.Coordinators.Groups.Consumer;
 using Moldau.Coordinators.Groups.Offsets;
 using Moldau.Coordinators.Runtime;
 using Moldau.Protocol;
@@ -21,6 +22,14 @@ internal sealed class ClassicGroupEntry(ClassicGroup group) : IGroup
     public bool ExpiresWithOffsets => group.IsEmpty && group.PendingMemberCount == 0;
 
     public bool IsSubscribedTo(string topic) => group.IsSubscribedTo(topic);
+
+    public IEnumerable<TopicPartition> AssignedPartitions(IClusterView cluster) =>
+        group.UsesConsumerProtocol
+            ? TopicIdPartition.Named(
+                group.Members.SelectMany(member => EmbeddedProtocol.ReadAssignment(member.Assignment, cluster) ?? []),
+                cluster
+            )
+            : [];
 
     /// <summary>
     /// If the group has members, the topics they subscribe to must be known, which is so in stable consumer groups only. In an empty group

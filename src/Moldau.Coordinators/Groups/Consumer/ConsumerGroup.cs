@@ -186,6 +186,9 @@ internal sealed class ConsumerGroup(string groupId, UndoLog undo) : IAssignedGro
 
     public bool IsSubscribedTo(string topic) => SubscribedTopics.Contains(topic);
 
+    public IEnumerable<TopicPartition> AssignedPartitions(IClusterView cluster) =>
+        TopicIdPartition.Named(assignments.Entries.Values.SelectMany(static each => each.Assigned.Keys), cluster);
+
     public ErrorCode CheckCommit(OffsetCommitRequest request, short apiVersion) => ConsumerCommitCheck.Check(this, request, apiVersion);
 
     public ErrorCode CheckCommitInTransaction(OffsetCommitRequest request, short apiVersion) =>

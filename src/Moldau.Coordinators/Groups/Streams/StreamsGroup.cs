@@ -147,6 +147,13 @@ internal sealed class StreamsGroup(string groupId, UndoLog undo) : IAssignedGrou
 
     public bool IsSubscribedTo(string topic) => !IsEmpty && SubtopologyOf(topic) is not null;
 
+    public IEnumerable<TopicPartition> AssignedPartitions(IClusterView cluster) =>
+        from held in Members().SelectMany(static member => member.Tasks.Assigned.Keys)
+        where held.Role == TaskRole.Active
+        join part in Topology?.Subtopologies.ToArray() ?? [] on held.Task.Subtopology equals part.SubtopologyId
+        from topic in TopologyCheck.Sources(part)
+        select new TopicPartition(topic, held.Task.Partition);
+
     /// <summary>Returns the subtopology that reads a topic; null if there is none.</summary>
     public string? SubtopologyOf(string topic)
     {

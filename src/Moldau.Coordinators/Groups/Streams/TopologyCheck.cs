@@ -291,7 +291,7 @@ internal sealed class TopologyCheck
             .Concat(subtopology.RepartitionSourceTopics.Select(topic => Decided(topic.Name)))
             .Max();
 
-    private static IEnumerable<string> Sources(Subtopology subtopology) =>
+    public static IEnumerable<string> Sources(Subtopology subtopology) =>
         subtopology.SourceTopics.Concat(subtopology.RepartitionSourceTopics.Select(topic => topic.Name));
 
     private static CheckedTopology Problem(TopologyStatus status, string detail) => new(status, $"{detail}.", [], [], []);

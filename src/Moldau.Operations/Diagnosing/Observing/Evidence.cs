@@ -289,8 +289,11 @@ internal sealed record WatchedPosition(TopicPartition Partition, long Offset, Me
     /// <summary>Gets by how much the offset has changed during the examination.</summary>
     public long Advance { get; init; }
 
-    /// <summary>Gets the number of records that were not read.</summary>
+    /// <summary>Gets the number of records after <see cref="Offset"/>, by which rules judge. Without a commit it is an estimate.</summary>
     public long Lag { get; init; }
+
+    /// <summary>Gets the lag that findings state, which is the one that commands, the console and metrics show.</summary>
+    public LagSum Total { get; init; }
 
     /// <summary>Gets the age of the first of them. A lower bound if the record could not be read; 0 if nothing is known.</summary>
     public long Seconds { get; init; }
@@ -299,6 +302,10 @@ internal sealed record WatchedPosition(TopicPartition Partition, long Offset, Me
 
     /// <summary>Gets whether no committed record lies between the offset and a transaction that was open all the time.</summary>
     public bool IsHeld { get; init; }
+
+    /// <summary>Returns the lag in some positions.</summary>
+    public static LagSum Sum(IEnumerable<WatchedPosition> positions) =>
+        LagSum.Add(positions.Select(static each => (LagSum?)each.Total)).GetValueOrDefault();
 }
 
 /// <summary>Represents a transaction that holds back readers of committed records.</summary>

@@ -72,14 +72,14 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
             Cluster,
             all.SelectMany(static each => each.Positions).Select(static each => new RecordPlace(each.Partition, each.Offset)),
             partitions.ToDictionary(static each => each.Key, static each => each.Value.End),
-            starts: StartsOf(partitions)
+            StartsOf(partitions)
         );
         // Without the permission to read, or if there was no time for it, a search by time tells whether the record is old.
         Dictionary<TopicPartition, long> young = await probe.SearchAsync(
             Cluster.Time.GetUtcNow() - options.Behind,
             backlogs.Where(static each => each.Value.Seconds is null).Select(static each => each.Key.Partition).Distinct()
         );
-        return await WithoutUnreadableAsync(
+        IReadOnlyList<WatchedGroup> watched = await WithoutUnreadableAsync(
             [
                 .. all.Select(each => new WatchedGroup(
                     [.. each.Group.Looks],
@@ -89,9 +89,27 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
             ],
             partitions
         );
+        NoteUnknownLag(watched, partitions);
+        return watched;
 
         WatchedPosition Measured(WatchedPosition position, History group) =>
             Measure(position, group, backlogs[new RecordPlace(position.Partition, position.Offset)], partitions[position.Partition], young);
+    }
+
+    // Without a commit the rules judge only the records of the last minutes. Older ones may be unread too, or skipped on purpose.
+    private void NoteUnknownLag(IReadOnlyList<WatchedGroup> watched, IReadOnlyDictionary<TopicPartition, WatchedPartition> partitions)
+    {
+        string[] unknown =
+        [
+            .. from each in watched
+            where each.Positions.Any(one => !one.IsCommitted && one.Offset > partitions[one.Partition].Start)
+            select $"{each.Id} ({LagText.Of(WatchedPosition.Sum(each.Positions))} records)",
+        ];
+        if (unknown.Length > 0)
+            probe.Skip(
+                $"the lag of {(unknown.Length == 1 ? "group" : "groups")} {Phrases.List(unknown)}",
+                "assigned partitions have no committed offset"
+            );
     }
 
     private static Dictionary<TopicPartition, long> StartsOf(IReadOnlyDictionary<TopicPartition, WatchedPartition> partitions) =>
@@ -112,7 +130,13 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
         // What was written during the examination has not waited for longer, however old its timestamps are, as in an import.
         if (position.Offset >= log.End - log.Written)
             seconds = Math.Min(seconds, (long)Cluster.Time.GetElapsedTime(group.Begun, group.LookedAt).TotalSeconds);
-        return position with { Lag = records, Seconds = seconds, IsBehind = records > 0 && seconds >= ThresholdOf(group.Looks[^1]) };
+        return position with
+        {
+            Lag = records,
+            Total = position.IsCommitted ? LagSum.Of(backlog.Records) : LagSum.WithoutCommit(log.Start, log.End),
+            Seconds = seconds,
+            IsBehind = records > 0 && seconds >= ThresholdOf(group.Looks[^1]),
+        };
     }
 
     // A reader of committed records gets no aborted ones, and so may commit no offset beyond them. It is not stuck there.
@@ -130,8 +154,8 @@ internal sealed class GroupWatch(Probe probe, DoctorOptions options)
             Cluster,
             all.SelectMany(static each => each.Positions).Where(Rests).Select(static each => new RecordPlace(each.Partition, each.Offset)),
             ends,
-            isolation: IsolationLevel.ReadCommitted,
-            starts: StartsOf(partitions)
+            StartsOf(partitions),
+            isolation: IsolationLevel.ReadCommitted
         );
         return [.. all.Select(group => group with { Positions = [.. group.Positions.Select(Checked)] })];
 

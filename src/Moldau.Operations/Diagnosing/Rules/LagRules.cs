@@ -151,7 +151,8 @@ internal static class LagRules
             Subject.Group(group.Id),
             first.IsCommitted
                 ? $"{Opening(group, positions)}: it is stuck at offset {first.Offset} of {first.Partition}, which member {member} has not got past in {group.Seconds:0} s of watching.{OffByOne(positions)}"
-                : $"{Opening(group, positions)}: member {member} has never committed there. It is stuck at one of its first records, or does not commit.",
+                : $"{Opening(group, positions)}: member {member} has never committed there. It is stuck at one of its first records, or does not commit."
+                    + $" Unread records: {LagText.Of(WatchedPosition.Sum(positions))}.",
             [
                 .. readsOthers ? [Resume] : Array.Empty<Remedy>(),
                 new Remedy(
@@ -181,6 +182,7 @@ internal static class LagRules
         double read = positions.Sum(static each => Math.Max(0, each.Advance)) / group.Seconds,
             written = positions.Sum(each => evidence.Partitions[each.Partition].PerSecond);
         long lag = positions.Sum(static each => each.Lag);
+        string waiting = LagText.Of(WatchedPosition.Sum(positions));
         double? needed = read > written * CatchingUpFactor ? lag / (read - written) : null;
         string[] members =
         [
@@ -196,11 +198,7 @@ internal static class LagRules
             Subject.Group(group.Id),
             $"{Opening(group, positions)}: it is {(needed <= SoonSeconds ? "catching up" : "too slow")}. "
                 + $"It reads {Phrases.Rate(read)} records/s there while {Phrases.Rate(written)} arrive, and "
-                + (
-                    needed is { } seconds
-                        ? $"needs {Numbers.Duration((long)seconds)} for the {Numbers.Of(lag)} that wait."
-                        : $"{Numbers.Of(lag)} wait."
-                )
+                + (needed is { } seconds ? $"needs {Numbers.Duration((long)seconds)} for the {waiting} that wait." : $"{waiting} wait.")
                 + (members.Length > 0 ? $" Read by {Phrases.List(members)}." : ""),
             isCycling ? [EndCycle] : [MoreMembers(group, positions[0].Partition.Topic), Faster]
         );

@@ -17,7 +17,7 @@ internal static class GroupDescribeCommand
     public static Command Create() =>
         Session
             .SetAction(new Command("describe", "Show a group's committed offsets and consumer lag.") { Name }, RunAsync)
-            .WithExamples("moldau group describe readers", "moldau group describe readers --json | jq '[.partitions[].lag] | add'");
+            .WithExamples("moldau group describe readers", "moldau group describe readers --json | jq '.partitions[].lag'");
 
     private static async Task<int> RunAsync(Session session)
     {
@@ -27,11 +27,7 @@ internal static class GroupDescribeCommand
             hidesTopics = false;
         Listing partitions = isShare
             ? ShareOffsets(name, await session.Admin.ShareGroups.AllOffsetsAsync(name, () => hidesTopics = true, session.Cancellation))
-            : await PartitionsAsync(
-                session,
-                group,
-                await session.Admin.Groups.AllOffsetsAsync(name, () => hidesTopics = true, session.Cancellation)
-            );
+            : Partitions(await LagReader.ReadAsync(session, group, () => hidesTopics = true));
         if (!isShare && !hidesTopics && partitions.Count == 0 && DescribedGroup.IsMissing(group))
             return GroupCommand.ReportMissing(name);
         Write(session, group, partitions);
@@ -93,7 +89,7 @@ internal static class GroupDescribeCommand
         return listing;
     }
 
-    private static async Task<Listing> PartitionsAsync(Session session, GroupDescription group, IReadOnlyList<CommittedOffset> committed)
+    private static Listing Partitions(IReadOnlyList<GroupPartition> partitions)
     {
         var listing = new Listing(
             new("Topic", "topic"),
@@ -106,7 +102,7 @@ internal static class GroupDescribeCommand
             new("Host", "host"),
             new("Lag (s)", "lagSeconds", true)
         );
-        foreach (GroupPartition each in await GroupPartition.ReadAsync(session, group, committed))
+        foreach (GroupPartition each in partitions)
         {
             listing.Add(
                 each.Partition.Topic,
@@ -123,6 +119,8 @@ internal static class GroupDescribeCommand
                 Terminal.Warning(warning);
         }
 
+        if (LagText.ExplainUncommitted(partitions) is { } uncommitted)
+            Terminal.Warning(uncommitted);
         return listing;
     }
 }

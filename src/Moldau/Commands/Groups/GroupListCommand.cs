@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Moldau.Client.Admin;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Groups;
@@ -58,19 +59,16 @@ internal static class GroupListCommand
         ConcurrentDictionary<string, ErrorCode> refused = [];
         bool isByTopic = session.Parsed.GetValue(ByTopic);
         List<GroupLag>? lags = isByTopic || session.Parsed.GetValue(Lag) ? await LagTotals.ReadAsync(session, groups, refused) : null;
-        Listing listing = isByTopic ? ByTopics(lags!) : ByGroups(groups, lags?.FindAll(each => !refused.ContainsKey(each.Group)));
+        Listing listing = isByTopic
+            ? ByTopics(lags!, session.Json)
+            : ByGroups(groups, lags?.FindAll(each => !refused.ContainsKey(each.Group)), session.Json);
         if (groups.Count == 0 && !session.Json)
             Console.Error.WriteLine(
                 $"There are no {(filter.Types.Count + filter.States.Count == 0 ? "" : "such ")}groups that you may see."
             );
         else
             listing.Write(session.Json);
-        foreach (GroupLag each in lags?.Where(static each => each.IsPartial) ?? [])
-            Terminal.Warning($"the lag of group '{each.Group}' lacks partitions of '{each.Topic}' that have no leader or do not answer");
-        foreach (GroupLag each in lags?.Where(static each => each.IsBeyondEnd) ?? [])
-            Terminal.Warning(
-                $"the lag of group '{each.Group}' lacks partitions of '{each.Topic}' whose committed offset lies beyond their end"
-            );
+        WarnOfUnknown(lags ?? []);
         foreach ((string group, ErrorCode error) in refused.OrderBy(static each => each.Key, StringComparer.Ordinal))
         {
             Action<string> tell = Fails(error) ? Terminal.Error : Terminal.Warning;
@@ -87,7 +85,22 @@ internal static class GroupListCommand
         bool Fails(ErrorCode error) => !isByTopic || error == ErrorCode.GroupAuthorizationFailed;
     }
 
-    private static Listing ByGroups(IReadOnlyList<GroupListing> groups, List<GroupLag>? lags)
+    private static void WarnOfUnknown(List<GroupLag> lags)
+    {
+        foreach (GroupLag each in lags.Where(static each => each.IsPartial))
+            Terminal.Warning($"the lag of group '{each.Group}' lacks partitions of '{each.Topic}' that have no leader or do not answer");
+        foreach (GroupLag each in lags.Where(static each => each.IsBeyondEnd))
+            Terminal.Warning(
+                $"the lag of group '{each.Group}' lacks partitions of '{each.Topic}' whose committed offset lies beyond their end"
+            );
+        foreach (IGrouping<string, GroupLag> group in lags.GroupBy(static each => each.Group, StringComparer.Ordinal))
+        {
+            if (LagText.ExplainUncommitted([.. group.SelectMany(static each => each.Partitions)]) is { } uncommitted)
+                Terminal.Warning(uncommitted);
+        }
+    }
+
+    private static Listing ByGroups(IReadOnlyList<GroupListing> groups, List<GroupLag>? lags, bool isJson)
     {
         Column[] columns =
         [
@@ -97,26 +110,28 @@ internal static class GroupListCommand
             new("Protocol", "protocolType"),
             new("Coordinator", "coordinator", true),
         ];
-        if (lags is null)
+        ILookup<string, GroupLag>? byGroup = lags?.ToLookup(static each => each.Group, StringComparer.Ordinal);
+        var listing = new Listing(byGroup is null ? columns : [.. columns, .. LagColumns(isJson)]);
+        foreach (GroupListing group in groups)
         {
-            var plain = new Listing(columns);
-            foreach (GroupListing group in groups)
-                plain.Add(group.Id, group.State, group.Type, group.ProtocolType, group.Coordinator);
-            return plain;
+            JsonNode?[] lag = byGroup is null ? [] : LagCells(LagTotals.Sum(byGroup[group.Id]), isJson);
+            listing.Add([group.Id, group.State, group.Type, group.ProtocolType, group.Coordinator, .. lag]);
         }
 
-        ILookup<string, long?> byGroup = lags.ToLookup(static each => each.Group, static each => each.Lag, StringComparer.Ordinal);
-        var listing = new Listing([.. columns, new("Lag", "lag", true)]);
-        foreach (GroupListing group in groups)
-            listing.Add(group.Id, group.State, group.Type, group.ProtocolType, group.Coordinator, LagTotals.Sum(byGroup[group.Id]));
         return listing;
     }
 
-    private static Listing ByTopics(List<GroupLag> lags)
+    private static Listing ByTopics(List<GroupLag> lags, bool isJson)
     {
-        var listing = new Listing(new("Group", "group"), new("Topic", "topic"), new("Lag", "lag", true));
+        var listing = new Listing([new("Group", "group"), new("Topic", "topic"), .. LagColumns(isJson)]);
         foreach (GroupLag each in lags)
-            listing.Add(each.Group, each.Topic, each.Lag);
+            listing.Add([each.Group, each.Topic, .. LagCells(each.Total, isJson)]);
         return listing;
     }
+
+    // Scripts expect the lag in the last column of the text, so that only JSON has its upper bound. People get that in a warning.
+    private static Column[] LagColumns(bool isJson) =>
+        isJson ? [new("Lag", "lag", true), new("Lag at most", "lagAtMost", true)] : [new("Lag", "lag", true)];
+
+    private static JsonNode?[] LagCells(LagSum? lag, bool isJson) => isJson ? [lag?.Records, lag?.AtMost] : [lag?.Records];
 }

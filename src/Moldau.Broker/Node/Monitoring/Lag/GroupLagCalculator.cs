@@ -74,27 +74,22 @@ internal sealed class GroupLagCalculator(
         Dictionary<Place, Following> found = await FindHereAsync(places);
         await leaders.FindAsync([.. places.Where(place => !found.ContainsKey(place) && place.Registration.Leader != nodeId)], found);
         long nowMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        GroupLag[] groupLags =
-        [
-            .. wanted.Select(each => new GroupLag(
-                each.Group.GroupId,
-                each.Group.Type,
-                each.Group.State,
-                [.. each.Places.Where(found.ContainsKey).Select(place => LagOf(place, found[place], nowMs))]
-            )),
-        ];
-        latest = new Result(groupLags, scheduler.Time.GetTimestamp());
+        latest = new Result([.. wanted.Select(each => LagOf(each.Group, each.Places, found, nowMs))], scheduler.Time.GetTimestamp());
     }
 
     // Offsets of deleted topics stay until they expire.
     private static Place[] PlacesOf(GroupProgress group, MetadataImage image) =>
         [
-            .. from offset in @group.Offsets
-            let topic = image.Topics.Find(offset.Partition.Topic)
-            where topic is not null && offset.Offset >= 0 && (offset.TopicId == Uuid.Zero || offset.TopicId == topic.Id)
-            let registration = topic.Partition(offset.Partition.Partition)
-            where registration is not null
-            select new Place(@group.GroupId, topic.Id, offset.Partition, registration, offset.Offset),
+            .. (
+                from offset in @group
+                    .Offsets.Where(static each => each.Offset >= 0)
+                    .Concat(@group.Assigned.Select(static each => (Partition: each, TopicId: Uuid.Zero, Offset: Place.Uncommitted)))
+                let topic = image.Topics.Find(offset.Partition.Topic)
+                where topic is not null && (offset.TopicId == Uuid.Zero || offset.TopicId == topic.Id)
+                let registration = topic.Partition(offset.Partition.Partition)
+                where registration is not null
+                select new Place(@group.GroupId, topic.Id, offset.Partition, registration, offset.Offset)
+            ).DistinctBy(static place => place.Partition),
         ];
 
     private async Task<Dictionary<Place, Following>> FindHereAsync(IEnumerable<Place> places)
@@ -102,7 +97,9 @@ internal sealed class GroupLagCalculator(
         ILookup<bool, (Place Place, HostedPartition Hosted)> byColdness = places
             .Select(place => (Place: place, Hosted: HostedHere(place)!))
             .Where(static each => each.Hosted is not null)
-            .ToLookup(static each => each.Hosted.Log.IsOnlyInTier(Math.Max(each.Place.Offset, each.Hosted.LogStartOffset)));
+            .ToLookup(static each =>
+                each.Place.IsCommitted && each.Hosted.Log.IsOnlyInTier(Math.Max(each.Place.Offset, each.Hosted.LogStartOffset))
+            );
         IReadOnlyList<KeyValuePair<Place, Following>[]> found = await reads.RunAsync(
             byColdness[false]
                 .GroupBy(static each => each.Hosted.Log.Directory.Path)
@@ -126,11 +123,31 @@ internal sealed class GroupLagCalculator(
     private static Following Find(Place place, HostedPartition hosted)
     {
         long end = hosted.HighWatermark;
+        if (!place.IsCommitted)
+            return new Following(end, null, hosted.LogStartOffset);
         // A follower learns the high watermark late, but has all committed records.
         if (place.Offset >= end)
             return new Following(Math.Max(end, hosted.LogEndOffset), LagRule.NoRecord);
         long? next = hosted.Log.TimestampAt((Offset)place.Offset, (Offset)end, out ErrorCode error);
         return new Following(end, error == ErrorCode.None ? next ?? LagRule.NoRecord : null);
+    }
+
+    private static GroupLag LagOf(GroupProgress group, Place[] places, Dictionary<Place, Following> found, long nowMs)
+    {
+        List<PartitionLag> committed = [];
+        List<LagSum?> parts = [];
+        foreach (Place place in places)
+        {
+            if (!found.TryGetValue(place, out Following following))
+                parts.Add(LagSum.Of(null));
+            else if (place.IsCommitted)
+                committed.Add(LagOf(place, following, nowMs));
+            else
+                parts.Add(LagSum.WithoutCommit(following.Start, following.End));
+        }
+
+        parts.AddRange(committed.Select(static each => (LagSum?)LagSum.Of(each.Records)));
+        return new GroupLag(group.GroupId, group.Type, group.State, committed, places.Any(found.ContainsKey) ? LagSum.Add(parts) : null);
     }
 
     private static PartitionLag LagOf(Place place, Following following, long nowMs)

@@ -41,13 +41,17 @@ internal sealed class LagMetrics(GroupLagCalculator lags)
                 lag.Seconds
             ),
             OfGroup("max_lag", "{record}", "Largest lag of a group in a partition.", static group =>
-                group.Partitions.Max(static lag => lag.Records)
+                Largest(group, static lag => lag.Records)
             ),
             OfGroup("max_lag_seconds", "s", "Age of the oldest record that a group has not read.", static group =>
-                group.Partitions.Max(static lag => lag.Seconds)
+                Largest(group, static lag => lag.Seconds)
             ),
-            OfGroup("sum_lag", "{record}", "Records that a group has not read in all partitions.", static group =>
-                group.Partitions.Any(static lag => lag.Records is not null) ? group.Partitions.Sum(static lag => lag.Records) : null
+            OfGroup("sum_lag", "{record}", "Records that a group has not read in all partitions.", static group => group.Total?.Records),
+            OfGroup(
+                "records_without_commit",
+                "{record}",
+                "Records in assigned partitions without a committed offset. The lag does not count them, and may be higher by as many.",
+                static group => group.Total?.Uncommitted
             ),
             OfGroup(
                 "offsets_beyond_end",
@@ -80,6 +84,12 @@ internal sealed class LagMetrics(GroupLagCalculator lags)
             )
         );
 
+    // A group whose lag is unknown has no series, because one with 0 would say that it has read everything.
+    private static double? Largest(GroupLag group, Func<PartitionLag, double?> value) =>
+        group.Total?.Records is not { } records ? null
+        : records == 0 ? 0
+        : group.Partitions.Max(value);
+
     private static LabelSet LabelsOf(GroupLag group, PartitionLag lag) =>
         new([new MetricLabel("group", group.Group), .. MetricLabel.Of(lag.Partition)]);
 
@@ -88,6 +98,6 @@ internal sealed class LagMetrics(GroupLagCalculator lags)
 
     private MetricFamily OfGroup(string name, string unit, string help, Func<GroupLag, double?> value) =>
         Gauge(Prefix + name, unit, help, sink =>
-            sink.AddEach(lags.Latest.Where(static each => each.Partitions.Count > 0), value, "group", static each => each.Group)
+            sink.AddEach(lags.Latest.Where(static each => each.Total is not null), value, "group", static each => each.Group)
         );
 }

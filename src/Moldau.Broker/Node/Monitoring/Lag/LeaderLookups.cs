@@ -84,12 +84,18 @@ internal sealed class LeaderLookups(Func<BrokerId, LeaderConnection> connect, IS
 
     private async Task<List<(Place, Following)>> AskAsync(LeaderConnection leader, Place[] places)
     {
-        Dictionary<TopicPartition, long> ends = [];
+        Dictionary<TopicPartition, long> ends = [],
+            starts = [];
         try
         {
             ends = await FindOffsetsAsync(leader, places.Select(static place => place.Partition).Distinct(), SpecialOffsets.Latest);
+            if (
+                places.Where(static place => !place.IsCommitted).Select(static place => place.Partition).Distinct().ToArray()
+                is [_, ..] open
+            )
+                starts = await FindOffsetsAsync(leader, open, SpecialOffsets.Earliest);
             bool LacksTime(Place place) =>
-                ends.TryGetValue(place.Partition, out long end) && searches[place].Until(end).NextRecordMs is null;
+                place.IsCommitted && ends.TryGetValue(place.Partition, out long end) && searches[place].Until(end).NextRecordMs is null;
             await FindTimesAsync(leader, [.. places.Where(LacksTime)]);
         }
         catch (Exception e) when (e is KafkaException or OperationCanceledException)
@@ -100,9 +106,12 @@ internal sealed class LeaderLookups(Func<BrokerId, LeaderConnection> connect, IS
         return
         [
             .. places
-                .Where(place => ends.ContainsKey(place.Partition))
-                .Select(place => (place, searches[place].Until(ends[place.Partition]))),
+                .Where(place => ends.ContainsKey(place.Partition) && (place.IsCommitted || starts.ContainsKey(place.Partition)))
+                .Select(place => (place, After(place, ends[place.Partition]))),
         ];
+
+        Following After(Place place, long end) =>
+            place.IsCommitted ? searches[place].Until(end) : new Following(end, null, starts[place.Partition]);
     }
 
     // The next record of a group that moves is another one at each scrape, so that a leader may have more of them than one scrape asks for.
