@@ -119,21 +119,16 @@ internal sealed record ClusterStatus(
         Dictionary<string, int> minIsr = await ReadMinIsrAsync(session, view);
         IReadOnlyDictionary<int, long> lags = await FollowerLags.ReadAsync(session, view);
         view = view with { Moving = ((await moving).Found ?? []).ToDictionary(static move => move.Partition) };
-        List<PartitionStatus> partitions = PartitionStatus.Of(view, minIsr);
-        List<string> problems = HealthProblems.Of(view, (await quorum).Found, partitions.FindAll(each => !each.LacksOnlyDemoted(view)));
-        problems.AddRange(HealthProblems.Of(brokers.Damage));
-        if ((await quorum).Error is { } error)
-            problems.Insert(0, $"the KRaft quorum has no leader, or does not answer{FailureText.OfForwarded(error)}");
-        // Only to back the claim of health: any other fault explains more, and a broker that is down would make all others wait.
-        IReadOnlyList<BrokenLink> links = problems.Count == 0 ? await BrokenLink.FindAsync(session, [.. view.Directories.Keys]) : [];
-        problems.AddRange(links.Select(static link => $"{link}"));
-        return new ClusterStatus(view, (await quorum).Found, partitions, lags, problems)
+        var status = new ClusterStatus(view, (await quorum).Found, PartitionStatus.Of(view, minIsr), lags, [])
         {
             Failures = brokers.Failures,
-            BrokenLinks = links,
             MinIsr = minIsr,
             QuorumFailure = (await quorum).Error,
         };
+        List<string> faults = [.. HealthProblems.Of(status), .. HealthProblems.Of(brokers.Damage)];
+        // Only to back the claim of health: any other fault explains more, and a broker that is down would make all others wait.
+        IReadOnlyList<BrokenLink> links = faults.Count == 0 ? await BrokenLink.FindAsync(session, [.. view.Directories.Keys]) : [];
+        return status with { Faults = [.. faults, .. links.Select(static link => $"{link}")], BrokenLinks = links };
 
         // A bootstrap address that hangs must not use up the time of the request.
         async Task<(T?, KafkaException?)> AfterAsync<T>(Func<CancellationToken, Task<T>> request)

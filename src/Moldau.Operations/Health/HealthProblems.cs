@@ -1,3 +1,4 @@
+using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Insight;
@@ -5,70 +6,45 @@ using Moldau.Operations.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Integrity;
 using Moldau.Protocol;
+using Moldau.Security;
 
 namespace Moldau.Operations.Health;
 
-/// <summary>Describes what is wrong with a cluster.</summary>
+/// <summary>
+/// Judges the health of a cluster. <c>cluster status</c>, the console and the balancer list the symptoms. The doctor reports the same
+/// verdicts with their causes, and adds effects and remedies. Pure.
+/// </summary>
 internal static class HealthProblems
 {
     /// <summary>The age of a voter's last fetch from which on it counts as missing. Voters fetch at least twice a second.</summary>
     private const long MissingVoterMs = 10_000;
 
-    public static List<string> Of(ClusterView view, QuorumDescription? quorum, IReadOnlyList<PartitionStatus> partitions)
+    /// <summary>The age of a node's last fetch of the metadata log up to which it counts as running.</summary>
+    private const long RunningMs = 2000;
+
+    /// <summary>Returns the problems of nodes, disks and partitions, as phrases. Not demotions.</summary>
+    public static List<string> Of(ClusterStatus status) =>
+        [
+            .. OfNodes(status).Select(static each => each.Symptom),
+            .. OfDisks(status.View),
+            .. OfPartitions(status.View, [.. status.Partitions.Where(each => !each.LacksOnlyDemoted(status.View))]),
+        ];
+
+    /// <summary>Returns the verdicts on the quorum, its voters and the brokers. A node that is both may have two.</summary>
+    public static IEnumerable<NodeProblem> OfNodes(ClusterStatus status)
     {
-        List<string> problems = [];
-        if (quorum is not null)
-            AddVoters(problems, quorum);
-        foreach (BrokerEndpoint broker in view.Cluster.Fenced)
-            problems.Add($"broker {broker.Id} is down");
-        // The controller needs some seconds to notice that a broker has died.
-        foreach (int broker in view.Unreachable)
-            problems.Add(
-                view.Refusals.TryGetValue(broker, out string? reason)
-                    ? $"broker {broker} cannot be asked: {reason}"
-                    : $"broker {broker} does not answer"
-            );
-        foreach (int broker in Unregistered(view))
-            problems.Add($"broker {broker} has replicas, but is not registered");
-        foreach ((int broker, IReadOnlyList<LogDirDescription> directories) in view.Directories)
-            problems.AddRange(
-                directories
-                    .Where(static directory => directory.Error != ErrorCode.None)
-                    .Select(directory => $"broker {broker}: {directory.Path} is offline ({directory.Error.KafkaName()})")
-            );
-        foreach ((int broker, IReadOnlyList<LogDirDescription> directories) in view.Directories)
-            problems.AddRange(
-                directories
-                    .Where(static directory => directory is { Error: ErrorCode.None, UsableBytes: 0 })
-                    .Select(directory =>
-                        $"broker {broker}: "
-                        + (
-                            directory.TotalBytes < 0
-                                ? $"the disk of {directory.Path} does not answer"
-                                : $"the volume of {directory.Path} is full, and records are refused"
-                        )
-                    )
-            );
-        PartitionStatus[] leaderless = [.. partitions.Where(static partition => partition.State.LeaderId < 0)];
-        AddPartitions(problems, leaderless, PartitionHealth.Offline, "without a leader: neither readable nor writable");
-        foreach (
-            IGrouping<int, PartitionStatus> unserved in partitions
-                .Where(static partition => partition is { Health: PartitionHealth.Offline, State.LeaderId: >= 0 })
-                .GroupBy(static partition => partition.State.LeaderId)
-        )
-            AddPartitions(
-                problems,
-                [.. unserved],
-                PartitionHealth.Offline,
-                $"not served by their leader, broker {unserved.Key}: its log says why"
-            );
-        AddPartitions(problems, partitions, PartitionHealth.UnderMinIsr, "below min.insync.replicas: writes with acks=all are refused");
-        AddPartitions(problems, partitions, PartitionHealth.UnderReplicated, "under-replicated");
-        if (view.Reports.Values.Max(static each => (int?)each.UnhealthyHiddenTopics) is int hidden and > 0)
-            problems.Add(
-                $"{Numbers.Of(hidden, "hidden topic")} with offline or under-replicated partitions: Describe on topic:* shows them"
-            );
-        return problems;
+        ClusterView view = status.View;
+        IEnumerable<NodeProblem?> verdicts =
+        [
+            status.QuorumFailure is { } failure ? OfQuorum(failure) : null,
+            .. status.Quorum?.Voters.Select(voter => OfVoter(status.Quorum, voter)) ?? [],
+            .. view.Cluster.Fenced.Select(broker => OfFenced(status, broker)),
+            .. view.Cluster.Brokers.Select(broker =>
+                view.Directories.ContainsKey(broker.Id) ? OfAnswering(status, broker) : OfSilent(status, broker)
+            ),
+            .. Unregistered(view).Select(id => OfUnregistered(status, id)),
+        ];
+        return verdicts.OfType<NodeProblem>();
     }
 
     /// <summary>Returns a problem for each demotion, and one for the partitions that lack only demoted replicas.</summary>
@@ -118,17 +94,6 @@ internal static class HealthProblems
     public static bool IsActive(QuorumDescription quorum, QuorumReplica voter) =>
         voter.Id == quorum.LeaderId || SilentMs(quorum, voter) is <= MissingVoterMs;
 
-    private static void AddVoters(List<string> problems, QuorumDescription quorum)
-    {
-        foreach (QuorumReplica voter in quorum.Voters.Where(voter => voter.Id != quorum.LeaderId))
-        {
-            if (SilentMs(quorum, voter) is { } silent and > MissingVoterMs)
-                problems.Add($"voter {voter.Id} has been silent for {silent / 1000} s");
-            else if (voter.LogEndOffset < 0)
-                problems.Add($"voter {voter.Id} does not follow the leader of the quorum");
-        }
-    }
-
     /// <summary>Returns the brokers that have replicas, and are not listed.</summary>
     public static IEnumerable<int> Unregistered(ClusterView view) =>
         view
@@ -136,6 +101,145 @@ internal static class HealthProblems
             .Distinct()
             .Except(view.Cluster.Brokers.Concat(view.Cluster.Fenced).Select(static broker => broker.Id))
             .Order();
+
+    private static NodeProblem OfQuorum(KafkaException failure) =>
+        new(
+            AccessErrors.IsRefusal(failure.Code) || failure.Code == ErrorCode.UnsupportedVersion
+                ? NodeFault.QuorumUnknown
+                : NodeFault.NoController,
+            -1,
+            $"the KRaft quorum has no leader, or does not answer{FailureText.OfForwarded(failure)}",
+            $"The cluster has no active controller, so that no leader is replaced and no topic can be changed: {failure.Message}."
+        );
+
+    private static NodeProblem? OfVoter(QuorumDescription quorum, QuorumReplica voter)
+    {
+        string? symptom =
+            voter.Id == quorum.LeaderId ? null
+            : SilentMs(quorum, voter) is { } silent and > MissingVoterMs ? $"voter {voter.Id} has been silent for {silent / 1000} s"
+            : voter.LogEndOffset < 0 ? $"voter {voter.Id} does not follow the leader of the quorum"
+            : null;
+        return symptom is null
+            ? null
+            : new NodeProblem(
+                NodeFault.VoterMissing,
+                voter.Id,
+                symptom,
+                $"Voter {voter.Id} does not follow the leader of the quorum. Without more than half of the {quorum.Voters.Count} voters there is no controller."
+            );
+    }
+
+    private static NodeProblem OfFenced(ClusterStatus status, BrokerEndpoint broker)
+    {
+        (NodeFault fault, string cause) =
+            Runs(status, broker.Id) == true
+                ? (NodeFault.Unusable, "runs, but is fenced: it is starting, stopping, or its heartbeats do not arrive")
+                : (NodeFault.Down, "is down");
+        return new NodeProblem(fault, broker.Id, $"broker {broker.Id} is down", $"Broker {broker.Id} ({AddressOf(broker)}) {cause}.");
+    }
+
+    private static NodeProblem OfUnregistered(ClusterStatus status, int id)
+    {
+        (NodeFault fault, string cause) =
+            Runs(status, id) == true
+                ? (NodeFault.WrongAddress, "runs, but advertises no address for the listener that this client uses")
+                : (NodeFault.Down, "has replicas, but is down or was removed");
+        return new NodeProblem(fault, id, $"broker {id} has replicas, but is not registered", $"Broker {id} {cause}.");
+    }
+
+    private static NodeProblem? OfAnswering(ClusterStatus status, BrokerEndpoint broker)
+    {
+        string shared = $"advertises {AddressOf(broker)}, as another broker does";
+        return status.SharesAddress(broker)
+            ? new NodeProblem(NodeFault.WrongAddress, broker.Id, $"broker {broker.Id} {shared}", $"Broker {broker.Id} runs, but {shared}.")
+            : null;
+    }
+
+    // The controller needs some seconds to notice that a broker has died.
+    private static NodeProblem OfSilent(ClusterStatus status, BrokerEndpoint broker)
+    {
+        BrokerFailure? failure = status.Failures.GetValueOrDefault(broker.Id);
+        string address = AddressOf(broker),
+            reason = failure?.Error.Message.TrimEnd('.') ?? "it has stopped answering";
+        (NodeFault fault, string cause) = (failure, Runs(status, broker.Id)) switch
+        {
+            ({ Error.Code: ErrorCode.ClusterAuthorizationFailed }, _) => (NodeFault.Forbidden, $"({address}) cannot be asked: {reason}"),
+            ({ Error.Code: ErrorCode.InconsistentClusterId }, _) => (
+                NodeFault.WrongAddress,
+                $"runs, but its advertised address is wrong: {reason}"
+            ),
+            (null or { IsReached: true } or { IsRefusal: true }, _) => (NodeFault.Unusable, $"({address}) cannot be asked: {reason}"),
+            (_, true) => (
+                NodeFault.WrongAddress,
+                $"runs, but its advertised address {address} is wrong, or blocked for this machine ({reason})"
+            ),
+            (_, false) => (NodeFault.Down, $"({address}) is down or hangs, and the controller has not replaced it yet"),
+            _ => (NodeFault.Unusable, $"({address}) does not answer ({reason}): it is down, or its advertised address is wrong"),
+        };
+        string symptom = status.View.Refusals.TryGetValue(broker.Id, out string? refusal)
+            ? $"cannot be asked: {refusal}"
+            : "does not answer";
+        return new NodeProblem(fault, broker.Id, $"broker {broker.Id} {symptom}", $"Broker {broker.Id} {cause}.");
+    }
+
+    // Every node fetches the metadata log at least twice a second, on the listener of the controllers. Null without a quorum that could tell.
+    private static bool? Runs(ClusterStatus status, int node) =>
+        status.Quorum is not { } quorum
+            ? null
+            : quorum.LeaderId == node
+                || quorum.Voters.Concat(quorum.Observers).Any(each => each.Id == node && SilentMs(quorum, each) <= RunningMs);
+
+    private static string AddressOf(BrokerEndpoint broker) => $"{broker.Host}:{broker.Port}";
+
+    private static List<string> OfDisks(ClusterView view)
+    {
+        List<string> problems = [];
+        foreach ((int broker, IReadOnlyList<LogDirDescription> directories) in view.Directories)
+            problems.AddRange(
+                directories
+                    .Where(static directory => directory.Error != ErrorCode.None)
+                    .Select(directory => $"broker {broker}: {directory.Path} is offline ({directory.Error.KafkaName()})")
+            );
+        foreach ((int broker, IReadOnlyList<LogDirDescription> directories) in view.Directories)
+            problems.AddRange(
+                directories
+                    .Where(static directory => directory is { Error: ErrorCode.None, UsableBytes: 0 })
+                    .Select(directory =>
+                        $"broker {broker}: "
+                        + (
+                            directory.TotalBytes < 0
+                                ? $"the disk of {directory.Path} does not answer"
+                                : $"the volume of {directory.Path} is full, and records are refused"
+                        )
+                    )
+            );
+        return problems;
+    }
+
+    private static List<string> OfPartitions(ClusterView view, IReadOnlyList<PartitionStatus> partitions)
+    {
+        List<string> problems = [];
+        PartitionStatus[] leaderless = [.. partitions.Where(static partition => partition.State.LeaderId < 0)];
+        AddPartitions(problems, leaderless, PartitionHealth.Offline, "without a leader: neither readable nor writable");
+        foreach (
+            IGrouping<int, PartitionStatus> unserved in partitions
+                .Where(static partition => partition is { Health: PartitionHealth.Offline, State.LeaderId: >= 0 })
+                .GroupBy(static partition => partition.State.LeaderId)
+        )
+            AddPartitions(
+                problems,
+                [.. unserved],
+                PartitionHealth.Offline,
+                $"not served by their leader, broker {unserved.Key}: its log says why"
+            );
+        AddPartitions(problems, partitions, PartitionHealth.UnderMinIsr, "below min.insync.replicas: writes with acks=all are refused");
+        AddPartitions(problems, partitions, PartitionHealth.UnderReplicated, "under-replicated");
+        if (view.Reports.Values.Max(static each => (int?)each.UnhealthyHiddenTopics) is int hidden and > 0)
+            problems.Add(
+                $"{Numbers.Of(hidden, "hidden topic")} with offline or under-replicated partitions: Describe on topic:* shows them"
+            );
+        return problems;
+    }
 
     private static void AddPartitions(List<string> problems, IReadOnlyList<PartitionStatus> partitions, PartitionHealth health, string what)
     {

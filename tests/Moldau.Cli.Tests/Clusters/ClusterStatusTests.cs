@@ -82,7 +82,7 @@ public sealed class ClusterStatusTests
                 "1 partition without a leader: neither readable nor writable",
                 "1 partition under-replicated",
             ],
-            HealthProblems.Of(view, quorum, PartitionStatus.Of(view, new Dictionary<string, int>()))
+            HealthProblems.Of(Status(view, quorum))
         );
     }
 
@@ -99,9 +99,7 @@ public sealed class ClusterStatusTests
         };
         Assert.Equal(
             ["broker 1: the volume of /a is full, and records are refused", "broker 2: the disk of /c does not answer"],
-            HealthProblems
-                .Of(view, null, PartitionStatus.Of(view, new Dictionary<string, int>()))
-                .Where(static problem => problem.Contains(": the ", StringComparison.Ordinal))
+            HealthProblems.Of(Status(view, null)).Where(static problem => problem.Contains(": the ", StringComparison.Ordinal))
         );
     }
 
@@ -214,6 +212,9 @@ public sealed class ClusterStatusTests
         Dictionary<string, int> minimums = new() { ["t"] = minIsr };
         return new ClusterStatus(view, null, PartitionStatus.Of(view, minimums), new Dictionary<int, long>(), []) { MinIsr = minimums };
     }
+
+    private static ClusterStatus Status(ClusterView view, QuorumDescription? quorum) =>
+        new(view, quorum, PartitionStatus.Of(view, new Dictionary<string, int>()), new Dictionary<int, long>(), []);
 
     private static ClusterView View(PartitionMetadata[] partitions) =>
         new(

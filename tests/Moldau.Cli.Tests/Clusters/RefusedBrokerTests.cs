@@ -26,7 +26,10 @@ public sealed class RefusedBrokerTests
         {
             Refusals = survey.Refusals,
         };
-        Assert.Equal([$"broker 1 cannot be asked: {Reason}"], HealthProblems.Of(view, quorum: null, []));
+        Assert.Equal(
+            [$"broker 1 cannot be asked: {Reason}"],
+            HealthProblems.Of(new ClusterStatus(view, null, [], new Dictionary<int, long>(), []))
+        );
     }
 
     [Fact]
