@@ -39,7 +39,13 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
     /// <param name="origin">The store of the original; null if it has none.</param>
     /// <exception cref="BackupException">The directories are not those of one cluster's brokers, or its store is needed.</exception>
     /// <exception cref="IOException">A node uses a directory, or a disk has failed.</exception>
-    public string Run(string? cluster, string? origin)
+    public string Run(string? cluster, string? origin) => WithPlan(cluster, origin, Write);
+
+    /// <summary>Makes the checks of <see cref="Run"/> and finds the <see cref="EmptyPartitions"/>. Returns the present cluster id.</summary>
+    /// <inheritdoc cref="Run" path="/*[not(self::summary)]"/>
+    public string Check(string? cluster, string? origin) => WithPlan(cluster, origin, static plan => plan.Properties[0][0].ClusterId);
+
+    private string WithPlan(string? cluster, string? origin, Func<Plan, string> use)
     {
         MetaProperties[][] properties = [.. nodes.Select(node => node.Select(ReadProperties).ToArray())];
         List<IDisposable> locks = [];
@@ -50,31 +56,44 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
             MetadataImage image = ReadMetadata(nodes[0][0]);
             var settings = new RestoredSettings(1, cluster, [.. OriginsOf(image, origin)]) { CopyOf = properties[0][0].ClusterId };
             long nowMs = scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
-            List<MetadataRecord> records = Detach(image, properties, nowMs);
-            long offset = SnapshotEnd(nodes[0][0]) + NewMetadataLog.OffsetJump;
-            string clusterId = RandomIds.Next(scheduler).ToString();
-            // The id first: from then on the original refuses these nodes. The first node last: a repeated run reads its metadata.
-            foreach ((int index, IReadOnlyList<string> node) in nodes.Index())
-            {
-                foreach ((string directory, MetaProperties before) in node.Zip(properties[index]))
-                    new MetaProperties(clusterId, (BrokerId)(index + 1), before.DirectoryId).Write(files, directory);
-            }
-
-            foreach ((int index, IReadOnlyList<string> node) in nodes.Index().Reverse())
-            {
-                ReplaceMetadata(node[0], records, offset, cluster is null ? properties[0][0].DirectoryId : null, nowMs);
-                (settings with { Node = index + 1 }).Write(files, node[0]);
-                // The backup is the original's.
-                if (Path.Join(node[0], HistoryGuard.FileName) is var mark && files.FileExists(mark))
-                    files.DeleteFile(mark);
-            }
-
-            return clusterId;
+            empty.Clear();
+            return use(
+                new Plan(
+                    properties,
+                    settings,
+                    Detach(image, properties, nowMs),
+                    cluster is null ? properties[0][0].DirectoryId : null,
+                    nowMs
+                )
+            );
         }
         finally
         {
             locks.ForEach(static held => held.Dispose());
         }
+    }
+
+    private string Write(Plan plan)
+    {
+        long offset = SnapshotEnd(nodes[0][0]) + NewMetadataLog.OffsetJump;
+        string clusterId = RandomIds.Next(scheduler).ToString();
+        // The id first: from then on the original refuses these nodes. The first node last: a repeated run reads its metadata.
+        foreach ((int index, IReadOnlyList<string> node) in nodes.Index())
+        {
+            foreach ((string directory, MetaProperties before) in node.Zip(plan.Properties[index]))
+                new MetaProperties(clusterId, (BrokerId)(index + 1), before.DirectoryId).Write(files, directory);
+        }
+
+        foreach ((int index, IReadOnlyList<string> node) in nodes.Index().Reverse())
+        {
+            ReplaceMetadata(node[0], plan.Records, offset, plan.OnlyVoter, plan.NowMs);
+            (plan.Settings with { Node = index + 1 }).Write(files, node[0]);
+            // The backup is the original's.
+            if (Path.Join(node[0], HistoryGuard.FileName) is var mark && files.FileExists(mark))
+                files.DeleteFile(mark);
+        }
+
+        return clusterId;
     }
 
     private MetaProperties ReadProperties(string directory) =>
@@ -198,4 +217,12 @@ internal sealed class CopyDetachment(IFileSystem files, IReadOnlyList<IReadOnlyL
         files.FlushDirectory(directory);
         files.DeleteDirectory(folder + Replaced);
     }
+
+    private sealed record Plan(
+        MetaProperties[][] Properties,
+        RestoredSettings Settings,
+        List<MetadataRecord> Records,
+        Uuid? OnlyVoter,
+        long NowMs
+    );
 }

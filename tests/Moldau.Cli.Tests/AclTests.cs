@@ -48,6 +48,8 @@ public sealed class AclTests(MoldauCli cli)
             (await RunAsync("acl", "list", "--applies-to", "topic:team-orders")).Succeeded().Lines
         );
         Assert.Equal(["billing\tUser:bob, User:team-*\tread topic:bills"], (await RunAsync("role", "list")).Succeeded().Lines);
+        (await RunAsync("role", "remove", "billing", "team-*", "--dry-run")).Succeeded();
+        Assert.Equal(1, (await RunAsync("role", "remove", "billing", "team-*", "carol")).ExitCode);
         (await RunAsync("role", "remove", "billing", "team-*")).Succeeded();
         Finished missing = await RunAsync("role", "remove", "billing", "carol");
         Assert.Equal(1, missing.ExitCode);

@@ -86,6 +86,10 @@ public sealed class RestoreTests : IAsyncDisposable
         Assert.Contains("moldau storage detach", refused.Errors, StringComparison.Ordinal);
         Finished twice = await RunAsync(old, null, "start", "--data", old.Setup.DataFolder, "--listen", copy.Bootstrap);
         Assert.Contains("another node may be running", twice.Errors, StringComparison.Ordinal);
+        string identity = Path.Join(copy.DataFolder, "meta.properties"),
+            original = File.ReadAllText(identity);
+        (await RunAsync(old, null, "storage", "detach", copy.DataFolder, "--dry-run")).Succeeded();
+        Assert.Equal(original, File.ReadAllText(identity));
         (await RunAsync(old, null, "storage", "detach", copy.DataFolder, "--yes")).Succeeded();
         Assert.Contains(
             "whole or absent",

@@ -1,4 +1,6 @@
+using System.CommandLine;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Moldau.Processes;
 
 namespace Moldau.Cli.Tests;
@@ -60,6 +62,46 @@ public sealed class SafetyTests(MoldauCli cli)
         Assert.Contains((await cli.JsonAsync("config", "describe", "topic", "--name", topic)).EnumerateArray(), static each =>
             each.GetProperty("name").GetString() == "retention.ms"
         );
+    }
+
+    [Fact]
+    public void Each_command_that_deletes_has_a_dry_run()
+    {
+        static IEnumerable<Command> Below(Command parent) => parent.Subcommands.SelectMany(static each => Below(each).Prepend(each));
+
+        Command[] deleting =
+        [
+            .. Below(CommandTree.Root)
+                .Where(static each =>
+                    Regex.IsMatch(each.Name, "delete|remove|forget|trim|abort|terminate|unregister|detach|accept-gap|take-back")
+                ),
+        ];
+        Assert.NotEmpty(deleting);
+        Assert.All(deleting, static each => Assert.Contains(each.Options, static option => option.Name == "--dry-run"));
+    }
+
+    [Fact]
+    public async Task One_wrong_name_keeps_the_others_from_being_deleted()
+    {
+        string topic = MoldauCli.NewName("kept"),
+            none = MoldauCli.NewName("none");
+        (await cli.RunWithInputAsync("0\n1\n", "produce", topic)).Succeeded();
+        (await cli.RunAsync("group", "reset", topic, "--topic", topic, "--to", "1")).Succeeded();
+        string[][] commands =
+        [
+            ["group", "forget", topic, "--topic", $"{topic}:0,99"],
+            ["group", "delete", topic, none],
+            ["topic", "delete", topic, none],
+        ];
+        foreach (string[] command in commands)
+        {
+            Finished run = await cli.RunAsync(command);
+            Assert.Equal((1, ""), (run.ExitCode, run.Output));
+            Assert.Contains("OPERATION_NOT_ATTEMPTED", run.Errors, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(1, (await cli.JsonAsync("group", "describe", topic)).GetProperty("partitions")[0].GetProperty("lag").GetInt64());
+        Assert.Contains($"deleted {topic}", (await cli.RunAsync("topic", "delete", topic, none, topic, "--if-exists")).Succeeded().Lines);
     }
 
     [Fact]

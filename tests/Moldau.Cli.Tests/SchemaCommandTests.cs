@@ -47,6 +47,11 @@ public sealed class SchemaCommandTests(MoldauCli cli) : IAsyncLifetime
         Assert.Contains("\"name\": \"number\"", (await RunAsync("show", subject, "1")).Succeeded().Output);
         Assert.Contains("\"name\": \"text\"", (await RunAsync("show", "--id", id)).Succeeded().Output);
 
+        Assert.Equal(
+            $"would delete {subject}: version 2",
+            (await RunAsync("delete", subject, "latest", "--dry-run")).Succeeded().Lines.Single()
+        );
+        Assert.Equal(1, (await RunAsync("delete", subject, "3", "--dry-run")).ExitCode);
         Assert.Equal($"deleted {subject}: version 1", (await RunAsync("delete", subject, "1")).Succeeded().Lines.Single());
         Assert.Equal(
             $"would delete {subject}: version 1, 2",

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Moldau.Client.Admin;
 using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
@@ -23,6 +24,20 @@ internal sealed class ResultReport(bool json, string verb)
             Console.Out.WriteLine(Terminal.Printable($"{verb} {name}"));
         else
             Terminal.Error($"{name}: {error.KafkaName()}{(message is null ? "" : $" ({message})")}");
+    }
+
+    /// <summary>Adds the results of a <see cref="CheckedChange"/>.</summary>
+    /// <param name="results">The results.</param>
+    /// <param name="missing">The error of an item that does not exist, if <c>--if-exists</c> accepts that.</param>
+    public void AddAll(IEnumerable<ItemResult> results, ErrorCode missing = ErrorCode.None)
+    {
+        foreach ((string name, ErrorCode error, string? message) in results)
+        {
+            if (error != ErrorCode.None && error == missing)
+                AddUnchanged(name, "does not exist");
+            else
+                Add(name, error, message);
+        }
     }
 
     /// <summary>Adds a successful item to which another operation was applied.</summary>

@@ -50,7 +50,7 @@ internal static class ClusterVotersCommand
     private static Command CreateRemove() =>
         Session
             .SetAction(
-                new Command("remove", "Remove a voter, before or after its controller was stopped.") { Node, Directory },
+                new Command("remove", "Remove a voter, before or after its controller was stopped.") { Node, Directory, DryRun.Option },
                 RemoveAsync
             )
             .WithExamples("moldau cluster voters remove 1");
@@ -123,8 +123,9 @@ internal static class ClusterVotersCommand
         if (quorum.Voters.Count == 1)
             throw new KafkaException(ErrorCode.InvalidRequest, $"node {node} is the only voter: add another one first");
         ThrowIfWithoutMajority(await VoterWatch.ConfirmAsync(session, quorum, node), node);
-        await session.Admin.Quorum.RemoveVoterAsync(node, directory, session.Cancellation);
-        return Report(session, "removed", node);
+        if (!DryRun.IsRequested(session))
+            await session.Admin.Quorum.RemoveVoterAsync(node, directory, session.Cancellation);
+        return Report(session, DryRun.Verb(session, "removed", "remove"), node);
     }
 
     // Moldau's controller asks the node itself. Those of Apache Kafka and of earlier releases accept whatever answers at the address.

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Protocol;
+using Moldau.Security;
 
 namespace Moldau.Commands.Groups;
 
@@ -21,14 +22,15 @@ internal static class GroupDeleteCommand
     private static async Task<int> RunAsync(Session session)
     {
         var report = new ResultReport(session.Json, DryRun.Verb(session, "deleted", "delete"));
-        foreach (string name in session.Parsed.GetValue(Names)!)
-        {
-            ItemResult result = DryRun.IsRequested(session)
-                ? await FindAsync(session, name)
-                : await session.Admin.Groups.DeleteAsync(name, session.Cancellation);
-            report.Add(result.Name, result.Error, result.Message);
-        }
-
+        string[] names = [.. session.Parsed.GetValue(Names)!.Distinct()];
+        report.AddAll(
+            await CheckedChange.ForEachAsync(
+                session,
+                names,
+                name => FindAsync(session, name),
+                name => session.Admin.Groups.DeleteAsync(name, session.Cancellation)
+            )
+        );
         return report.Complete();
     }
 
@@ -40,6 +42,6 @@ internal static class GroupDeleteCommand
             : group.State is "Dead" or "" ? ErrorCode.GroupIdNotFound
             : group.Members.Count > 0 ? ErrorCode.NonEmptyGroup
             : ErrorCode.None;
-        return new ItemResult(name, error, null);
+        return new ItemResult(name, error, AccessErrors.NeedOf(error, ApiKey.DeleteGroups));
     }
 }

@@ -39,30 +39,70 @@ internal static class GroupForgetCommand
     private static async Task<int> RunAsync(Session session)
     {
         var report = new ResultReport(session.Json, DryRun.Verb(session, "forgot", "forget"));
-        string[] topics = session.Parsed.GetValue(Topics)!;
-        string group = session.Parsed.GetValue(Name)!;
-        GroupPositions positions = await GroupPositions.OpenAsync(session, group);
-        if (positions.IsShare)
-            return await ForgetTopicsAsync(session, group, positions, topics, report);
-        List<TopicPartition> partitions = await PartitionArguments.ResolveAsync(session, topics);
-        IReadOnlyList<CommittedOffset> committed = DryRun.IsRequested(session)
-            ? [.. (await session.Admin.Groups.OffsetsAsync(group, partitions, session.Cancellation)).Where(static each => each.Offset >= 0)]
-            : await session.Admin.Groups.DeleteOffsetsAsync(group, partitions, session.Cancellation);
-        foreach (CommittedOffset each in committed)
-        {
-            report.Add(each.Partition.ToString(), each.Error, AccessErrors.NeedOf(each.Error, ApiKey.OffsetDelete));
-        }
-
+        string[] topics = [.. session.Parsed.GetValue(Topics)!.Distinct()];
+        GroupDescription group = await session.Admin.Groups.DescribeAsync(session.Parsed.GetValue(Name)!, session.Cancellation);
+        report.AddAll(
+            group.Type == GroupPositions.ShareType
+                ? await ForgetTopicsAsync(session, group, topics)
+                : await ForgetPartitionsAsync(session, group, [.. (await PartitionArguments.ResolveAsync(session, topics)).Distinct()])
+        );
         return report.Complete();
     }
 
-    private static async Task<int> ForgetTopicsAsync(
+    private static Task<IReadOnlyList<ItemResult>> ForgetPartitionsAsync(
         Session session,
-        string group,
-        GroupPositions positions,
-        string[] topics,
-        ResultReport report
-    )
+        GroupDescription group,
+        TopicPartition[] partitions
+    ) =>
+        CheckedChange.RunAsync(
+            session,
+            partitions.Length,
+            () => CheckAsync(session, group, partitions),
+            async () =>
+                [
+                    .. (await session.Admin.Groups.DeleteOffsetsAsync(group.Id, partitions, session.Cancellation)).Select(static each =>
+                        ResultOf(each.Partition, each.Error)
+                    ),
+                ]
+        );
+
+    // Partitions without an offset are left out: there is nothing to forget.
+    private static async Task<IReadOnlyList<ItemResult>> CheckAsync(Session session, GroupDescription group, TopicPartition[] partitions)
+    {
+        if (group.Error is ErrorCode.GroupAuthorizationFailed or ErrorCode.GroupIdNotFound)
+            throw KafkaException.Of(group.Error, $"group '{group.Id}'", ApiKey.OffsetDelete);
+        HashSet<string> read =
+        [
+            .. group.Members.SelectMany(static each => each.Subscription.Concat(each.Assignment.Select(static one => one.Topic))),
+        ];
+        string[] names = [.. partitions.Select(static each => each.Topic).Distinct()];
+        HashSet<TopicPartition> existing =
+        [
+            .. from topic in await session.Admin.Topics.DescribeAsync(names, session.Cancellation)
+            from partition in topic.Partitions
+            select new TopicPartition(topic.Name, partition.Number),
+        ];
+        HashSet<TopicPartition> committed =
+        [
+            .. from each in await session.Admin.Groups.OffsetsAsync(@group.Id, partitions, session.Cancellation)
+            where each.Offset >= 0
+            select each.Partition,
+        ];
+        return
+        [
+            .. from partition in partitions
+            let error = !existing.Contains(partition) ? ErrorCode.UnknownTopicOrPartition
+            : read.Contains(partition.Topic) ? ErrorCode.GroupSubscribedToTopic
+            : ErrorCode.None
+            where error != ErrorCode.None || committed.Contains(partition)
+            select ResultOf(partition, error),
+        ];
+    }
+
+    private static ItemResult ResultOf(TopicPartition partition, ErrorCode error) =>
+        new($"{partition}", error, AccessErrors.NeedOf(error, ApiKey.OffsetDelete));
+
+    private static async Task<IReadOnlyList<ItemResult>> ForgetTopicsAsync(Session session, GroupDescription group, string[] topics)
     {
         if (Array.Find(topics, static topic => topic.Contains(':', StringComparison.Ordinal)) is { } partial)
             throw new UsageException($"--topic {partial}: share groups forget whole topics only");
@@ -72,30 +112,37 @@ internal static class GroupForgetCommand
                 throw KafkaException.Of(topic.Error, $"topic '{topic.Name}'", ApiKey.DeleteShareGroupOffsets);
         }
 
-        IReadOnlyList<ItemResult> results = DryRun.IsRequested(session)
-            ?
-            [
-                .. (await positions.ReadVisibleAsync())
-                    .Select(static each => each.Partition.Topic)
-                    .Distinct()
-                    .Intersect(topics)
-                    .Select(static topic => new ItemResult(topic, ErrorCode.None, null)),
-            ]
-            : await DeleteAsync(session, group, topics);
-        foreach (ItemResult each in results)
-            report.Add(each.Name, each.Error, each.Message);
-        return report.Complete();
-    }
-
-    private static async Task<IReadOnlyList<ItemResult>> DeleteAsync(Session session, string group, string[] topics)
-    {
         try
         {
-            return await session.Admin.ShareGroups.DeleteOffsetsAsync(group, topics, session.Cancellation);
+            return await CheckedChange.RunAsync(
+                session,
+                topics.Length,
+                () => CheckTopicsAsync(session, group, topics),
+                () => session.Admin.ShareGroups.DeleteOffsetsAsync(group.Id, topics, session.Cancellation)
+            );
         }
         catch (KafkaException e) when (e.Code == ErrorCode.NonEmptyGroup)
         {
-            throw new KafkaException(e.Code, $"group '{group}' has members: stop its consumers first", e);
+            throw new KafkaException(e.Code, $"group '{group.Id}' has members: stop its consumers first", e);
         }
+    }
+
+    private static async Task<IReadOnlyList<ItemResult>> CheckTopicsAsync(Session session, GroupDescription group, string[] topics)
+    {
+        if (group.Members.Count > 0)
+            throw KafkaException.Of(ErrorCode.NonEmptyGroup, $"group '{group.Id}'");
+        IReadOnlyList<ShareGroupOffset> offsets = await session.Admin.ShareGroups.AllOffsetsAsync(
+            group.Id,
+            static () => { },
+            session.Cancellation
+        );
+        return
+        [
+            .. topics.Select(topic =>
+                offsets.Any(each => each.Partition.Topic == topic)
+                    ? new ItemResult(topic, ErrorCode.None, null)
+                    : new ItemResult(topic, ErrorCode.UnknownTopicOrPartition, "the group has no offsets in this topic")
+            ),
+        ];
     }
 }

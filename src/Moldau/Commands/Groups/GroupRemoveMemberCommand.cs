@@ -50,25 +50,32 @@ internal static class GroupRemoveMemberCommand
         }
 
         var report = new ResultReport(session.Json, DryRun.Verb(session, "removed", "remove"));
-        List<MemberDescription> found = wanted.Length == 0 ? [.. group.Members] : [];
-        foreach (string id in wanted.Distinct(StringComparer.Ordinal))
-        {
-            if (group.Members.FirstOrDefault(member => member.Id == id || member.InstanceId == id) is { } member)
-                found.Add(member);
-            else
-                report.Add(id, ErrorCode.UnknownMemberId, $"group '{group.Id}' has no such member");
-        }
-
-        IReadOnlyList<ItemResult> results = DryRun.IsRequested(session)
-            ? [.. found.Select(static member => new ItemResult(member.InstanceId ?? member.Id, ErrorCode.None, null))]
-            : await session.Admin.Groups.RemoveMembersAsync(
-                group.Id,
-                found,
-                "removed with moldau group remove-member",
-                session.Cancellation
-            );
-        foreach (ItemResult result in results)
-            report.Add(result.Name, result.Error, result.Message);
+        (string Name, MemberDescription? Member)[] found =
+            wanted.Length == 0
+                ? [.. group.Members.Select(static member => (member.InstanceId ?? member.Id, (MemberDescription?)member))]
+                :
+                [
+                    .. wanted
+                        .Distinct()
+                        .Select(id => (id, group.Members.FirstOrDefault(member => member.Id == id || member.InstanceId == id))),
+                ];
+        IReadOnlyList<ItemResult> checks =
+        [
+            .. found.Select(each =>
+                each.Member is { } member
+                    ? new ItemResult(member.InstanceId ?? member.Id, ErrorCode.None, null)
+                    : new ItemResult(each.Name, ErrorCode.UnknownMemberId, $"group '{group.Id}' has no such member")
+            ),
+        ];
+        MemberDescription[] members =
+        [
+            .. found.Select(static each => each.Member).OfType<MemberDescription>().DistinctBy(static each => each.Id),
+        ];
+        report.AddAll(
+            await CheckedChange.RunAsync(session, checks, () =>
+                session.Admin.Groups.RemoveMembersAsync(group.Id, members, "removed with moldau group remove-member", session.Cancellation)
+            )
+        );
         return report.Complete();
     }
 }

@@ -10,12 +10,13 @@ internal static class ProfileRemoveCommand
 
     public static Command Create()
     {
-        var command = new Command("remove", "Delete a saved profile.") { Name };
+        var command = new Command("remove", "Delete a saved profile.") { Name, DryRun.Option };
         command.SetAction(static parsed =>
         {
             string name = parsed.GetValue(Name)!;
-            ProfileStore.Open().Remove(name);
-            var report = new ResultReport(parsed.GetValue(Session.JsonOption), "removed");
+            bool isDryRun = parsed.GetValue(DryRun.Option);
+            ProfileStore.Open().Remove(name, isDryRun);
+            var report = new ResultReport(parsed.GetValue(Session.JsonOption), isDryRun ? "would remove" : "removed");
             report.Add(name, ErrorCode.None, null);
             return report.Complete();
         });

@@ -126,10 +126,12 @@ internal sealed partial class ProfileStore
 
     /// <summary>Deletes a profile. If it was in use, none is afterwards.</summary>
     /// <exception cref="UsageException">There is no such profile.</exception>
-    public void Remove(string name)
+    public void Remove(string name, bool isDryRun = false)
     {
         if (!Has(name))
             throw Unknown(name);
+        if (isDryRun)
+            return;
         File.Delete(PathOf(name));
         if (InUse == name)
             Use(null);

@@ -1,7 +1,12 @@
 using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using Moldau.Client;
 using Moldau.Client.Schemas;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Registries;
 using Moldau.Output;
+using Moldau.Protocol;
 
 namespace Moldau.Commands.Schemas;
 
@@ -15,7 +20,7 @@ internal static class SchemaDeleteCommand
     private static readonly Argument<string> Subject = new("SUBJECT") { Description = "The subject." };
     private static readonly Argument<string?> Version = new("VERSION")
     {
-        Description = "Only this version.",
+        Description = "Only this version: a number, or latest.",
         Arity = ArgumentArity.ZeroOrOne,
     };
     private static readonly Option<bool> Permanent = new("--permanent")
@@ -50,17 +55,60 @@ internal static class SchemaDeleteCommand
         string? version = session.Parsed.GetValue(Version);
         bool isPermanent = session.Parsed.GetValue(Permanent),
             isDryRun = session.Parsed.GetValue(DryRun.Option);
+        int? number = version is null ? null : await NumberOfAsync(session, subject, version, isPermanent);
         int[] deleted = isDryRun
-            ? [.. (await session.Registry.VersionsAsync(subject, isPermanent)).Where(number => version is null || $"{number}" == version)]
-            : await DeleteAsync(session, subject, version, isPermanent);
+            ? await CheckAsync(session, subject, number, isPermanent)
+            : await DeleteAsync(session, subject, number?.ToString(CultureInfo.InvariantCulture), isPermanent);
         var listing = new Listing(new("Subject", "subject"), new("Version", "version", true));
-        foreach (int number in deleted)
-            listing.Add(subject, number);
+        foreach (int each in deleted)
+            listing.Add(subject, each);
         if (session.Json)
             listing.Write(json: true);
         else
             Console.Out.WriteLine($"{(isDryRun ? "would delete" : "deleted")} {subject}: version {string.Join(", ", deleted)}");
         return ExitCode.Success;
+    }
+
+    // A permanent deletion takes two requests, between which the latest version becomes another one.
+    private static async Task<int> NumberOfAsync(RegistrySession session, string subject, string version, bool isPermanent)
+    {
+        if (int.TryParse(version, NumberStyles.Integer, CultureInfo.InvariantCulture, out int number) && number > 0)
+            return number;
+        if (number != -1 && !version.Trim().Equals(RegistryApi.Latest, StringComparison.OrdinalIgnoreCase))
+            throw new KafkaException(
+                ErrorCode.InvalidRequest,
+                $"'{version}' is not a version: expected a number from 1, or {RegistryApi.Latest}"
+            );
+        try
+        {
+            return (await session.Registry.VersionsAsync(subject)).Max();
+        }
+        catch (SchemaRegistryException e) when (isPermanent && e.Status == 404)
+        {
+            return (await session.Registry.VersionsAsync(subject, includeDeleted: true)).Max();
+        }
+    }
+
+    private static async Task<int[]> CheckAsync(RegistrySession session, string subject, int? version, bool isPermanent)
+    {
+        int[] all = await session.Registry.VersionsAsync(subject, includeDeleted: isPermanent),
+            chosen = Array.FindAll(all, each => version is null || each == version);
+        if (chosen.Length == 0)
+            throw new KafkaException(ErrorCode.ResourceNotFound, $"{subject} has no version {version}, only {string.Join(", ", all)}");
+        foreach (int each in chosen)
+        {
+            string path = $"subjects/{Uri.EscapeDataString(subject)}/versions/{each}/referencedby";
+            if (
+                await session.Registry.CallAsync(HttpMethod.Get, path, null) is { ValueKind: JsonValueKind.Array } ids
+                && ids.GetArrayLength() > 0
+            )
+                throw new KafkaException(
+                    ErrorCode.InvalidRequest,
+                    $"version {each} of {subject} cannot be deleted: the schemas with the ids {string.Join(", ", ids.EnumerateArray())} refer to it"
+                );
+        }
+
+        return chosen;
     }
 
     // Registries delete permanently only what was deleted before.

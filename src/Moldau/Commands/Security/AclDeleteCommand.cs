@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
 using Moldau.Operations;
+using Moldau.Output;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Security;
@@ -22,12 +23,16 @@ internal static class AclDeleteCommand
     {
         if (!AclSelection.IsGiven(session.Parsed))
             throw new UsageException("select what to delete with --user, --resource, --applies-to or --operation");
+        if (AclSelection.HasTwoResources(session.Parsed))
+            throw new UsageException("--resource and --applies-to cannot be combined: give one of them");
         var report = new ResultReport(session.Json, DryRun.Verb(session, "deleted", "delete"));
         IReadOnlyList<AclEntry> entries = await AclSelection.ForEachAsync(session.Parsed, filter =>
             DryRun.IsRequested(session)
                 ? session.Admin.Acls.DescribeAsync(filter, session.Cancellation)
                 : session.Admin.Acls.DeleteAsync(filter, session.Cancellation)
         );
+        if (entries.Count == 0)
+            Terminal.Warning("no ACL matches, so nothing is deleted");
         foreach (AclEntry entry in entries)
             report.Add(AclText.Of(entry), ErrorCode.None, null);
         return report.Complete();

@@ -30,6 +30,10 @@ internal static class AclSelection
     /// <summary>Returns whether an option restricts the selection.</summary>
     public static bool IsGiven(ParseResult parsed) => Options.Any(option => parsed.GetResult(option) is { Implicit: false });
 
+    /// <summary>Returns whether both options for a resource are given, of which a filter can have only one.</summary>
+    public static bool HasTwoResources(ParseResult parsed) =>
+        parsed.GetValue(Resource) is not null && parsed.GetValue(AppliesTo) is not null;
+
     /// <summary>
     /// Returns the entries that a request finds or deletes for the options. A filter has only one operation, so there is a request for
     /// each.

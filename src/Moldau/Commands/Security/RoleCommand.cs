@@ -27,7 +27,7 @@ internal static class RoleCommand
                         )
                         .WithExamples("moldau role assign billing alice team-*"),
                     Session
-                        .SetAction(new Command("remove", "Remove members from a role.") { Role, Users }, RemoveAsync)
+                        .SetAction(new Command("remove", "Remove members from a role.") { Role, Users, DryRun.Option }, RemoveAsync)
                         .WithExamples("moldau role remove billing alice"),
                     RoleListCommand.Create(),
                 }
@@ -46,26 +46,36 @@ internal static class RoleCommand
 
     private static async Task<int> RemoveAsync(Session session)
     {
-        var report = new ResultReport(session.Json, "removed");
-        foreach (AclEntry member in MembersOf(session))
-        {
-            var filter = new AclFilter
-            {
-                ResourceType = member.ResourceType,
-                ResourceName = member.ResourceName,
-                Pattern = member.Pattern,
-                Principal = member.Principal,
-                Operation = member.Operation,
-            };
-            bool wasMember = (await session.Admin.Acls.DeleteAsync(filter, session.Cancellation)).Count > 0;
-            report.Add(
-                RoleListCommand.MemberOf(member),
-                wasMember ? ErrorCode.None : ErrorCode.ResourceNotFound,
-                wasMember ? null : $"no member of {session.Parsed.GetValue(Role)} by this name"
-            );
-        }
-
+        var report = new ResultReport(session.Json, DryRun.Verb(session, "removed", "remove"));
+        report.AddAll(
+            await CheckedChange.ForEachAsync(
+                session,
+                [.. MembersOf(session).Distinct()],
+                (AclEntry member) => AskAsync(session, member, session.Admin.Acls.DescribeAsync),
+                member => AskAsync(session, member, session.Admin.Acls.DeleteAsync)
+            )
+        );
         return report.Complete();
+    }
+
+    private static async Task<ItemResult> AskAsync(
+        Session session,
+        AclEntry member,
+        Func<AclFilter, CancellationToken, Task<IReadOnlyList<AclEntry>>> request
+    )
+    {
+        var filter = new AclFilter
+        {
+            ResourceType = member.ResourceType,
+            ResourceName = member.ResourceName,
+            Pattern = member.Pattern,
+            Principal = member.Principal,
+            Operation = member.Operation,
+        };
+        string name = RoleListCommand.MemberOf(member);
+        return (await request(filter, session.Cancellation)).Count > 0
+            ? new ItemResult(name, ErrorCode.None, null)
+            : new ItemResult(name, ErrorCode.ResourceNotFound, $"no member of {session.Parsed.GetValue(Role)} by this name");
     }
 
     private static AclEntry[] MembersOf(Session session) =>

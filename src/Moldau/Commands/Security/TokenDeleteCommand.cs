@@ -20,9 +20,11 @@ internal static class TokenDeleteCommand
     private static async Task<int> RunAsync(Session session)
     {
         var report = new ResultReport(session.Json, DryRun.Verb(session, "deleted", "delete"));
-        foreach (string id in session.Parsed.GetValue(Ids)!)
+        List<(string Id, string Secret)> tokens = [];
+        foreach (string id in session.Parsed.GetValue(Ids)!.Distinct())
+            tokens.Add((id, await TokenSecretFinder.FindAsync(session, id)));
+        foreach ((string id, string secret) in tokens)
         {
-            string secret = await TokenSecretFinder.FindAsync(session, id);
             if (!DryRun.IsRequested(session))
                 await session.Admin.DelegationTokens.ExpireAsync(secret, null, session.Cancellation);
             report.Add(id, ErrorCode.None, null);

@@ -38,39 +38,55 @@ internal static class UserDeleteCommand
 
     private static async Task<int> RunAsync(Session session)
     {
-        var report = new ResultReport(session.Json, DryRun.Verb(session, "deleted", "delete"));
+        string? only = session.Parsed.GetValue(Mechanism)?.Trim();
+        bool deletesPermissions = session.Parsed.GetValue(Permissions);
+        if (only is not null && deletesPermissions)
+            throw new UsageException("--permissions cannot be used with --mechanism, which leaves the user the other credentials");
         ILookup<string, ScramUser> users = (await session.Admin.ScramUsers.ListAsync(session.Cancellation)).ToLookup(
             static user => user.User,
             StringComparer.Ordinal
         );
-        string? only = session.Parsed.GetValue(Mechanism);
-        bool deletesPermissions = session.Parsed.GetValue(Permissions);
-        if (only is not null && deletesPermissions)
-            throw new UsageException("--permissions cannot be used with --mechanism, which leaves the user the other credentials");
-        foreach (string name in session.Parsed.GetValue(Names)!)
+        List<Deletion> deletions = [];
+        foreach (string name in session.Parsed.GetValue(Names)!.Distinct())
         {
-            ScramUser[] found = [.. users[name].Where(user => only is null || user.Mechanism == only)];
+            ScramUser[] found = [.. users[name].Where(user => only?.Equals(user.Mechanism, StringComparison.OrdinalIgnoreCase) != false)];
             UserRemnants? left =
                 deletesPermissions ? await UserRemnants.FindToDeleteAsync(session, name)
                 : found.Length == users[name].Count() ? await FindStayingAsync(session, name)
                 : null;
-            if (!DryRun.IsRequested(session))
-                foreach (ScramUser user in found)
-                    await session.Admin.ScramUsers.DeleteAsync(name, user.Mechanism, session.Cancellation);
-            // The user may have been deleted before, without the permissions.
-            if (found.Length > 0 || !deletesPermissions || left is not { IsEmpty: false })
-                report.Add(name, found.Length > 0 ? ErrorCode.None : ErrorCode.ResourceNotFound, null);
-            if (left is not { IsEmpty: false })
-                continue;
-            if (deletesPermissions)
-                await left.DeleteAsync(session, DryRun.IsRequested(session), item => report.Add(item, ErrorCode.None, null));
-            else
-                Terminal.Warning(
-                    $"{left.Permissions.Count} permissions and {left.Quotas.Count} quotas of {name} stay, and the next user of this name gets them. To delete them: moldau user delete {name} --permissions"
-                );
+            deletions.Add(new Deletion(name, found, left is { IsEmpty: false } ? left : null, deletesPermissions));
         }
 
+        var report = new ResultReport(session.Json, DryRun.Verb(session, "deleted", "delete"));
+        if (CheckedChange.Refusal([.. deletions.Select(static each => each.Check())]) is { } refusal)
+        {
+            report.AddAll(refusal);
+            deletions.FindAll(static each => each.Credentials.Length == 0).ForEach(WarnOfStaying);
+            return report.Complete();
+        }
+
+        foreach (Deletion deletion in deletions)
+            await DeleteAsync(session, deletion, report);
         return report.Complete();
+    }
+
+    private static async Task DeleteAsync(Session session, Deletion deletion, ResultReport report)
+    {
+        foreach (ScramUser user in DryRun.IsRequested(session) ? [] : deletion.Credentials)
+            await session.Admin.ScramUsers.DeleteAsync(user.User, user.Mechanism, session.Cancellation);
+        if (deletion.Credentials.Length > 0)
+            report.Add(deletion.Name, ErrorCode.None, null);
+        if (deletion is { DeletesRemnants: true, Remnants: { } left })
+            await left.DeleteAsync(session, DryRun.IsRequested(session), item => report.Add(item, ErrorCode.None, null));
+        WarnOfStaying(deletion);
+    }
+
+    private static void WarnOfStaying(Deletion deletion)
+    {
+        if (deletion is { DeletesRemnants: false, Remnants: { } left, Name: var name })
+            Terminal.Warning(
+                $"{left.Permissions.Count} permissions and {left.Quotas.Count} quotas of {name} stay, and the next user of this name gets them. To delete them: moldau user delete {name} --permissions"
+            );
     }
 
     // Deleting only the credentials does not need the permission to see quotas.
@@ -87,5 +103,16 @@ internal static class UserDeleteCommand
             );
             return new UserRemnants(name, [], []);
         }
+    }
+
+    private sealed record Deletion(string Name, ScramUser[] Credentials, UserRemnants? Remnants, bool DeletesRemnants)
+    {
+        // The user may have been deleted before, without the permissions.
+        public ItemResult Check() =>
+            new(
+                Name,
+                Credentials.Length > 0 || (DeletesRemnants && Remnants is not null) ? ErrorCode.None : ErrorCode.ResourceNotFound,
+                null
+            );
     }
 }

@@ -3,6 +3,7 @@ using Moldau.Commands.Stores;
 using Moldau.ObjectStores;
 using Moldau.Operations;
 using Moldau.Operations.Diagnosing;
+using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Restore;
 using Moldau.Starting;
@@ -41,6 +42,7 @@ internal static class StorageDetachCommand
             Directories,
             Cluster,
             From,
+            DryRun.Option,
             Confirmation.Yes,
         };
         command.SetAction(static (parsed, _) => RunAsync(parsed));
@@ -59,24 +61,36 @@ internal static class StorageDetachCommand
             throw new UsageException($"--cluster: expected an address for each of the {nodes.Length} nodes");
         if (origin is not null)
             StoreSettings.Parse(origin);
-        using var signals = new StopSignals();
-        if (
-            !await Confirmation.AskAsync(
-                parsed,
-                "These directories can never join their old cluster again. Are they copies?",
-                signals.Token
-            )
-        )
-            return ExitCode.Failure;
         var detachment = new CopyDetachment(OfflineNode.Files, nodes, OfflineNode.Scheduler);
-        Console.Out.WriteLine($"The copies are the cluster {detachment.Run(cluster, origin)} now. Start it with:");
-        foreach (string[] node in nodes)
-            Console.Out.WriteLine(Terminal.Printable($"  {ShellCommand.Of("start").With("--data", string.Join(',', node))}"));
+        bool isDryRun = parsed.GetValue(DryRun.Option);
+        if (isDryRun)
+            Console.Out.WriteLine($"would detach {Numbers.Of(nodes.Length, "node")} from the cluster {detachment.Check(cluster, origin)}");
+        else if (await IsConfirmedAsync(parsed))
+            WriteStarts(detachment.Run(cluster, origin), nodes);
+        else
+            return ExitCode.Failure;
         if (detachment.EmptyPartitions.Count > 0)
             Terminal.Warning(
-                $"these partitions are empty, because none of their replicas was copied: {string.Join(", ", detachment.EmptyPartitions)}"
+                $"these partitions {(isDryRun ? "would be" : "are")} empty, because none of their replicas was copied: {string.Join(", ", detachment.EmptyPartitions)}"
             );
         return ExitCode.Success;
+    }
+
+    private static async Task<bool> IsConfirmedAsync(ParseResult parsed)
+    {
+        using var signals = new StopSignals();
+        return await Confirmation.AskAsync(
+            parsed,
+            "These directories can never join their old cluster again. Are they copies?",
+            signals.Token
+        );
+    }
+
+    private static void WriteStarts(string clusterId, string[][] nodes)
+    {
+        Console.Out.WriteLine($"The copies are the cluster {clusterId} now. Start it with:");
+        foreach (string[] node in nodes)
+            Console.Out.WriteLine(Terminal.Printable($"  {ShellCommand.Of("start").With("--data", string.Join(',', node))}"));
     }
 
     private static string FullPath(string directory) =>

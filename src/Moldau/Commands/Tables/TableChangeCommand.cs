@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Moldau.Client.Admin;
 using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Tables;
@@ -58,12 +59,7 @@ internal static class TableChangeCommand
                     IfExists,
                     DryRun.Option,
                 },
-                static session =>
-                    RunAsync(session, DryRun.Verb(session, "deleted", "delete"), (admin, name) =>
-                        DryRun.IsRequested(session)
-                            ? admin.DescribeAsync(name, session.Cancellation)
-                            : admin.DeleteAsync(name, session.Cancellation)
-                    )
+                DeleteAsync
             )
             .WithExamples("moldau table delete orders", "moldau table delete orders --dry-run");
 
@@ -75,32 +71,46 @@ internal static class TableChangeCommand
             Terminal.Warning($"resuming does not end this pause of '{name}': {problem.Message}");
     }
 
+    private static async Task<int> DeleteAsync(Session session)
+    {
+        TableAdmin admin = TableCommand.AdminOf(session);
+        var report = new ResultReport(session.Json, DryRun.Verb(session, "deleted", "delete"));
+        ErrorCode harmless = session.Parsed.GetValue(IfExists) ? ErrorCode.ResourceNotFound : ErrorCode.None;
+        string[] names = [.. session.Parsed.GetValue(Names)!.Distinct()];
+        IReadOnlyList<ItemResult> results = await CheckedChange.ForEachAsync(
+            session,
+            names,
+            name => ResultOfAsync(name, () => admin.DescribeAsync(name, session.Cancellation)),
+            name => ResultOfAsync(name, () => admin.DeleteAsync(name, session.Cancellation)),
+            harmless
+        );
+        report.AddAll(results, harmless);
+        return report.Complete();
+    }
+
     private static async Task<int> RunAsync(Session session, string verb, Func<TableAdmin, string, Task> change)
     {
         TableAdmin admin = TableCommand.AdminOf(session);
         var report = new ResultReport(session.Json, verb);
         foreach (string name in session.Parsed.GetValue(Names)!.Distinct())
-        {
-            try
-            {
-                await change(admin, name);
-                report.Add(name, ErrorCode.None, null);
-            }
-            catch (TableException e)
-                when (e.Failure == TableFailure.NotFound && session.IsSpecified(IfExists) && session.Parsed.GetValue(IfExists))
-            {
-                report.AddUnchanged(name, "does not exist");
-            }
-            catch (TableException e) when (e.Failure is TableFailure.NotFound or TableFailure.Topic)
-            {
-                report.Add(
-                    name,
-                    e.Failure == TableFailure.Topic ? ErrorCode.UnknownTopicOrPartition : ErrorCode.ResourceNotFound,
-                    e.Message
-                );
-            }
-        }
-
+            report.AddAll([await ResultOfAsync(name, () => change(admin, name))]);
         return report.Complete();
+    }
+
+    private static async Task<ItemResult> ResultOfAsync(string name, Func<Task> request)
+    {
+        try
+        {
+            await request();
+            return new ItemResult(name, ErrorCode.None, null);
+        }
+        catch (TableException e) when (e.Failure is TableFailure.NotFound or TableFailure.Topic)
+        {
+            return new ItemResult(
+                name,
+                e.Failure == TableFailure.Topic ? ErrorCode.UnknownTopicOrPartition : ErrorCode.ResourceNotFound,
+                e.Message
+            );
+        }
     }
 }

@@ -3,6 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
+using Moldau.Security;
 
 namespace Moldau.Commands.Topics;
 
@@ -27,22 +28,21 @@ internal static class TopicDeleteCommand
     private static async Task<int> RunAsync(Session session)
     {
         var report = new ResultReport(session.Json, DryRun.Verb(session, "deleted", "delete"));
-        string[] given = session.Parsed.GetValue(Names)!,
+        string[] given = [.. session.Parsed.GetValue(Names)!.Distinct()],
             names = await NamePatterns.ExpandAsync(session, given, Terminal.Warning);
         if (!DryRun.IsRequested(session) && Array.Exists(given, NamePatterns.IsPattern) && !await IsConfirmedAsync(session, names))
             return ExitCode.Failure;
-        foreach (
-            ItemResult result in DryRun.IsRequested(session)
-                ? await FindAsync(session, names)
-                : await session.Admin.Topics.DeleteAsync(names, session.Cancellation)
-        )
-        {
-            if (result.Error == ErrorCode.UnknownTopicOrPartition && session.Parsed.GetValue(IfExists))
-                report.AddUnchanged(result.Name, "does not exist");
-            else
-                report.Add(result.Name, result.Error, result.Message);
-        }
-
+        ErrorCode harmless = session.Parsed.GetValue(IfExists) ? ErrorCode.UnknownTopicOrPartition : ErrorCode.None;
+        report.AddAll(
+            await CheckedChange.RunAsync(
+                session,
+                names.Length,
+                () => FindAsync(session, names),
+                () => session.Admin.Topics.DeleteAsync(names, session.Cancellation),
+                harmless
+            ),
+            harmless
+        );
         return report.Complete();
     }
 
@@ -62,10 +62,13 @@ internal static class TopicDeleteCommand
         );
     }
 
-    private static async Task<IEnumerable<ItemResult>> FindAsync(Session session, string[] names) =>
-        (await session.Admin.Topics.DescribeAsync(names, session.Cancellation)).Select(static topic => new ItemResult(
-            topic.Name,
-            topic.Error,
-            null
-        ));
+    // The controller, which deletes, has no topic with an invalid name and does not tell that from a missing one.
+    private static async Task<IReadOnlyList<ItemResult>> FindAsync(Session session, string[] names) =>
+        [
+            .. (await session.Admin.Topics.DescribeAsync(names, session.Cancellation)).Select(static topic => new ItemResult(
+                topic.Name,
+                topic.Error == ErrorCode.InvalidTopicException ? ErrorCode.UnknownTopicOrPartition : topic.Error,
+                AccessErrors.NeedOf(topic.Error, ApiKey.DeleteTopics)
+            )),
+        ];
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Moldau.Broker.Recovery.Refills;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
 using Moldau.Operations;
 using Moldau.Operations.Permissions;
 using Moldau.Output;
@@ -52,6 +53,8 @@ internal static class TopicElectCommand
         bool isUnclean = session.Parsed.GetValue(Unclean);
         if (DryRun.IsRequested(session) && !isUnclean)
             throw new UsageException("--dry-run needs --unclean: other elections lose nothing");
+        if (isUnclean && numbers.Length > (DryRun.IsRequested(session) ? 0 : 1))
+            await ThrowIfMissingAsync(session, topic!, numbers);
         IReadOnlyCollection<TopicPartition>? partitions =
             topic is null ? null
             : numbers.Length > 0 && !DryRun.IsRequested(session) ? [.. numbers.Select(number => new TopicPartition(topic, number))]
@@ -83,6 +86,14 @@ internal static class TopicElectCommand
         }
 
         return report.Complete();
+    }
+
+    // The controller would give up the records of the other partitions, and only then report the mistyped one.
+    private static async Task ThrowIfMissingAsync(Session session, string name, int[] numbers)
+    {
+        TopicMetadata topic = (await session.Admin.Topics.DescribeAsync([name], session.Cancellation))[0];
+        if (topic.Error == ErrorCode.None && Array.FindAll(numbers, number => topic.Partition(number) is null) is [var missing, ..])
+            throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"nothing was changed: topic '{name}' has no partition {missing}");
     }
 
     private static async Task WarnOfHiddenTopicsAsync(Session session)
