@@ -105,7 +105,7 @@ public sealed class ClusterPageTests
         Assert.Contains("Records 3", PageText.Of(page), StringComparison.Ordinal);
         Assert.Contains("Health healthy", PageText.Of(page), StringComparison.Ordinal);
         Assert.Equal([("billing", "3"), ("archive", "1")], PageText.Rows(page)[..^1].Select(static row => (row[0], row[2])));
-        await cluster.Browser.UntilAsync($"topic?name={Topic}", "Records written per second 0");
+        await cluster.Browser.UntilAsync($"topic?name={Topic}", "Records in per second 0");
     }
 
     [Theory]

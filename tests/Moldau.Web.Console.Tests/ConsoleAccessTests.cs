@@ -436,7 +436,7 @@ public sealed class ConsoleAccessTests(LoginNode node) : IClassFixture<LoginNode
             await eve.LogInAsync(LoginNode.Password);
             string page = await eve.PageAsync($"topic?name={LoginNode.Topic}");
             Assert.Contains("<h2>Partitions</h2>", page, StringComparison.Ordinal);
-            Assert.Contains("Write a record", page, StringComparison.Ordinal);
+            Assert.Contains("Produce record", page, StringComparison.Ordinal);
             Assert.Contains("DescribeConfigs", page, StringComparison.Ordinal);
             Assert.Contains(ShownSizes.WhyUnknown, page, StringComparison.Ordinal);
             Assert.Contains(ShownSizes.WhyUnknown, await eve.PageAsync("topics"), StringComparison.Ordinal);

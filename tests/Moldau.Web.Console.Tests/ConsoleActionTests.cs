@@ -106,7 +106,7 @@ public sealed class ConsoleActionTests(MoldauCli cli) : IAsyncLifetime
             ("headers", $"origin: shop\r\n__dlq.errors.topic: {topic}\r\n__dlq.errors.message: no stock")
         );
         Assert.Contains("<p class=\"bad\">It could not be handled: no stock</p>", page, StringComparison.Ordinal);
-        Assert.Contains("<h2>Send it back</h2>", page, StringComparison.Ordinal);
+        Assert.Contains("<h2>Redrive</h2>", page, StringComparison.Ordinal);
         Assert.Contains($"name=\"target\" required value=\"{topic}\"", page, StringComparison.Ordinal);
         string copy = await DoneAsync("copy-record", ("topic", letters), ("partition", "0"), ("offset", "0"), ("target", topic));
         Assert.Contains("<dt>origin</dt>", copy, StringComparison.Ordinal);

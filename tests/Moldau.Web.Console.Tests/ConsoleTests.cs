@@ -323,8 +323,8 @@ public sealed partial class ConsoleTests(MoldauCli cli) : IAsyncLifetime
     {
         string topic = MoldauCli.NewName("unsaved");
         await ProduceAsync(topic, 1);
-        Assert.Contains("Save all", await PageAsync($"records?topic={topic}&q=even"), StringComparison.Ordinal);
-        Assert.DoesNotContain("Save all", await PageAsync($"records?topic={topic}&q=odd"), StringComparison.Ordinal);
+        Assert.Contains("Download all", await PageAsync($"records?topic={topic}&q=even"), StringComparison.Ordinal);
+        Assert.DoesNotContain("Download all", await PageAsync($"records?topic={topic}&q=odd"), StringComparison.Ordinal);
     }
 
     [Fact]

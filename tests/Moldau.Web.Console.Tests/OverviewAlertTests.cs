@@ -83,6 +83,8 @@ public sealed partial class OverviewAlertTests : IDisposable
         using var bob = new Browser($"http://127.0.0.1:{console}/", "bob");
         await bob.LogInAsync(Password);
         string page = await OverviewWithAsync(bob, "Group billing is 3 h behind on orders-0: it has no members.");
+        Assert.Matches("""<details id="findings"><summary[^>]*>▲ The cluster needs attention\. <span>\d+ findings: [^<]*warning""", page);
+        Assert.DoesNotContain("The cluster is healthy", page, StringComparison.Ordinal);
         Assert.Contains("<a href=\"group?id=billing\">", page, StringComparison.Ordinal);
         Assert.DoesNotContain("forbidden", page, StringComparison.Ordinal);
         Assert.Contains("<code>moldau group delete billing</code>", page, StringComparison.Ordinal);

@@ -29,7 +29,7 @@ public sealed class RecordChoiceTests
             page = await cluster.Browser.PageAsync($"records?{query}");
         Assert.Equal(["3", "1"], OffsetsIn(page));
         Assert.Equal(["3", "1"], OffsetsIn(await cluster.Browser.PageAsync(PageText.LinkTo(page, "Live tail"))));
-        string file = await cluster.Browser.PageAsync(PageText.LinkTo(page, "Save all of them as a file"));
+        string file = await cluster.Browser.PageAsync(PageText.LinkTo(page, "Download all"));
         Assert.Equal(2, file.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
         Assert.Equal(["3"], OffsetsIn(await cluster.Browser.PageAsync($"records?{query}%20and%20key.id=1")));
 

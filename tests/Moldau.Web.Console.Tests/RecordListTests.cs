@@ -88,6 +88,20 @@ public sealed class RecordListTests
     }
 
     [Fact]
+    public async Task A_suggested_field_becomes_a_column_of_the_list_and_of_its_tail()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();
+        await cluster.Kafka.CreateTopicAsync(Topic);
+        await cluster.Kafka.ProduceAsync(Topic, "1", """{"total":12.50,"customer":{"city":"<Brno>"}}""");
+
+        string list = await cluster.Browser.PageAsync($"records?topic={Topic}");
+        foreach (string field in (string[])["customer.city", "total"])
+            list = await cluster.Browser.PageAsync($"records{PageText.LinkTo(list, field)}");
+        Assert.Equal(["1", "<Brno>", "12.50"], PageText.Rows(list)[0][3..6]);
+        Assert.Equal(["1", "<Brno>", "12.50"], PageText.Rows(await cluster.Browser.PageAsync(PageText.LinkTo(list, "Live tail")))[0][3..6]);
+    }
+
+    [Fact]
     public async Task A_list_has_headers_and_coloured_JSON_and_the_page_of_a_record_folds_it()
     {
         await using ConsoleCluster cluster = await ConsoleCluster.StartAsync();

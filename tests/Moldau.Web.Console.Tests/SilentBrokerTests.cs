@@ -98,7 +98,7 @@ public sealed class SilentBrokerTests
 
         // Two samples, of which the first waits for the silent broker.
         await cluster.Clock.HurryAsync(
-            cluster.Browser.UntilAsync("topic?name=orders", "Records written per second 0"),
+            cluster.Browser.UntilAsync("topic?name=orders", "Records in per second 0"),
             most: TimeSpan.FromSeconds(30)
         );
         cluster.Kafka.Resume(silent);

@@ -117,7 +117,7 @@ public sealed class UncommittedRecordTests
         Array.Find(["open", "aborted"], state => cell.EndsWith($"{state} transaction", StringComparison.Ordinal));
 
     private static async Task<IEnumerable<(string, string?)>> SavedAsync(ConsoleCluster cluster, string page) =>
-        (await cluster.Browser.PageAsync(PageText.LinkTo(page, "Save all of them as a file")))
+        (await cluster.Browser.PageAsync(PageText.LinkTo(page, "Download all")))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(static line => JsonElement.Parse(line))
             .Select(static record =>

@@ -14,10 +14,11 @@ const repeat = (seconds, step) => setTimeout(async () => {
   repeat(seconds, step)
 }, seconds * 1000)
 
+// A details element with an id keeps its state in the next page, and so need not hold up the refresh.
 const isInUse = main =>
-  main.querySelector('details[open], :popover-open') ||
+  main.querySelector('details[open]:not([id]), :popover-open') ||
   !getSelection().isCollapsed ||
-  (main.contains(document.activeElement) && document.activeElement.matches('input, select, textarea, summary'))
+  (main.contains(document.activeElement) && document.activeElement.matches('input, select, textarea, details:not([id]) > summary'))
 
 async function refresh() {
   const main = document.querySelector('main')
@@ -27,7 +28,10 @@ async function refresh() {
   if (isInUse(main)) return
   const focused = document.activeElement?.matches('main a') ? document.activeElement.getAttribute('href') : null
   const scrolled = [...main.querySelectorAll('.scroll')].map(table => table.scrollLeft)
+  const toggle = document.activeElement?.matches('summary') ? document.activeElement.parentElement.id : null
+  for (const open of main.querySelectorAll('details[id][open]')) next.querySelector(`#${open.id}`)?.setAttribute('open', '')
   main.replaceWith(next)
+  if (toggle) next.querySelector(`#${toggle} > summary`)?.focus({ preventScroll: true })
   next.querySelectorAll('.scroll').forEach((table, index) => table.scrollLeft = scrolled[index] ?? 0)
   if (focused) next.querySelector(`a[href="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true })
 }
@@ -55,6 +59,28 @@ function follow(link) {
     while (rows.children.length > tailRowsMax) rows.lastElementChild.remove()
   })
 }
+
+// A list has only the beginning of each record. The whole of it comes from the record's page.
+async function expand(details) {
+  const row = details.closest('tr'), link = row.querySelector('.time a')
+  const page = details.open ? await read(link.href).catch(() => null) : null, parts = page?.querySelector('.parts')
+  if (row.nextElementSibling?.matches('.expansion')) row.nextElementSibling.remove()
+  if (!parts || !details.open || !row.isConnected) return
+  const expansion = row.parentElement.insertRow(row.sectionRowIndex + 1), cell = expansion.insertCell(), open = link.cloneNode()
+  expansion.className = 'expansion'
+  cell.colSpan = row.cells.length
+  open.className = 'button'
+  open.textContent = 'Open record'
+  parts.appendChild(document.createElement('p')).className = 'actions'
+  parts.lastChild.append(open)
+  cell.append(parts)
+}
+
+document.addEventListener('toggle', ({ target }) => { if (target.matches('.records .time details')) expand(target) }, true)
+document.addEventListener('click', ({ target }) => {
+  const details = target.closest('.records > tbody > tr')?.querySelector('.time details')
+  if (details && !target.closest('a, summary') && getSelection().isCollapsed) details.open = !details.open
+})
 
 const seconds = Number(document.querySelector('main')?.dataset.refresh), tail = document.querySelector('#next')
 if (tail) follow(tail)

@@ -43,7 +43,7 @@ internal static class AccessPage
         if (!answer.IsAllowed)
             await WriteRemedyAsync(page.Cluster, html, user, operation, resource);
 
-        html.Write($"<h2>Ask again</h2>");
+        html.Write($"<h2>Check again</h2>");
         UsersPage.WriteQuestion(html, user, operation, resource);
         PageFrame.End(html);
     }
@@ -78,7 +78,7 @@ internal static class AccessPage
 
     private static async Task WriteRemedyAsync(IClusterAccess cluster, Html html, string user, string operation, string resource)
     {
-        html.Write($"<h2>Allow it</h2>");
+        html.Write($"<h2>Grant access</h2>");
         if ((await cluster.Admin.Acls.ClusterOperationsAsync(cluster.Cancellation)).Contains(AclOperation.Alter))
             UsersPage.WriteNew(html, user, operation, resource);
         else

@@ -66,13 +66,13 @@ internal static class BrokerPage
         );
         Task<IReadOnlyList<LogDirDescription>> directories = cluster.Admin.Cluster.DescribeLogDirsAsync(id, cluster.Cancellation);
         IReadOnlyList<ConfigEntry> known = await Html.OrNullAsync(settings) ?? [];
-        Begin(html, broker, bar => bar.Form("Change a setting", "set-broker", ("broker", $"{id}"), () => WriteFields(html, known)));
+        Begin(html, broker, bar => bar.Form("Edit config", "set-broker", ("broker", $"{id}"), () => WriteFields(html, known)));
         html.Write($"<h2>Log directories (JBOD)</h2>");
         await html.TryAsync(async () => BrokersPage.WriteDirectories(html, [new(id, await directories)]));
         IntegrityFigures.Write(html, await report);
         TierFigures.Write(html, await report);
         FindingList.Write(html, BackupStatus.Of((await report).Reports));
-        html.Write($"<h2>Settings</h2>");
+        html.Write($"<h2>Configuration</h2>");
         await html.TryAsync(async () => WriteSettings(html, page, id, await settings));
     }
 

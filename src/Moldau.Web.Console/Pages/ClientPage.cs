@@ -27,7 +27,7 @@ internal static class ClientPage
             throw new PageException(404, $"No client has used the id '{id}' within the last hour.");
         PageFrame.Begin(html, $"Client {Cell.Client(id).Text}", "clients", RefreshSeconds);
         html.WriteGaps(SilenceNotice.OtherGapsOf(page, insight));
-        html.Write($"<p class=\"links\"><a href=\"events?q={Uri.EscapeDataString(id)}\">Its events</a></p>");
+        html.Write($"<p class=\"links\"><a href=\"events?q={Uri.EscapeDataString(id)}\">Events</a></p>");
         foreach (ClientActivity client in clients.Take(ClientsMax))
             Write(html, client);
         if (clients.Length > ClientsMax)

@@ -67,7 +67,7 @@ internal static class EventsPage
             new("Time (UTC)", "time"),
             new("Kind", "kind"),
             new("About", "subject"),
-            new("Times", "count", true),
+            new("Count", "count", true),
             new("Broker", "node", true),
             new("Event", "")
         );

@@ -9,7 +9,6 @@ internal static class FindingList
     /// <summary>Writes the findings; for null, that the examination is under way.</summary>
     public static void Write(Html html, Diagnosis? diagnosis)
     {
-        html.Write($"<h2>Findings</h2>");
         if (diagnosis is null)
         {
             html.Write($"<p class=\"hint\">The cluster is being examined. That takes some seconds.</p>");
@@ -17,14 +16,13 @@ internal static class FindingList
         }
 
         if (diagnosis.Findings.Count == 0)
-            html.Write($"<p class=\"hint\">None. These are the rules of <code>moldau doctor</code>.</p>");
+            html.Write($"<p class=\"hint\">The rules of <code>moldau doctor</code> find nothing.</p>");
         foreach (Finding finding in diagnosis.Shown)
             Write(html, finding);
         foreach (string omission in diagnosis.Omissions)
             html.Write($"<p class=\"hint\">{omission}</p>");
         foreach (Gap gap in diagnosis.Gaps)
             html.Write($"<p class=\"hint\">Not examined: {gap.What}: {gap.Why}.</p>");
-        Write(html, diagnosis.Backup);
     }
 
     /// <summary>Writes the age, the window and the last verification of a backup; nothing for null.</summary>

@@ -31,8 +31,8 @@ internal static class OffsetsPage
         var listing = new Listing(
             new("Topic", "topic"),
             new("Partition", "partition", true),
-            new("Now", "before", true),
-            new("Afterwards", "after", true)
+            new("Current offset", "before", true),
+            new("New offset", "after", true)
         );
         foreach (CommittedOffset each in after)
             listing.Add(
@@ -47,7 +47,7 @@ internal static class OffsetsPage
         html.Write(
             $"""
             <input type="hidden" name="id" value="{group}"><input type="hidden" name="offsets" value="{GroupActions.Text(after)}">
-            <button class="primary">Reset them</button> <a class="button" href="group?id={Uri.EscapeDataString(group)}">Cancel</a></form>
+            <button class="primary">Confirm reset</button> <a class="button" href="group?id={Uri.EscapeDataString(group)}">Cancel</a></form>
             """
         );
         PageFrame.End(html);

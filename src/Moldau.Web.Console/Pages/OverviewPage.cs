@@ -2,6 +2,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Health;
 using Moldau.Security;
 using Moldau.Web.Markup;
@@ -31,9 +32,10 @@ internal static class OverviewPage
         }
 
         PageFrame.Begin(html, "Overview", "./", RefreshSeconds);
-        WriteHealth(html, status);
+        Diagnosis? diagnosis = page.Checkup.Read(status.Problems.Count);
+        HealthBanner.Write(html, status, diagnosis);
         WriteFigures(html, status);
-        FindingList.Write(html, page.Checkup.Read(status.Problems.Count));
+        FindingList.Write(html, diagnosis?.Backup);
         TrafficCharts.Write(html, page, topic: null);
         if (status.View.Topics.Any(static topic => topic.Name == TopicTier.MetadataTopic))
             TierFigures.Write(html, await TierFigures.ReadAsync(page.Cluster, status.View.Answered.Brokers));
@@ -47,7 +49,7 @@ internal static class OverviewPage
 
         if (status.Partitions.Count > 0)
         {
-            html.Write($"<h2>Partitions that are not healthy</h2>");
+            html.Write($"<h2>Unhealthy partitions</h2>");
             HtmlTable.Write(html, StatusTables.Partitions(status.Partitions.Take(PartitionsMax)), "", static topic =>
                 $"topic?name={Uri.EscapeDataString(topic)}"
             );
@@ -58,44 +60,16 @@ internal static class OverviewPage
         PageFrame.End(html);
     }
 
-    private static void WriteHealth(Html html, ClusterStatus status)
-    {
-        WriteProblems(html, status);
-        html.WriteGaps([.. status.Gaps.Select(static gap => $"Not examined: {gap}.")]);
-        foreach (string warning in status.Warnings)
-            html.Write($"<p class=\"warning\">Settings differ: {warning}.</p>");
-    }
-
-    private static void WriteProblems(Html html, ClusterStatus status)
-    {
-        if (status.Problems.Count == 0)
-        {
-            if (status.IsInconclusive)
-                html.Write($"<p class=\"health\">The health of the cluster is unknown. What you may see has no problem.</p>");
-            else
-                html.Write($"<p class=\"health good\">✓ The cluster is healthy.</p>");
-            return;
-        }
-
-        html.Write($"<p class=\"health bad\">✗ The cluster is not healthy:</p><ul class=\"problems\">");
-        foreach (string problem in status.Problems)
-            html.Write($"<li>{problem}</li>");
-        html.Write($"</ul>");
-    }
-
     private static void WriteFigures(Html html, ClusterStatus status)
     {
         IReadOnlyList<TopicMetadata> topics = status.View.Topics;
         ClusterDescription cluster = status.View.Cluster;
         Figure.Write(
             html,
-            new Figure(
-                "Brokers that answer",
-                new Cell($"{status.View.Directories.Count} of {cluster.Brokers.Count + cluster.Fenced.Count}")
-            ),
+            new Figure("Brokers online", new Cell($"{status.View.Directories.Count} of {cluster.Brokers.Count + cluster.Fenced.Count}")),
             new("Topics", Cell.Count(topics.Count(static topic => !InternalNames.HasTopic(topic.Name, topic.IsInternal)))),
             new("Partitions", Cell.Count(topics.Sum(static topic => topic.Partitions.Count)), "with internal topics"),
-            new("On the disks", Cell.Bytes(ClusterView.BytesIn(status.View.Directories)))
+            new("Disk usage", Cell.Bytes(ClusterView.BytesIn(status.View.Directories)))
         );
     }
 }

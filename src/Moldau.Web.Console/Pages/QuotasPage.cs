@@ -12,7 +12,7 @@ internal static class QuotasPage
     {
         IReadOnlyList<ClientQuota> quotas = await page.Cluster.Admin.Quotas.ListAsync(page.Cluster.Cancellation);
         PageFrame.Begin(html, "Quotas", "users", actions: bar =>
-            bar.Form("Set a quota", "set-quota", null, () => WriteFields(html), Emphasis.Primary)
+            bar.Form("Set quota", "set-quota", null, () => WriteFields(html), Emphasis.Primary)
         );
         HtmlTable.Write(html, QuotaText.Table(quotas), "There are none: everybody may use what the brokers have.");
         PageFrame.End(html);

@@ -14,14 +14,14 @@ internal static class RecordCopyForm
             return;
         string? origin = DeadLetter.Of(record)?.Topic;
         string exception = origin is null ? "" : ", except those that say why it is a dead letter";
-        bar.Form(origin is null ? "Write it once more" : "Send it back", "copy-record", ("topic", record.Partition.Topic), () =>
+        bar.Form(origin is null ? "Produce again" : "Redrive", "copy-record", ("topic", record.Partition.Topic), () =>
             html.Write(
                 $"""
                 <input type="hidden" name="partition" value="{record.Partition.Partition}">
                 <input type="hidden" name="offset" value="{record.Offset}">
                 <p class="hint">With the same key, value and headers{exception}.</p>
                 <label class="wide">To topic <input name="target" required value="{origin
-                    ?? record.Partition.Topic}"></label><button>Write</button>
+                    ?? record.Partition.Topic}"></label><button>Produce</button>
                 """
             )
         );

@@ -38,7 +38,7 @@ internal static class RecordForm
                 "checked",
                 field("plain").Length > 0
             )}> As typed: without a schema</label>
-            <p class="hint">An Avro string takes no quotes. A JSON Schema is not checked.</p><button>Write</button></form>
+            <p class="hint">An Avro string takes no quotes. A JSON Schema is not checked.</p><button>Produce</button></form>
             """
         );
     }

@@ -42,15 +42,17 @@ internal static class RecordPage
         if (DeadLetter.RefusalOf(record) is { } refusal)
             html.Write($"<p class=\"bad\">{refusal}</p>");
         WriteChoice(html, page, record);
-        html.Write($"<h2>Key</h2>");
+        // The list of records shows this element when a line expands.
+        html.Write($"<div class=\"parts\"><h2>Key</h2>");
         await WriteAsync(html, page.Schemas, deserializer, record, isKey: true);
         if (record.Key.Length > 0)
-            html.Write($"<p><a href=\"{file}&amp;part=key\">Save the key as a file</a></p>");
+            html.Write($"<p><a href=\"{file}&amp;part=key\">Download key</a></p>");
         html.Write($"<h2>Value</h2>");
         await WriteAsync(html, page.Schemas, deserializer, record, isKey: false);
         if (record.Value.Length > 0)
-            html.Write($"<p><a href=\"{file}\">Save the value as a file</a></p>");
+            html.Write($"<p><a href=\"{file}\">Download value</a></p>");
         WriteHeaders(html, record, file);
+        html.Write($"</div>");
         PageFrame.End(html);
     }
 
@@ -104,7 +106,7 @@ internal static class RecordPage
             RecordText text = RecordText.Of(header.Value, RecordText.ShownBytes);
             html.Write($"<dt>{header.KeyText}</dt><dd>{text.Text}{text.Rest}");
             if (!text.IsWhole)
-                html.Write($"<p><a href=\"{file}&amp;part=header&amp;index={index}\">Save this header as a file</a></p>");
+                html.Write($"<p><a href=\"{file}&amp;part=header&amp;index={index}\">Download header</a></p>");
             html.Write($"</dd>");
             index++;
         }
@@ -161,7 +163,7 @@ internal static class RecordPage
 
         html.Write($"</p>");
         WriteBlock(html, text);
-        html.Write($"<details><summary>Its bytes</summary>");
+        html.Write($"<details><summary>Raw bytes</summary>");
         // With the id in a header the bytes can be JSON, which is shown as it is.
         RecordText bytes = RecordText.Of(data, RecordText.ShownBytes);
         Write(html, bytes.IsJson ? bytes with { Kind = "text" } : bytes);

@@ -25,6 +25,7 @@ internal sealed class RecordSelection(PageRequest page)
         "q",
         "key",
         "where",
+        FieldColumn.Field,
         "partition",
         Uncommitted,
         RecordDeserializer.KeyField,
@@ -34,6 +35,9 @@ internal sealed class RecordSelection(PageRequest page)
     /// <summary>Gets the filter for the content.</summary>
     public ContentFilter Filter { get; } = new(page["q"], page["key"], page["where"]);
 
+    /// <summary>Gets the JSON fields that are shown as columns.</summary>
+    public IReadOnlyList<FieldColumn> Columns { get; } = FieldColumn.Parse(page[FieldColumn.Field]);
+
     /// <summary>
     /// Gets the offset at which each partition continues, which is null if it has not answered yet; null on the first page.
     /// </summary>
@@ -41,7 +45,11 @@ internal sealed class RecordSelection(PageRequest page)
 
     /// <summary>Returns how to read the records of a topic.</summary>
     public async Task<ScanOptions> OptionsAsync(TopicMetadata topic) =>
-        new(page.Cluster, await RecordDeserializer.OfAsync(page, topic.Name)) { ShowsUncommitted = page[Uncommitted].Length > 0 };
+        new(page.Cluster, await RecordDeserializer.OfAsync(page, topic.Name))
+        {
+            ShowsUncommitted = page[Uncommitted].Length > 0,
+            Columns = Columns,
+        };
 
     /// <summary>Finds the topic of a request.</summary>
     public static async Task<TopicMetadata> FindTopicAsync(IClusterAccess cluster, string name)
@@ -138,14 +146,16 @@ internal sealed class RecordSelection(PageRequest page)
     /// <summary>Writes the fields for a form.</summary>
     public void WriteFields(Html html)
     {
+        string columns = page[FieldColumn.Field];
         html.Write(
             $"""
             <label>Topic <input name="topic" required value="{page["topic"]}"></label>
             <label>Contains <input name="q" value="{page["q"]}" placeholder="key, value, headers"></label>
             <label>Key is <input name="key" value="{page["key"]}"></label>
-            <label class="broad">JSON fields <input name="where" value="{page[
+            <label class="broad">JSON filter <input name="where" value="{page[
                 "where"
             ]}" placeholder="{FieldCondition.Example}" spellcheck="false"></label>
+            <label class="broad">Columns <input name="{FieldColumn.Field}" value="{columns}" placeholder="{FieldColumn.Example}" spellcheck="false"></label>
             <label>Partition <input name="partition" value="{page["partition"]}" inputmode="numeric" placeholder="all"></label>
             """
         );

@@ -4,27 +4,57 @@ using Moldau.Web.Records;
 
 namespace Moldau.Web.Pages;
 
-/// <summary>Writes records as rows of a table.</summary>
+/// <summary>
+/// Writes records as a table with one line for each. A line expands: the script then adds the whole record from its page, and without the
+/// script the line wraps.
+/// </summary>
 internal static class RecordTable
 {
+    private const int FixedColumns = 6;
+
     /// <summary>Writes the table.</summary>
     /// <param name="html">The page.</param>
     /// <param name="records">The records.</param>
+    /// <param name="columns">The JSON fields that have columns.</param>
     /// <param name="gap">A last row that says what is left out; null for none.</param>
-    public static void Write(Html html, IReadOnlyList<FoundRecord> records, string? gap = null)
+    public static void Write(Html html, IReadOnlyList<FoundRecord> records, IReadOnlyList<FieldColumn> columns, string? gap = null)
     {
         html.Write(
             $"""
-            <div class="scroll" tabindex="0"><table class="records"><thead><tr><th scope="col">Time (UTC)</th>
-            <th scope="col" class="number">Partition</th><th scope="col" class="number">Offset</th>
-            <th scope="col">Key</th><th scope="col">Value</th><th scope="col">Headers</th></tr></thead><tbody>
+            <div class="scroll" tabindex="0"><table class="records"><thead><tr><th scope="col" class="time">Time (UTC)</th>
+            <th scope="col" class="number partition">Partition</th><th scope="col" class="number offset">Offset</th>
+            <th scope="col" class="key">Key</th>
             """
         );
+        foreach (FieldColumn column in columns)
+            html.Write(
+                $"""
+                <th scope="col" class="field" title="{column.Name}"><a href="{AddressWith(
+                    html,
+                    columns.Except([column]).Select(static each => each.Name)
+                )}"
+                aria-label="Remove the column {column.Name}">✕</a> {column.Name}</th>
+                """
+            );
+        html.Write($"<th scope=\"col\">Value</th><th scope=\"col\" class=\"headers\">Headers</th></tr></thead><tbody>");
         foreach (FoundRecord record in records)
-            WriteRow(html, record);
+            WriteRow(html, record, columns);
         if (gap is not null)
-            html.Write($"<tr class=\"gap\"><td colspan=\"6\">{gap}</td></tr>");
+            html.Write($"<tr class=\"gap\"><td colspan=\"{FixedColumns + columns.Count}\">{gap}</td></tr>");
         html.Write($"</tbody></table></div>");
+    }
+
+    /// <summary>Writes a link for each JSON field of the records that has no column yet.</summary>
+    public static void WriteSuggestions(Html html, IReadOnlyList<FoundRecord> records, IReadOnlyList<FieldColumn> columns)
+    {
+        string[] shown = [.. columns.Select(static each => each.Name)],
+            others = [.. FieldColumn.Suggest(records).Except(shown)];
+        if (others.Length == 0 || shown.Length == FieldColumn.CountMax)
+            return;
+        html.Write($"<p class=\"fields hint\">Add column:");
+        foreach (string name in others)
+            html.Write($" <a href=\"{AddressWith(html, shown.Append(name))}\">{name}</a>");
+        html.Write($"</p>");
     }
 
     /// <summary>Writes that a chosen deserializer could not read some records, if so.</summary>
@@ -43,16 +73,22 @@ internal static class RecordTable
             _ => "It is unknown how its transaction has ended: an earlier one is still open, and the marker is far away.",
         };
 
-    private static void WriteRow(Html html, FoundRecord record)
+    private static string? AddressWith(Html html, IEnumerable<string> columns) =>
+        html.Query?.With((FieldColumn.Field, string.Join(", ", columns)));
+
+    private static void WriteRow(Html html, FoundRecord record, IReadOnlyList<FieldColumn> columns)
     {
         string address =
             $"record?topic={Uri.EscapeDataString(record.Partition.Topic)}&partition={record.Partition.Partition}&offset={record.Offset}"
             + RecordDeserializer.ChoicesIn(html.Query);
-        html.Write($"<tr><td class=\"time\"><a href=\"{address}\">{Numbers.Time(record.TimestampMs)}</a>");
+        html.Write($"<tr><td class=\"time\"><details><summary aria-label=\"Expand the record\"></summary></details>");
+        html.Write($"<a href=\"{address}\">{Numbers.Time(record.TimestampMs)}</a>");
         if (record.Transaction is { } state)
             html.Write($"<span class=\"mark {state}\">{state} transaction</span>");
         html.Write($"</td><td class=\"number\">{record.Partition.Partition}</td><td class=\"number\">{record.Offset}</td>");
         WriteCell(html, "key", record.Key, "no key");
+        foreach ((FieldColumn column, RecordText? field) in columns.Zip(record.Fields))
+            html.Write($"<td class=\"field\" data-title=\"{column.Name}\">{field?.Text ?? Cell.None}{field?.Rest}</td>");
         WriteCell(html, "value", record.Value, record.Key.IsNull ? "no value" : "no value (tombstone)");
         html.Write($"<td class=\"headers\">");
         foreach ((RecordText name, RecordText value) in record.Headers)

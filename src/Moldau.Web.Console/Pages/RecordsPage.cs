@@ -38,7 +38,7 @@ internal static class RecordsPage
     private static void WriteActions(ActionBar bar, RecordSelection selection, TopicMetadata topic)
     {
         bar.Link("Live tail", selection.AddressOf("tail"));
-        bar.Link("About the topic", Cell.Topic(topic.Name).Link!);
+        bar.Link("Topic details", Cell.Topic(topic.Name).Link!);
     }
 
     // The page may be half sent when a broker fails: the reader keeps what was found, and learns the reason.
@@ -53,7 +53,7 @@ internal static class RecordsPage
         try
         {
             long all = scan.Left;
-            int count = await WriteRecordsAsync(html, stream, selection.Filter, scan);
+            int count = await WriteRecordsAsync(html, stream, selection, scan);
             if (count == 0)
                 html.Write($"<p class=\"empty\">{WhyNone(page, scan, all)}</p>");
             WriteLinks(html, page, selection, scan, count);
@@ -65,18 +65,20 @@ internal static class RecordsPage
     }
 
     // Returns the number of records.
-    private static async Task<int> WriteRecordsAsync(Html html, PageStream stream, ContentFilter filter, RecordScan scan)
+    private static async Task<int> WriteRecordsAsync(Html html, PageStream stream, RecordSelection selection, RecordScan scan)
     {
         long all = scan.Left;
         int count = 0,
             named = WriteUnread(html, scan, 0);
-        await foreach (IReadOnlyList<FoundRecord> found in scan.SearchAsync(filter, Shown, LongestSearch))
+        await foreach (IReadOnlyList<FoundRecord> found in scan.SearchAsync(selection.Filter, Shown, LongestSearch))
         {
-            count += found.Count;
             named = WriteUnread(html, scan, named);
+            if (count == 0)
+                RecordTable.WriteSuggestions(html, found, selection.Columns);
+            count += found.Count;
             if (found.Count > 0)
-                RecordTable.Write(html, found);
-            if (!filter.TakesAll)
+                RecordTable.Write(html, found, selection.Columns);
+            if (!selection.Filter.TakesAll)
             {
                 html.Write($"<p class=\"progress\">Searched {Numbers.Of(all - scan.Left)} of {Numbers.Of(all)} offsets.</p>");
                 await stream.FlushAsync();
@@ -118,7 +120,7 @@ internal static class RecordsPage
         }
 
         if (count > 0)
-            html.Write($"<a href=\"{selection.AddressOf("export", "from", "order")}\">Save all of them as a file</a>");
+            html.Write($"<a href=\"{selection.AddressOf("export", "from", "order")}\">Download all</a>");
         html.Write($"</p>");
     }
 

@@ -72,7 +72,7 @@ internal static class SchemaPage
             $"edit-schema?subject={Uri.EscapeDataString(shown.Subject)}&version={shown.Version}",
             Emphasis.Primary
         );
-        bar.Form("Change the compatibility", "set-compatibility", ("subject", shown.Subject), () =>
+        bar.Form("Edit compatibility", "set-compatibility", ("subject", shown.Subject), () =>
         {
             html.Write($"<label>Compatibility <select name=\"level\"><option value=\"\">as for all subjects</option>");
             foreach (string name in CompatibilityNames.All)

@@ -26,7 +26,7 @@ internal static class SchemasPage
             html,
             "Schemas",
             "schemas",
-            actions: page.Schemas.CanChange ? static bar => bar.Link("Register a schema", "edit-schema", Emphasis.Primary) : null
+            actions: page.Schemas.CanChange ? static bar => bar.Link("Register schema", "edit-schema", Emphasis.Primary) : null
         );
         html.Write($"<form action=\"schemas\">");
         list.WriteField(html, "Subject", "orders-*");

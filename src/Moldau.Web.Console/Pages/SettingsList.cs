@@ -30,7 +30,7 @@ internal static partial class SettingsList
     /// <summary>Writes the fields of a form that changes one of these settings.</summary>
     public static void WriteFields(Html html, IEnumerable<ConfigEntry> settings)
     {
-        html.Write($"<label>Setting <input name=\"setting\" required list=\"settings\" size=\"34\"></label><datalist id=\"settings\">");
+        html.Write($"<label>Config <input name=\"setting\" required list=\"settings\" size=\"34\"></label><datalist id=\"settings\">");
         foreach (ConfigEntry each in settings.Where(static each => !each.IsReadOnly))
             html.Write($"<option value=\"{each.Name}\">{each.Value}</option>");
         html.Write($"</datalist><label>Value <input name=\"value\" placeholder=\"the default\"></label>");

@@ -37,7 +37,7 @@ internal static class TablesPage
         TableDescription table = await FindAsync(page, name);
         TableStatus status = table.Status;
         PageFrame.Begin(html, $"Table {name}", "tables", RefreshSeconds, bar => WriteActions(html, bar, table));
-        html.Write($"<p class=\"links\"><a href=\"{Cell.Topic(table.Definition.Topic).Link}\">Its topic</a></p>");
+        html.Write($"<p class=\"links\"><a href=\"{Cell.Topic(table.Definition.Topic).Link}\">Topic</a></p>");
         Figure.Write(
             html,
             new Figure("State", StateOf(status)),

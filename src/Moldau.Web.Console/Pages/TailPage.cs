@@ -50,7 +50,13 @@ internal static class TailPage
             [.. ends.Where(end => highest.GetValueOrDefault(end.Key) > end.Value).Select(static end => end.Key.Partition)]
         );
         bool hasGap = selection.Positions is not null && scan.Readable > 0;
-        RecordTable.Write(html, found, hasGap ? $"Up to {Numbers.Of(scan.Readable, "record")} came too fast to be shown." : null);
+        RecordTable.WriteSuggestions(html, found, selection.Columns);
+        RecordTable.Write(
+            html,
+            found,
+            selection.Columns,
+            hasGap ? $"Up to {Numbers.Of(scan.Readable, "record")} came too fast to be shown." : null
+        );
         PageFrame.End(html);
     }
 

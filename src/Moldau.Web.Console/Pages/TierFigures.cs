@@ -67,7 +67,7 @@ internal static class TierFigures
         Figure.Write(
             html,
             new Figure("In object storage", Cell.Bytes(remote)),
-            new("On the disks", Cell.Bytes(logs.Sum(static log => log.LocalBytes)), "of the leaders"),
+            new("Local disk usage", Cell.Bytes(logs.Sum(static log => log.LocalBytes)), "of the leaders"),
             new(
                 "Backlog",
                 Cell.Bytes(logs.Sum(static log => log.BacklogBytes)),

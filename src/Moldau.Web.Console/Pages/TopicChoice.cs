@@ -17,7 +17,7 @@ internal static class TopicChoice
                 .Where(static topic => !InternalNames.HasTopic(topic.Name, topic.IsInternal))
                 .Select(static topic => topic.Name),
         ];
-        html.Write($"<h2>Which topic?</h2><ul class=\"choices\">");
+        html.Write($"<h2>Select a topic</h2><ul class=\"choices\">");
         foreach (string topic in topics.Take(Shown))
             html.Write($"<li><a href=\"records?topic={Uri.EscapeDataString(topic)}\">{topic}</a></li>");
         html.Write($"</ul>");

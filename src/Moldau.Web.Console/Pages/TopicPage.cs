@@ -46,7 +46,7 @@ internal static class TopicPage
         html.Write($"<h2>Partitions</h2>");
         partitions.Write(html, health);
         TierFigures.Write(html, await tier);
-        html.Write($"<h2>Settings of this topic</h2>");
+        html.Write($"<h2>Configuration</h2>");
         await html.TryAsync(async () => WriteSettings(html, await reading));
         PageFrame.End(html);
     }
@@ -54,7 +54,7 @@ internal static class TopicPage
     private static void WriteLinks(Html html, TopicMetadata topic, string[] tables)
     {
         string name = Uri.EscapeDataString(topic.Name);
-        html.Write($"<p class=\"links\"><a href=\"clients?topic={name}\">Its clients</a><a href=\"events?q={name}\">Its events</a>");
+        html.Write($"<p class=\"links\"><a href=\"clients?topic={name}\">Clients</a><a href=\"events?q={name}\">Events</a>");
         foreach (string table in tables)
             html.Write($"<a href=\"table?name={Uri.EscapeDataString(table)}\">Its table {table}</a>");
         html.Write($"</p>");
@@ -123,7 +123,7 @@ internal static class TopicPage
     {
         ConfigEntry[] own = [.. settings.Where(static each => each.Source == ConfigSource.DynamicTopic)];
         SettingsList.Write(html, own, "It has the defaults of the cluster.");
-        html.Write($"<details><summary>All settings</summary>");
+        html.Write($"<details><summary>All configs</summary>");
         SettingsList.Write(html, settings, "");
         html.Write($"</details>");
     }
@@ -131,10 +131,10 @@ internal static class TopicPage
     private static void WriteActions(Html html, ActionBar bar, TopicMetadata topic, IReadOnlyList<ConfigEntry> settings, string encoding)
     {
         (string, string) subject = ("topic", topic.Name);
-        bar.Link("Show its records", $"records?topic={Uri.EscapeDataString(topic.Name)}", Emphasis.Primary);
+        bar.Link("View records", $"records?topic={Uri.EscapeDataString(topic.Name)}", Emphasis.Primary);
         bar.Link("Live tail", $"tail?topic={Uri.EscapeDataString(topic.Name)}");
-        bar.Dialog("Write a record", () => RecordForm.Write(html, topic.Name, encoding));
-        bar.Form("Change a setting", "set-topic", subject, () =>
+        bar.Dialog("Produce record", () => RecordForm.Write(html, topic.Name, encoding));
+        bar.Form("Edit config", "set-topic", subject, () =>
         {
             SettingsList.WriteFields(html, settings);
             html.Write($"<button>Set</button>");
@@ -142,20 +142,20 @@ internal static class TopicPage
         bar.Form("Add partitions", "add-partitions", subject, () => html.Write(
                 $"""
                 <p class="hint">New records of a key can go to another partition than its earlier ones.</p>
-                <label>Partitions in all
+                <label>Total partitions
                 <input name="partitions" required inputmode="numeric" size="6" value="{topic.Partitions.Count}"></label>
                 <button>Add</button>
                 """
             ));
         bar.Form(
-            "Delete the topic",
+            "Delete topic",
             "delete-topic",
             subject,
             () =>
                 html.Write(
                     $"""
                     <label class="wide">Type {topic.Name} to confirm <input name="confirmed" required autocomplete="off"></label>
-                    <button class="danger">Delete it with all records</button>
+                    <button class="danger">Delete topic and records</button>
                     """
                 ),
             Emphasis.Danger

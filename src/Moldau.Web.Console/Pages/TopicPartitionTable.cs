@@ -38,8 +38,8 @@ internal sealed class TopicPartitionTable(TopicMetadata topic, Dictionary<int, l
             new("Epoch", "leaderEpoch", true),
             new("Replicas", "replicas"),
             new("In sync", "isr"),
-            new("Begin", "begin", true),
-            new("End", "end", true),
+            new("Start offset", "begin", true),
+            new("End offset", "end", true),
             new("Records", "records", true)
         );
         foreach (PartitionMetadata partition in topic.Partitions)

@@ -52,7 +52,7 @@ internal static class TopicsPage
 
     private static void WriteActions(Html html, ActionBar bar) =>
         bar.Form(
-            "Create a topic",
+            "Create topic",
             "create-topic",
             null,
             () =>
@@ -60,8 +60,8 @@ internal static class TopicsPage
                     $"""
                     <label class="wide">Name <input name="name" required></label>
                     <label>Partitions <input name="partitions" inputmode="numeric" size="6" placeholder="default"></label>
-                    <label>Replicas <input name="replicas" inputmode="numeric" size="6" placeholder="default"></label>
-                    <label class="wide">Settings <input name="settings" placeholder="cleanup.policy=compact, retention.ms=3600000"></label>
+                    <label>Replication factor <input name="replicas" inputmode="numeric" size="6" placeholder="default"></label>
+                    <label class="wide">Configs <input name="settings" placeholder="cleanup.policy=compact, retention.ms=3600000"></label>
                     <button>Create</button>
                     """
                 ),
@@ -79,7 +79,7 @@ internal static class TopicsPage
             new("Topic", "name"),
             new("Partitions", "partitions", true),
             new("Replicas", "replicas", true),
-            new("On the disks", "bytes", true),
+            new("Disk usage", "bytes", true),
             new("Records/s", "rate", true),
             new("In/s", "in", true),
             new("Out/s", "out", true),

@@ -18,9 +18,9 @@ internal static class TrafficCharts
             chart.WriteBytes("Bytes out per second", trends.BytesOut.Of(topic));
         }
 
-        chart.WriteCounts("Records written per second", trends.Records.Of(topic));
+        chart.WriteCounts("Records in per second", trends.Records.Of(topic));
         if (topic is null)
-            chart.WriteBytes("On the disks", trends.DiskBytes);
+            chart.WriteBytes("Disk usage", trends.DiskBytes);
         html.Write($"</div>");
         chart.WriteSpans();
         WriteWhyNoBytes(html, trends);

@@ -36,7 +36,7 @@ internal static class TransactionsPage
             RefreshSeconds,
             open.Count == 0
                 ? null
-                : bar => bar.Form("Abort a transaction", "terminate-transaction", null, () => WriteFields(html, open.Keys), Emphasis.Danger)
+                : bar => bar.Form("Abort transaction", "terminate-transaction", null, () => WriteFields(html, open.Keys), Emphasis.Danger)
         );
         html.Write($"<form action=\"transactions\">");
         list.WriteField(html, "Transactional id", "pay-*");
@@ -133,7 +133,7 @@ internal static class TransactionsPage
         html.Write(
             $"""
             </select></label><label>The id again, to confirm <input name="confirmed" required autocomplete="off"></label>
-            <button class="danger">Abort it</button>
+            <button class="danger">Abort</button>
             """
         );
     }

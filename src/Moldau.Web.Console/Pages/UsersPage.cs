@@ -40,8 +40,8 @@ internal static class UsersPage
             <label>Operation <input name="operation" required value="{operation}" list="operations"></label>
             <datalist id="operations"><option>read</option><option>write</option><option>create</option>
             <option>delete</option><option>describe</option><option>alter</option></datalist>
-            <label>On <input name="resource" required value="{resource}" placeholder="orders, group:billing, cluster"></label>
-            <button>Ask</button></form>
+            <label>Resource <input name="resource" required value="{resource}" placeholder="orders, group:billing, cluster"></label>
+            <button>Check</button></form>
             """
         );
 
@@ -65,7 +65,7 @@ internal static class UsersPage
     private static void WriteActions(Html html, ActionBar bar, bool hasAcls)
     {
         bar.Form(
-            "Add a user, or change a password",
+            "Add user or set password",
             "add-user",
             null,
             () =>
@@ -79,9 +79,9 @@ internal static class UsersPage
             Emphasis.Primary
         );
         if (hasAcls)
-            bar.Dialog("Add an ACL", () => WriteNew(html, "", "", ""));
+            bar.Dialog("Add ACL", () => WriteNew(html, "", "", ""));
         bar.Form(
-            "Delete a user",
+            "Delete user",
             "delete-user",
             null,
             () =>
@@ -134,7 +134,13 @@ internal static class UsersPage
     /// <summary>Writes permissions, each with a button that removes it.</summary>
     public static void WriteEntries(Html html, IEnumerable<AclEntry> entries)
     {
-        var table = new Table(new("User", "user"), new("May", "operation"), new("On", "resource"), new("From", "host"), new("", ""));
+        var table = new Table(
+            new("User", "user"),
+            new("Operation", "operation"),
+            new("Resource", "resource"),
+            new("Host", "host"),
+            new("", "")
+        );
         foreach (AclEntry entry in entries)
         {
             table.Add(
@@ -173,10 +179,10 @@ internal static class UsersPage
         html.Write(
             $"""
             <label>User <input name="user" required value="{user}" placeholder="alice, Role:billing or *"></label>
-            <label>May <input name="operation" required value="{operation}" placeholder="read, write"></label>
-            <label>On <input name="resource" required value="{resource}" placeholder="topic:orders, topic:team-*, group:*"></label>
-            <label>From address <input name="host" placeholder="everywhere"></label>
-            <label>Kind <select name="permission"><option value="allow">allow</option><option value="deny">deny</option></select></label>
+            <label>Operation <input name="operation" required value="{operation}" placeholder="read, write"></label>
+            <label>Resource <input name="resource" required value="{resource}" placeholder="topic:orders, topic:team-*, group:*"></label>
+            <label>Host <input name="host" placeholder="everywhere"></label>
+            <label>Permission <select name="permission"><option value="allow">allow</option><option value="deny">deny</option></select></label>
             <button>Add</button></form>
             """
         );

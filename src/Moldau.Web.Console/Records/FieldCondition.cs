@@ -1,5 +1,4 @@
 using System.Buffers.Text;
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
@@ -7,22 +6,14 @@ using System.Text.RegularExpressions;
 namespace Moldau.Web.Records;
 
 /// <summary>Represents a condition on a field in the JSON of a key or value, such as <c>value.items[*].price &gt; 10</c>.</summary>
-/// <remarks>The JSON is read in place, and only as far as the field. A field that is missing fulfils no condition.</remarks>
+/// <remarks>A field that is missing fulfils no condition.</remarks>
 internal sealed partial class FieldCondition
 {
     /// <summary>An example with most of the syntax.</summary>
     public const string Example = "customer.city = Brno and total > 100";
 
-    // Bounds the depth of the recursion, too.
-    private const int LengthMax = 1000,
-        AnyIndex = -1;
-
-    private const string Quoted = """ "(?:[^"\\]|\\.)*" """;
-
-    private static readonly JsonReaderOptions Deep = new() { MaxDepth = 1000 };
-
-    // The name of a property, or else an index.
-    private readonly (byte[]? Name, int Index)[] path;
+    private readonly FieldPath path;
+    private readonly FieldVisitor compare;
     private readonly string comparison,
         operand;
     private readonly byte[] operandBytes;
@@ -31,14 +22,13 @@ internal sealed partial class FieldCondition
 
     private FieldCondition(Match parsed)
     {
-        string[] steps = [.. parsed.Groups["step"].Captures.Select(static each => each.Value)];
-        IsOfKey = steps[0] == "key";
-        path = [.. steps.Skip(steps[0] is "key" or "value" or "$" ? 1 : 0).Select(StepOf)];
+        path = new FieldPath(parsed);
+        compare = Compare;
         comparison = parsed.Groups["comparison"].Value;
         string given = parsed.Groups["operand"].Value;
         isQuoted = given is ['"' or '\'', ..];
         operand =
-            given is ['"', ..] ? Unquote(given)
+            given is ['"', ..] ? FieldPath.Unquote(given)
             : isQuoted ? given[1..^1]
             : given;
         operandBytes = Encoding.UTF8.GetBytes(operand);
@@ -46,21 +36,29 @@ internal sealed partial class FieldCondition
     }
 
     /// <summary>Gets whether the field is in the key, and not in the value.</summary>
-    public bool IsOfKey { get; }
+    public bool IsOfKey => path.IsOfKey;
 
     /// <summary>Parses conditions that are joined by <c>and</c>; none for an empty text.</summary>
     /// <exception cref="PageException">The text is invalid.</exception>
     public static FieldCondition[] Parse(string text)
     {
-        if (text.Length > LengthMax)
-            throw new PageException(400, $"JSON fields: the conditions may have {LengthMax} characters.");
+        if (text.Length > FieldPath.LengthMax)
+            throw new PageException(400, $"JSON filter: the conditions may have {FieldPath.LengthMax} characters.");
         List<FieldCondition> conditions = [];
         for (int position = 0; position < text.Length; )
         {
             Match next = Condition().Match(text, position);
             if (!next.Success)
                 throw Invalid(text[position..]);
-            conditions.Add(new FieldCondition(next));
+            try
+            {
+                conditions.Add(new FieldCondition(next));
+            }
+            catch (FormatException e)
+            {
+                throw Invalid(e.Message);
+            }
+
             position += next.Length;
         }
 
@@ -68,50 +66,15 @@ internal sealed partial class FieldCondition
     }
 
     /// <summary>Returns whether a key or value fulfils the condition. Without a path, a plain text is compared as a whole.</summary>
-    public bool IsMetBy(ReadOnlySpan<byte> data)
-    {
-        // Most other data is ruled out here, without the cost of an exception.
-        if (data.TrimStart(" \t\r\n"u8) is not [(byte)'{' or (byte)'[', ..])
-            return path.Length == 0 && !data.IsEmpty && Compare(data, isText: true);
-        try
-        {
-            var reader = new Utf8JsonReader(data, Deep);
-            return reader.Read() && Finds(ref reader, 0);
-        }
-        // The latter for text that is no valid Unicode.
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
-        {
-            return false;
-        }
-    }
+    public bool IsMetBy(ReadOnlySpan<byte> data) =>
+        FieldPath.MayHaveFields(data) ? path.Visit(data, compare) : path.IsWhole && !data.IsEmpty && Compare(data, isText: true);
 
     private static PageException Invalid(string rest) =>
         new(
             400,
-            $"JSON fields: '{rest}' is no condition. Write them as in '{Example}', with =, !=, <, <=, >, >= or ~, "
+            $"JSON filter: '{rest}' is no condition. Write them as in '{Example}', with =, !=, <, <=, >, >= or ~, "
                 + $"and quote texts with blanks."
         );
-
-    private static (byte[]?, int) StepOf(string step) =>
-        step switch
-        {
-            "[*]" => (null, AnyIndex),
-            ['[', '"', ..] => (Encoding.UTF8.GetBytes(Unquote(step[1..^1])), 0),
-            ['[', ..] => (null, int.Parse(step[1..^1], CultureInfo.InvariantCulture)),
-            _ => (Encoding.UTF8.GetBytes(step), 0),
-        };
-
-    private static string Unquote(string json)
-    {
-        try
-        {
-            return JsonElement.Parse(json).GetString()!;
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
-        {
-            throw Invalid(json);
-        }
-    }
 
     // A double cannot tell neighbouring ids of 64 bits apart, and a decimal has a small range.
     private static (double Near, decimal? Exact)? NumberOf(ReadOnlySpan<byte> text) =>
@@ -119,33 +82,7 @@ internal sealed partial class FieldCondition
             ? (near, Utf8Parser.TryParse(text, out decimal exact, out length) && length == text.Length ? exact : null)
             : null;
 
-    // The reader is at the first token of a value. Unless the field is found, it is left at the last one.
-    private bool Finds(ref Utf8JsonReader reader, int depth)
-    {
-        if (depth == path.Length)
-            return Compare(ref reader);
-        (byte[]? name, int wanted) = path[depth];
-        if (reader.TokenType != (name is null ? JsonTokenType.StartArray : JsonTokenType.StartObject))
-        {
-            reader.Skip();
-            return false;
-        }
-
-        for (int index = 0; reader.Read() && reader.TokenType is not (JsonTokenType.EndObject or JsonTokenType.EndArray); index++)
-        {
-            bool isWanted = name is null ? wanted == AnyIndex || wanted == index : reader.ValueTextEquals(name);
-            if (name is not null)
-                reader.Read();
-            if (!isWanted)
-                reader.Skip();
-            else if (Finds(ref reader, depth + 1))
-                return true;
-        }
-
-        return false;
-    }
-
-    private bool Compare(ref Utf8JsonReader reader)
+    private bool Compare(ref Utf8JsonReader reader, scoped ReadOnlySpan<byte> json)
     {
         if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray)
         {
@@ -189,8 +126,8 @@ internal sealed partial class FieldCondition
 
     [GeneratedRegex(
         $$"""
-            \G\s* (?: (?<step>[\w$@-]+) | (?=\[) ) (?: \.(?<step>[\w$@-]+) | (?<step>\[ (?: \* | [0-9]{1,9} | {{Quoted}} ) \]) )*
-            (?: \s* (?<comparison> == | != | <= | >= | [=<>~] ) \s* (?<operand> {{Quoted}} | '[^']*' | [^\s"'=<>~]\S* ) )?
+            \G\s* {{FieldPath.Pattern}}
+            (?: \s* (?<comparison> == | != | <= | >= | [=<>~] ) \s* (?<operand> {{FieldPath.Quoted}} | '[^']*' | [^\s"'=<>~]\S* ) )?
             (?: \s+ and \s+ (?=\S) | \s* \z )
             """,
         RegexOptions.IgnorePatternWhitespace | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant

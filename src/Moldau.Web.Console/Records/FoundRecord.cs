@@ -19,12 +19,18 @@ internal sealed record FoundRecord(TopicPartition Partition, long Offset, long T
     /// <summary>Gets the number of further headers.</summary>
     public int FurtherHeaders { get; init; }
 
+    /// <summary>Gets the field for each column that the reader has chosen; null where the record lacks it.</summary>
+    public IReadOnlyList<RecordText?> Fields { get; init; } = [];
+
     /// <inheritdoc cref="PrintedRecord.Transaction"/>
     public string? Transaction { get; init; }
 
     /// <summary>Returns the record as it is listed.</summary>
-    public static FoundRecord Of(in PrintedRecord record)
+    public static FoundRecord Of(in PrintedRecord record, IReadOnlyList<FieldColumn> columns)
     {
+        RecordText?[] fields = columns.Count == 0 ? [] : new RecordText?[columns.Count];
+        for (int i = 0; i < fields.Length; i++)
+            fields[i] = columns[i].Read(record);
         List<(RecordText, RecordText)> headers = [];
         foreach (RecordHeader header in record.Headers)
         {
@@ -41,6 +47,7 @@ internal sealed record FoundRecord(TopicPartition Partition, long Offset, long T
             RecordText.Of(record.Value, RecordText.PreviewBytes)
         )
         {
+            Fields = fields,
             Headers = headers,
             FurtherHeaders = record.Headers.Count - headers.Count,
             Transaction = record.Transaction,

@@ -38,12 +38,13 @@ internal sealed class RecordScan : IAsyncDisposable
 
     // A partition whose bounds are unknown has no entry in the ranges above.
     private readonly OrderedDictionary<TopicPartition, ErrorCode> unread = [];
+    private readonly IReadOnlyList<FieldColumn> columns;
 
     private RecordScan(ScanOptions options, ColdRanges cold)
     {
         this.cold = cold;
         (cluster, lookups, Deserializer) = (options.Reader, options.Cluster, options.Deserializer);
-        (isBackwards, showsUncommitted) = (options.IsBackwards, options.ShowsUncommitted);
+        (isBackwards, showsUncommitted, columns) = (options.IsBackwards, options.ShowsUncommitted, options.Columns);
         pace = new SearchPace(cluster);
         transactions = new TransactionLookup(cluster);
         skipper = new BatchSkipper(() => consumer!.Wake());
@@ -253,7 +254,7 @@ internal sealed class RecordScan : IAsyncDisposable
         Dictionary<TopicPartition, RangeRecords> ranges = SeekRanges(span, limit);
         await ReadAsync(ranges.ToDictionary(static each => each.Key, static each => each.Value.End), filter, record =>
         {
-            ranges[record.Partition].Add(FoundRecord.Of(record));
+            ranges[record.Partition].Add(FoundRecord.Of(record, columns));
             return Task.CompletedTask;
         });
         if (cold.IsStoreSilent && !wasStoreSilent)

@@ -11,6 +11,9 @@ internal sealed record ScanOptions(IClusterAccess Cluster, RecordDeserializer De
     /// <summary>Gets the access with which it reads. Its timeout is how long a partition may be silent.</summary>
     public IClusterAccess Reader { get; init; } = Cluster;
 
+    /// <summary>Gets the JSON fields that it keeps of each record, besides the beginnings of key and value.</summary>
+    public IReadOnlyList<FieldColumn> Columns { get; init; } = [];
+
     /// <summary>Gets whether it reads from newer records to older ones.</summary>
     public bool IsBackwards { get; init; }
 

@@ -21,7 +21,7 @@ public sealed class TableWorkerTests(MoldauCli cli) : IClassFixture<MoldauCli>
         };
         await using NodeProcess node = await NodeProcess.StartedAsync(new MoldauProgram(MoldauCli.Executable), setup, Cancellation);
         using var browser = new Browser($"http://127.0.0.1:{console}/");
-        await browser.UntilAsync("", static page => page.Contains("<h2>Findings") && !page.Contains("is being examined"));
+        await browser.UntilAsync("", static page => page.Contains("id=\"findings\"") && !page.Contains("is being examined"));
         Assert.Empty((await cli.RunAsync("table", "list", "--bootstrap", setup.Bootstrap)).Succeeded().Lines);
 
         string[] mapped = [.. File.ReadLines($"/proc/{node.ProcessId}/maps").Select(static line => Path.GetFileName(line))];

@@ -50,8 +50,8 @@ public sealed class BrowserTests
                 {
                     [""] = "The cluster is healthy.",
                     ["topics?q=topic-*"] = "10,000 topics",
-                    ["topic?name=orders"] = "Settings of this topic",
-                    ["records"] = "Which topic?",
+                    ["topic?name=orders"] = "Configuration",
+                    ["records"] = "Select a topic",
                     ["records?topic=orders"] = Hostile,
                     ["records?topic=orders&q=9223372036854775807"] = "9223372036854775807",
                     ["record?topic=orders&partition=0&offset=0"] = "9223372036854775807",
@@ -67,8 +67,8 @@ public sealed class BrowserTests
                     ["reassignments"] = "No partition is being moved",
                     ["backup"] = "keeps a backup",
                     ["groups"] = "billing",
-                    ["group?id=billing"] = "Reset its offsets",
-                    ["offsets?id=billing&to=beginning"] = "Reset them",
+                    ["group?id=billing"] = "Reset offsets",
+                    ["offsets?id=billing&to=beginning"] = "Confirm reset",
                     ["users"] = "everybody may do everything",
                     ["access?user=alice&operation=write&resource=topic:orders"] = "Yes",
                     ["quotas"] = "There are none",
@@ -215,7 +215,7 @@ public sealed class BrowserTests
                 $"http://127.0.0.1:{proxy}/kafka/",
                 new
                 {
-                    pages = new Dictionary<string, string> { [""] = "The cluster is healthy.", ["topics"] = "Create a topic" },
+                    pages = new Dictionary<string, string> { [""] = "The cluster is healthy.", ["topics"] = "Create topic" },
                     actions = new object[]
                     {
                         new

@@ -5,7 +5,7 @@
 //   { "login": { "user": "…", "password": "…" }, "pages": { "ADDRESS": "text that it must show" }, "actions": [ … ] }
 //
 // An action fills the form with that address on a page and sends it: { "page": "…", "form": "…", "fields": { … }, "shows": "…" }.
-// With "tail": "TOPIC", a record that is written to that topic has to appear in its live tail.
+// With "tail": "TOPIC", a record that is written to that topic has to appear in its live tail, as a line that expands.
 import { chromium } from 'playwright-core'
 import axe from 'axe-core'
 import { text } from 'node:stream/consumers'
@@ -75,6 +75,11 @@ for (const look of [{ name: 'light', size: [1280, 800] }, { name: 'dark', size: 
       data: JSON.stringify({ records: [{ value }] }),
     })
     await page.getByText(value).waitFor()
+    const heights = await page.locator('.records tbody > tr').evaluateAll(rows => rows.map(row => row.getBoundingClientRect().height))
+    if (look.size[0] > 600 && heights.some(height => height > 32)) report('has records of more than one line')
+    await page.getByText(value).click()
+    await page.locator('.expansion').getByText(value).waitFor()
+    await check('Open record')
   }
 
   await context.close()

@@ -1,0 +1,61 @@
+using Moldau.Operations.Diagnosing;
+using Moldau.Operations.Formats;
+using Moldau.Operations.Health;
+using Moldau.Web.Markup;
+
+namespace Moldau.Web.Pages;
+
+/// <summary>Says in one line whether the cluster is healthy and how many findings the doctor has. The line expands to the findings.</summary>
+internal static class HealthBanner
+{
+    /// <summary>Writes the banner, and below it the problems of a cluster that is not healthy.</summary>
+    /// <param name="html">The page.</param>
+    /// <param name="status">The state of the cluster.</param>
+    /// <param name="diagnosis">The findings; null while the examination is under way.</param>
+    public static void Write(Html html, ClusterStatus status, Diagnosis? diagnosis)
+    {
+        (string tone, string verdict) = VerdictOf(status, diagnosis);
+        html.Write($"<details id=\"findings\"><summary class=\"health {tone}\">{verdict} <span>{CountOf(diagnosis)}</span></summary>");
+        foreach (string warning in status.Warnings)
+            html.Write($"<p class=\"warning\">Settings differ: {warning}.</p>");
+        FindingList.Write(html, diagnosis);
+        html.Write($"</details>");
+        if (status.Problems is { Count: > 0 } problems)
+        {
+            html.Write($"<ul class=\"problems\">");
+            foreach (string problem in problems)
+                html.Write($"<li>{problem}</li>");
+            html.Write($"</ul>");
+        }
+
+        html.WriteGaps([.. status.Gaps.Select(static gap => $"Not examined: {gap}.")]);
+    }
+
+    // As for the exit code of the doctor, notices leave a cluster healthy.
+    private static (string Tone, string Verdict) VerdictOf(ClusterStatus status, Diagnosis? diagnosis) =>
+        status.Problems.Count > 0 ? ("bad", "✗ The cluster is not healthy.")
+        : diagnosis is { IsHealthy: false }
+            ? (diagnosis.Findings.Any(static each => each.Severity == Severity.Critical) ? "bad" : "warn", "▲ The cluster needs attention.")
+        : status.IsInconclusive ? ("", "The health of the cluster is unknown. What you may see has no problem.")
+        : ("good", "✓ The cluster is healthy.");
+
+    private static string CountOf(Diagnosis? diagnosis)
+    {
+        if (diagnosis is null)
+            return "Looking for findings…";
+        IEnumerable<string> counts =
+            from same in diagnosis.Findings.CountBy(static each => each.Severity)
+            orderby same.Key descending
+            select same.Key switch
+            {
+                Severity.Critical => $"{Numbers.Of(same.Value)} critical",
+                Severity.Warning => Numbers.Of(same.Value, "warning"),
+                _ => Numbers.Of(same.Value, "notice"),
+            };
+        return (
+                diagnosis.Findings.Count == 0
+                    ? "No findings"
+                    : $"{Numbers.Of(diagnosis.Findings.Count, "finding")}: {string.Join(", ", counts)}"
+            ) + (diagnosis.Gaps.Count > 0 ? $"; {Numbers.Of(diagnosis.Gaps.Count, "part")} not examined" : "");
+    }
+}
