@@ -13,7 +13,7 @@ internal sealed class RegistryTls : HttpMessageHandler
     private readonly TlsOptions options;
     private readonly TimeProvider time;
     private readonly ConcurrentDictionary<string, HttpMessageInvoker> hosts = new(StringComparer.Ordinal);
-    private volatile TlsClient client;
+    private volatile Loaded current;
 
     /// <summary>Reads the certificates.</summary>
     /// <param name="get">Returns the value of a property with Kafka's name, such as <c>ssl.truststore.location</c>; null if it is missing.</param>
@@ -23,7 +23,7 @@ internal sealed class RegistryTls : HttpMessageHandler
     {
         (this.get, this.time) = (get, time);
         options = ClientSecurity.FromProperties(get).Tls;
-        client = Read();
+        current = Load(StoreContents.Read(get, File.ReadAllBytes));
     }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -52,25 +52,18 @@ internal sealed class RegistryTls : HttpMessageHandler
     private static bool IsFailedHandshake(HttpRequestException failure) =>
         (failure.InnerException as HttpRequestException ?? failure).HttpRequestError == HttpRequestError.SecureConnectionError;
 
-    private TlsClient Read() =>
-        new(StoreContents.Read(get, File.ReadAllBytes).Parse(), options.Protocols, options.CipherSuites, "schema.registry.");
+    private Loaded Load(StoreContents contents) =>
+        new(contents, new TlsClient(contents.Parse(), options.Protocols, options.CipherSuites, "schema.registry."));
 
-    private void ReadAgain()
-    {
-        try
-        {
-            client = Read();
-        }
-        catch (TlsStoreException)
-        {
-            // A file is being replaced. The next failure reads it again.
-        }
-    }
+    // A file that is being replaced does not hold up the other one. The next failure reads it again.
+    private void ReadAgain() => _ = current.Contents.Reload(get, File.ReadAllBytes, contents => current = Load(contents));
 
     private HttpMessageInvoker Open(string host)
     {
         var handler = new DirectHttp();
-        handler.Secure(client, host, options.ChecksHostName, time.GetUtcNow());
+        handler.Secure(current.Client, host, options.ChecksHostName, time.GetUtcNow());
         return new HttpMessageInvoker(handler);
     }
+
+    private sealed record Loaded(StoreContents Contents, TlsClient Client);
 }
