@@ -53,7 +53,7 @@ public static class AvroEncoder
         Encode(schema, record, target);
     }
 
-    /// <summary>Writes a value that is given as JSON, in either <see cref="AvroJsonStyle"/>.</summary>
+    /// <summary>Writes a value that is given as JSON, as <see cref="AvroJson.Read(AvroSchema, string)"/> reads it.</summary>
     /// <exception cref="SchemaDataException">The schema has no such value.</exception>
     public static void EncodeJson(AvroSchema schema, string json, IBufferWriter<byte> target) =>
         Encode(schema, AvroJson.Read(schema, json), target);

@@ -69,17 +69,27 @@ public static class AvroJson
         }
     }
 
-    /// <summary>Reads a value in either <see cref="AvroJsonStyle"/>.</summary>
+    /// <summary>
+    /// Reads a value in either <see cref="AvroJsonStyle"/>. Where the two conflict, the readable one counts: a string for a decimal is a
+    /// number, and is bytes only if it has control characters.
+    /// </summary>
     /// <exception cref="SchemaDataException">The schema has no such value.</exception>
     /// <exception cref="SchemaException">Unions or defaults take too many steps for the size of the text.</exception>
-    public static object? Read(AvroSchema schema, string json)
+    public static object? Read(AvroSchema schema, string json) => Read(schema, json, AvroJsonStyle.Readable);
+
+    /// <summary>Reads a value. With <see cref="AvroJsonStyle.Avro"/>, every string for a decimal is bytes, also <c>"12"</c>.</summary>
+    /// <exception cref="SchemaDataException">The schema has no such value.</exception>
+    /// <exception cref="SchemaException">Unions or defaults take too many steps for the size of the text.</exception>
+    public static object? Read(AvroSchema schema, string json, AvroJsonStyle style) => Read(schema, json, style, out _);
+
+    /// <summary>Reads a value, and returns what is doubtful about it.</summary>
+    internal static object? Read(AvroSchema schema, string json, AvroJsonStyle style, out IReadOnlyList<string> warnings)
     {
+        var reader = new AvroJsonReader(SchemaLimits.EncodingStepsMax(json.Length), style);
+        warnings = reader.Warnings;
         try
         {
-            return new AvroJsonReader(SchemaLimits.EncodingStepsMax(json.Length)).Read(
-                schema,
-                JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = SchemaLimits.JsonDepthMax })
-            );
+            return reader.Read(schema, JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = SchemaLimits.JsonDepthMax }));
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
         {

@@ -7,13 +7,24 @@ namespace Moldau.Schemas.Avro;
 
 /// <summary>Reads values from JSON.</summary>
 /// <param name="stepsMax">The limit of the work. Defaults can contain defaults, and similar records in unions take exponential time.</param>
-internal sealed class AvroJsonReader(long stepsMax)
+/// <param name="style">How strings for decimals and other logical types of bytes are meant.</param>
+internal sealed class AvroJsonReader(long stepsMax, AvroJsonStyle style = AvroJsonStyle.Readable)
 {
     // A type of a union that does not fit can end in an exception, which takes as long as many values.
     private const int FailureSteps = 200;
 
+    private const int WarningsMax = 100,
+        ReasonCharsMax = 300,
+        WorstFit = 2;
+
+    private readonly List<string> warnings = [];
     private readonly SchemaBudget steps = new(stepsMax, "finding the types in unions and adding the defaults takes", "steps");
+    private AvroLogicalReader? logical;
+    private (AvroRecordSchema Record, AvroField Field)? place;
     private bool isDefault;
+
+    /// <summary>Gets what is doubtful about the values that were read. The texts name fields, but no values.</summary>
+    public IReadOnlyList<string> Warnings => warnings;
 
     /// <summary>Reads the default of a field, in which no value of a union names its type.</summary>
     /// <exception cref="SchemaDataException">The schema has no such value.</exception>
@@ -36,7 +47,7 @@ internal sealed class AvroJsonReader(long stepsMax)
     {
         SchemaLimits.CheckStack();
         steps.Spend(value.ValueKind is JsonValueKind.String or JsonValueKind.Number ? 1 + (JsonText.SizeOf(value) / 16) : 1);
-        if (!isDefault && schema.LogicalType is not null && AvroLogicalText.TryRead(schema, value, out object? meant))
+        if (!isDefault && schema.LogicalType is not null && (logical ??= new(style, Warn)).TryRead(schema, value, out object? meant))
             return meant;
         return (schema, value.ValueKind) switch
         {
@@ -52,18 +63,29 @@ internal sealed class AvroJsonReader(long stepsMax)
 
     private object? ReadUnion(AvroUnionSchema union, JsonElement value)
     {
-        if (!isDefault && FindNamed(union, value) is { } named && TryRead(named, value.EnumerateObject().First().Value, out object? result))
+        SchemaDataException? failure = null;
+        if (
+            !isDefault
+            && FindNamed(union, value) is { } named
+            && TryRead(named, value.EnumerateObject().First().Value, ref failure, out object? result)
+        )
             return result;
-        // The first type that has the value.
-        foreach (AvroSchema branch in union.Branches)
+        // An optional field has nothing to choose from.
+        bool hasChoice = union.Branches is not ([_] or [{ Type: AvroType.Null }, _] or [_, { Type: AvroType.Null }]);
+        for (int fit = 0; fit <= (hasChoice ? WorstFit : 0); fit++)
         {
-            if (TryRead(branch, value, out result))
-                return result;
+            foreach (AvroSchema branch in union.Branches)
+            {
+                if ((!hasChoice || FitOf(branch, value) == fit) && TryRead(branch, value, ref failure, out result))
+                    return result;
+            }
         }
 
-        throw new SchemaDataException(
-            $"{JsonText.Shorten(value)} has none of the types of the union: {AvroBranches.List(union.Branches.Select(static branch => branch.FullName))}"
-        );
+        if (!hasChoice && failure is not null)
+            throw failure;
+        string types = AvroBranches.List(union.Branches.Select(static branch => branch.FullName)),
+            reason = failure is { Message.Length: <= ReasonCharsMax } ? $". {failure.Message}" : "";
+        throw new SchemaDataException($"{JsonText.Shorten(value)} has none of the types of the union: {types}{reason}");
     }
 
     // {"string":"x"}; a record can also be named without its namespace.
@@ -78,19 +100,46 @@ internal sealed class AvroJsonReader(long stepsMax)
         return found.Select(each => union.Branches[each]).FirstOrDefault();
     }
 
-    private bool TryRead(AvroSchema schema, JsonElement value, out object? result)
+    // The types of a union that would change a value come last: a float that rounds it, and a decimal for a string, which may be text.
+    private int FitOf(AvroSchema schema, JsonElement value) =>
+        (schema.Type, value.ValueKind) switch
+        {
+            _ when isDefault => 0,
+            (AvroType.Float, JsonValueKind.Number) when !IsExact(value, value.GetSingle()) => WorstFit,
+            (AvroType.Double, JsonValueKind.Number) when !IsExact(value, value.GetDouble()) => 1,
+            (_, JsonValueKind.String) when AvroLogicalReader.IsDecimal(schema) => 1,
+            _ => 0,
+        };
+
+    private static bool IsExact(JsonElement value, IFormattable stored) =>
+        TypedDecimal.TryParse(value.GetRawText(), out TypedDecimal typed)
+        && TypedDecimal.TryParse(stored.ToString(null, CultureInfo.InvariantCulture), out TypedDecimal shown)
+        && typed.Rescale(shown.Scale) == shown.Unscaled;
+
+    private void Warn(string text)
+    {
+        string warning = place is var (record, field) ? $"{record.Name.Name}.{field.Name}: {text}" : text;
+        if (warnings.Count < WarningsMax && !warnings.Contains(warning))
+            warnings.Add(warning);
+    }
+
+    private bool TryRead(AvroSchema schema, JsonElement value, ref SchemaDataException? failure, out object? result)
     {
         result = null;
         if (!MayBe(schema, value))
             return false;
+        (int warned, var outer) = (warnings.Count, place);
         try
         {
             result = Read(schema, value);
             return true;
         }
-        catch (SchemaDataException)
+        catch (SchemaDataException error)
         {
             steps.Spend(FailureSteps);
+            warnings.RemoveRange(warned, warnings.Count - warned);
+            place = outer;
+            failure ??= error;
             return false;
         }
     }
@@ -134,12 +183,16 @@ internal sealed class AvroJsonReader(long stepsMax)
         {
             AvroField field = schema.Find(NameOf(property))
                 ?? throw new SchemaDataException($"'{schema.Name}' has no field '{property.Name}'");
+            if (contents[field.Position] is not null)
+                Warn($"'{field.Name}' of '{schema.Name}' is given twice, and only its last value is stored");
             contents[field.Position] = property.Value;
         }
 
+        var outer = place;
         foreach (AvroField field in schema.Fields)
         {
             SchemaDataException failure;
+            place = (schema, field);
             try
             {
                 record[field.Position] =
@@ -157,6 +210,7 @@ internal sealed class AvroJsonReader(long stepsMax)
             throw AvroBranches.InField(schema, field, failure);
         }
 
+        place = outer;
         return record;
     }
 
@@ -165,6 +219,8 @@ internal sealed class AvroJsonReader(long stepsMax)
         Dictionary<string, object?> entries = new(StringComparer.Ordinal);
         foreach (JsonProperty property in value.EnumerateObject())
             entries[NameOf(property)] = Read(schema.Values, property.Value);
+        if (entries.Count < value.GetPropertyCount())
+            Warn("a key of the map is given twice, and only its last value is stored");
         return entries;
     }
 
@@ -183,10 +239,10 @@ internal sealed class AvroJsonReader(long stepsMax)
                 return number;
             case (AvroType.Long, JsonValueKind.Number) when value.TryGetInt64(out long number):
                 return number;
-            case (AvroType.Float, JsonValueKind.Number):
-                return value.GetSingle();
-            case (AvroType.Double, JsonValueKind.Number):
-                return value.GetDouble();
+            case (AvroType.Float, JsonValueKind.Number) when value.TryGetSingle(out float number) && float.IsFinite(number):
+                return number;
+            case (AvroType.Double, JsonValueKind.Number) when value.TryGetDouble(out double number) && double.IsFinite(number):
+                return number;
             case (AvroType.Float, JsonValueKind.String) when IsSpecial(value.GetString()):
                 return float.Parse(value.GetString()!, CultureInfo.InvariantCulture);
             case (AvroType.Double, JsonValueKind.String) when IsSpecial(value.GetString()):

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Moldau.Encodings;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Schemas.Protobuf;
 
@@ -17,7 +18,7 @@ internal static partial class ProtoKnownEncoder
         string? text = value.ValueKind == JsonValueKind.String ? value.GetString() : null;
         return (type.StartsWith(Package, StringComparison.Ordinal) ? type[Package.Length..] : "") switch
         {
-            "Timestamp" => TimeOf(text ?? "") ?? throw ProtoEncoder.Expected("a time such as \"2026-01-31T12:00:00Z\"", path),
+            "Timestamp" => TimeOf(text ?? "", path),
             "Duration" => DurationOf(text ?? "") ?? throw ProtoEncoder.Expected("a duration such as \"1.5s\"", path),
             "FieldMask" => MaskOf(text ?? throw ProtoEncoder.Expected("a string", path)),
             "Struct" => value.ValueKind == JsonValueKind.Object ? StructOf(value, path) : throw ProtoEncoder.Expected("an object", path),
@@ -27,11 +28,14 @@ internal static partial class ProtoKnownEncoder
         };
     }
 
-    private static ProtoOutput? TimeOf(string text) =>
-        Time().Match(text) is { Success: true, Groups: var parts }
-        && DateTimeOffset.TryParse($"{parts["whole"]}{parts["zone"]}", CultureInfo.InvariantCulture, out DateTimeOffset time)
-            ? SpanOf(time.ToUnixTimeSeconds(), NanosOf(parts["fraction"]))
-            : null;
+    private static ProtoOutput TimeOf(string text, string path)
+    {
+        if (TypedTime.TryParse(text, out TypedTime time, out string? problem) && time.Instant is { } instant)
+            return SpanOf(instant.ToUnixTimeSeconds(), (int)((time.NanosOfDay ?? 0) % TypedTime.NanosPerSecond));
+        throw problem is null
+            ? ProtoEncoder.Expected("a time such as \"2026-01-31T12:00:00Z\"", path)
+            : new SchemaDataException($"{path}: \"{text}\" {problem}");
+    }
 
     private static ProtoOutput? DurationOf(string text)
     {
@@ -39,7 +43,7 @@ internal static partial class ProtoKnownEncoder
             return null;
         int sign = text.StartsWith('-') ? -1 : 1;
         long seconds = long.Parse(parts["whole"].ValueSpan, CultureInfo.InvariantCulture);
-        return SpanOf(sign * seconds, sign * NanosOf(parts["fraction"]));
+        return seconds <= ProtoKnownJson.SecondsMax ? SpanOf(sign * seconds, sign * NanosOf(parts["fraction"])) : null;
     }
 
     // Zeros are left out, as Google's libraries do: inside an Any, messages are compared by their bytes.
@@ -84,9 +88,6 @@ internal static partial class ProtoKnownEncoder
         ProtoScalarEncoder.Add(output, number, type, value, path);
         return output;
     }
-
-    [GeneratedRegex(@"\A(?<whole>[0-9-]{10}T[0-9:]{8})(?:\.(?<fraction>[0-9]{1,9}))?(?<zone>Z|[+-][0-9:]{5})\z")]
-    private static partial Regex Time();
 
     [GeneratedRegex(@"\A-?(?<whole>[0-9]{1,12})(?:\.(?<fraction>[0-9]{1,9}))?s\z")]
     private static partial Regex Duration();

@@ -7,7 +7,9 @@ namespace Moldau.Schemas.Protobuf;
 /// <summary>Writes the messages of <c>google.protobuf</c> that have a JSON form of their own, such as times.</summary>
 internal sealed class ProtoKnownJson(Utf8JsonWriter writer)
 {
-    private const long SecondsMax = 315_576_000_000;
+    /// <summary>The longest duration that Protobuf allows: 10,000 years.</summary>
+    public const long SecondsMax = 315_576_000_000;
+
     private static readonly long FirstSecond = -DateTime.UnixEpoch.Ticks / TimeSpan.TicksPerSecond;
     private static readonly long LastSecond = (DateTime.MaxValue.Ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond;
 

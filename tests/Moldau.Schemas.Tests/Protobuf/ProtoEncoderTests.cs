@@ -82,6 +82,8 @@ public sealed class ProtoEncoderTests
     [InlineData("""{"id":1,"data":"*"}""", "$.data: expected Base64")]
     [InlineData("""{"id":1,"tags":["a",2]}""", "$.tags[1]: expected a string")]
     [InlineData("""{"id":1,"at":"noon"}""", "$.at: expected a time")]
+    [InlineData("""{"id":1,"at":"04.03.2026"}""", "$.at: \"04.03.2026\" can mean 2026-03-04")]
+    [InlineData("""{"id":1,"at":"0001-01-01T00:00:00+01:00"}""", "$.at: expected a time")]
     [InlineData("""{"id":1,"cash":true,"card":""}""", "only one field of 'pay'")]
     public void What_is_no_such_message_is_refused_with_its_place(string json, string reason) =>
         Assert.Contains(reason, Assert.Throws<SchemaDataException>(() => ProtoEncoder.EncodeJson(Known, "M", json)).Message);
