@@ -23,6 +23,8 @@ public sealed class ByteSizeTests
     [InlineData("-5M")]
     [InlineData("fast")]
     [InlineData("1X")]
+    [InlineData("NaN")]
+    [InlineData("1,5G")]
     [InlineData("99999999P")]
     public void Other_values_are_rejected(string text) => Assert.False(ByteSize.TryParse(text, out _));
 

@@ -32,6 +32,26 @@ public sealed class ConsumeSelectionTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task Positions_without_an_effect_get_a_warning()
+    {
+        string topic = MoldauCli.NewName("idle");
+        (await cli.RunWithInputAsync("0\n1\n2\n", "produce", topic)).Succeeded();
+        (await cli.RunAsync("topic", "trim", topic, "--before", "1")).Succeeded();
+        (string Options, string[] Warnings)[] cases =
+        [
+            ("--from 0 --to 0", ["begins at offset 1", "the range is empty"]),
+            ("--exit-at-end -X auto.offset.reset=earliest", ["--exit-at-end prints nothing", "auto.offset.reset=earliest"]),
+            ($"--from-beginning --from 2 --to end --group {topic}", ["--from 2 is ignored"]),
+            ($"--from 2999-01-01 --to end --group {topic}", ["has not come yet", "continues at its committed offsets"]),
+        ];
+        foreach ((string options, string[] warnings) in cases)
+        {
+            string errors = (await cli.RunAsync(["consume", topic, .. options.Split(' ')])).Succeeded().Errors;
+            Assert.All(warnings, warning => Assert.Contains(warning, errors, StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
     public async Task A_time_limit_ends_the_wait_for_records()
     {
         string topic = MoldauCli.NewName("limit");

@@ -51,6 +51,13 @@ public sealed class GroupOffsetTests(MoldauCli cli)
             TestContext.Current.CancellationToken
         );
         Assert.Equal(6, await ResetAsync(copy, "--from-file", file));
+
+        await File.WriteAllTextAsync(file, $"{topic},0,5\n{topic},0,99\nother,{topic},0,1\n", TestContext.Current.CancellationToken);
+        string warnings = (await cli.RunAsync("group", "reset", copy, "--from-file", file)).Succeeded().Errors;
+        Assert.All(
+            ["offset 99 is beyond the end of the log, so the new offset is 10", "line 2 replaces the offset 5", "ignored 1 line for other"],
+            warning => Assert.Contains(warning, warnings, StringComparison.Ordinal)
+        );
     }
 
     [Fact]

@@ -54,6 +54,30 @@ public sealed class InputTests(MoldauCli cli)
     }
 
     [Fact]
+    public async Task A_whole_file_is_one_record_with_all_its_bytes()
+    {
+        string topic = MoldauCli.NewName("whole"),
+            file = cli.PathOf(topic);
+        byte[] content = [0xFF, 0xFE, .. "a\0\r\0\n\0"u8, .. new byte[100_000], .. "\r\n"u8];
+        await File.WriteAllBytesAsync(file, content, TestContext.Current.CancellationToken);
+        (await cli.RunAsync("produce", topic, "--file", file, "--whole-file", "--key", "logo")).Succeeded();
+        JsonElement record = JsonElement.Parse(Assert.Single(await JsonLinesAsync(topic)));
+        Assert.Equal("logo", record.GetProperty("key").GetString());
+        Assert.Equal(content, record.GetProperty("valueBase64").GetBytesFromBase64());
+    }
+
+    [Fact]
+    public async Task The_partitioner_of_librdkafka_takes_the_CRC32_of_the_key()
+    {
+        string topic = MoldauCli.NewName("crc");
+        (await cli.RunAsync("topic", "create", topic, "--partitions", "5")).Succeeded();
+        (await cli.RunWithInputAsync("a:1\nb:2\nc:3\n", "produce", topic, "-K:", "--partitioner", "librdkafka")).Succeeded();
+        // The checksums are 0xE8B7BE43, 0x71BEEFF9 and 0x06B9DF6F.
+        Assert.Equal(["c:3"], (await cli.RunAsync("consume", topic, "--to", "end", "-p", "0", "-K", ":")).Succeeded().Lines);
+        Assert.Equal(["a:1"], (await cli.RunAsync("consume", topic, "--to", "end", "-p", "2", "-K", ":")).Succeeded().Lines);
+    }
+
+    [Fact]
     public async Task Lines_above_the_topic_limit_are_reported_and_the_others_delivered()
     {
         string topic = MoldauCli.NewName("large");

@@ -18,6 +18,37 @@ public sealed class LastRecordsTests(MoldauCli cli)
         Assert.Equal(all[^(last + 10)..], (await cli.RunAsync([.. consume, "--last", $"{last + 10}"])).Succeeded().Lines);
     }
 
+    [Fact]
+    public async Task Last_finds_the_newest_matches_of_all_partitions()
+    {
+        string topic = MoldauCli.NewName("last");
+        (await cli.RunAsync("topic", "create", topic, "--partitions", "3")).Succeeded();
+        // Yesterday's matches end the quiet partition 0. Today's lie far from the ends of the others.
+        (int Partition, string Value)[] records =
+        [
+            .. Enumerable.Range(0, 4).Select(static i => (0, $"refused yesterday {i}")),
+            (2, "refused today 0"),
+            (1, "refused today 1"),
+            (2, "refused today 2"),
+            .. Enumerable.Range(0, 300).Select(static i => (i % 3 == 0 ? 1 : 2, $"accepted {i}")),
+        ];
+        long start = DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeMilliseconds();
+        IEnumerable<string> lines = records.Select(
+            (record, i) => $$"""{"partition":{{record.Partition}},"timestamp":{{start + i}},"value":"{{record.Value}}"}"""
+        );
+        (await cli.RunWithInputAsync(string.Join('\n', lines), "produce", topic, "--format", "json", "--keep-partitions")).Succeeded();
+        foreach ((int count, string text) in new[] { (3, "refused"), (5, "refused"), (20, "e") })
+        {
+            Assert.Equal(
+                records
+                    .Select(static record => record.Value)
+                    .Where(value => value.Contains(text, StringComparison.Ordinal))
+                    .TakeLast(count),
+                (await cli.RunAsync("consume", topic, "--last", $"{count}", "--grep", text, "--exit-at-end")).Succeeded().Lines
+            );
+        }
+    }
+
     // Leaves only the first and the last batch of a partition, as compaction may. Returns the number of records in the last one.
     private static int CutMiddle(string folder)
     {

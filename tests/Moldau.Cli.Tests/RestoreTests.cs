@@ -141,8 +141,9 @@ public sealed class RestoreTests : IAsyncDisposable
     [InlineData("06:55", -5, false, "06:55-05:00")]
     [InlineData("2026-01-31T09:55", 1, true, "2026-01-31T09:55+01:00")]
     [InlineData("12:55", 0, true, "yesterday")]
-    [InlineData("25:00", 0, false, "expected")]
-    [InlineData("09:55-15:00", 0, false, "expected")]
+    [InlineData("25:00", 0, false, "no valid time of day")]
+    [InlineData("09:55-15:00", 0, false, "more than 14 hours")]
+    [InlineData("12-01-2025", 0, false, "2025-01-12 (12 January) or 2025-12-01 (1 December)")]
     [InlineData("", 0, false, "expected")]
     public void A_time_that_is_likely_misread_is_refused(string text, int zone, bool takesOver, string advice) =>
         Assert.Contains(

@@ -56,6 +56,8 @@ public sealed class FieldConditionTests
     [InlineData("name = Salt Pepper")]
     [InlineData("name = \"open")]
     [InlineData("name = \"\\x\"")]
+    [InlineData("total > 19,99")]
+    [InlineData("at < 04.03.2026")]
     [InlineData("items[-1]")]
     [InlineData("items[99999999999]")]
     [InlineData("= 1")]

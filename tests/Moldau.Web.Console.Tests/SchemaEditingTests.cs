@@ -110,6 +110,28 @@ public sealed class SchemaEditingTests
         );
     }
 
+    [Fact]
+    public async Task A_string_for_a_decimal_is_a_number_unless_the_encoding_of_Avro_is_chosen()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
+        await cluster.Kafka.CreateTopicAsync(Topic);
+        await SendAsync(cluster.Browser, "register-schema", """{"type":"bytes","logicalType":"decimal","precision":12,"scale":2}""");
+
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("value", "\"n/a\""))).Status
+        );
+        await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("value", "\"19.99\""));
+        await cluster.Browser.ActAsync("write-record", ("topic", Topic), ("value", "\"12\""), ("avro-encoding", "1"));
+        Assert.Equal(
+            [
+                [0x07, 0xCF],
+                "12"u8.ToArray(),
+            ],
+            (await cluster.Kafka.ReadAllAsync(Topic)).Select(static record => record.ValueBytes![^2..])
+        );
+    }
+
     private static string Order(string type) => $$"""{"type":"record","name":"Order","fields":[{"name":"id","type":"{{type}}"}]}""";
 
     private static Task<(HttpStatusCode Status, string Page)> SendAsync(

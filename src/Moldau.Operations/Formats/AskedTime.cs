@@ -1,12 +1,11 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 
 namespace Moldau.Operations.Formats;
 
 /// <summary>Represents the time to which an operator asks to restore.</summary>
 /// <param name="Ms">The time in milliseconds since 1970.</param>
 /// <param name="HasZone">Whether the text was an age, or had a zone. Otherwise it was read as UTC.</param>
-internal readonly partial record struct AskedTime(long Ms, bool HasZone)
+internal readonly record struct AskedTime(long Ms, bool HasZone)
 {
     public const string Syntax = "a time such as 2026-01-31T09:55+01:00, 09:55+01:00 or 09:55Z, or an age such as -1h30m";
 
@@ -24,24 +23,13 @@ internal readonly partial record struct AskedTime(long Ms, bool HasZone)
     public static AskedTime Parse(string text, TimeProvider clock, bool takesOver = false)
     {
         DateTimeOffset now = clock.GetUtcNow();
-        DateTimeOffset? ofDay = ParseTimeOfDay(text, now, out bool hasZone);
-        DateTimeOffset time = ofDay.GetValueOrDefault();
-        if (ofDay is null)
-        {
-            if (TimeOfDay().IsMatch(text) || !OffsetArgument.TryParseTime(text, clock, out time))
-                throw new UsageException($"--at {text}: expected {Syntax}");
-            hasZone =
-                text[0] == '-'
-                || !DateTime.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out DateTime read)
-                || read.Kind != DateTimeKind.Unspecified;
-        }
-
+        (DateTimeOffset time, bool hasZone, bool isTimeOfDay) = TimeText.Read(text, clock) ?? throw TimeText.Refusal("--at", text, Syntax);
         TimeSpan local = clock.LocalTimeZone.GetUtcOffset(time);
-        if (!hasZone && local != TimeSpan.Zero && (ofDay is not null || takesOver))
+        if (!hasZone && local != TimeSpan.Zero && (isTimeOfDay || takesOver))
             throw new UsageException(
                 $"--at {text} needs a zone: write {text}{ZoneOf(local)} for the time of this machine, or {text}Z for UTC"
             );
-        if (!hasZone && takesOver && ofDay?.Date < now.Date)
+        if (!hasZone && takesOver && isTimeOfDay && time.Date < now.Date)
         {
             throw new UsageException(
                 $"--at {text} would be yesterday, since it is now {Format(now, "HH:mm")} UTC. Add your zone, as in {text}+01:00, or write {text}Z"
@@ -66,32 +54,8 @@ internal readonly partial record struct AskedTime(long Ms, bool HasZone)
         return $"{Format(time, Full)} ({string.Join(", ", details.OfType<string>())}{(HasZone ? "" : "; a time without a zone is UTC")})";
     }
 
-    private static DateTimeOffset? ParseTimeOfDay(string text, DateTimeOffset now, out bool hasZone)
-    {
-        GroupCollection parts = TimeOfDay().Match(text).Groups;
-        hasZone = parts["zone"].Success;
-        int Number(string name) => parts[name].Success ? int.Parse(parts[name].ValueSpan, CultureInfo.InvariantCulture) : 0;
-        var offset = new TimeSpan(Number("hours"), Number("minutes"), 0);
-        if (
-            offset.TotalHours > 14
-            || !TimeOnly.TryParseExact(
-                parts["time"].Value,
-                ["H:mm", "H:mm:ss.FFF"],
-                CultureInfo.InvariantCulture,
-                default,
-                out TimeOnly ofDay
-            )
-        )
-            return null;
-        DateTimeOffset there = now.ToOffset(parts["zone"].Value is ['-', ..] ? -offset : offset);
-        return now - (TimeOnly.FromDateTime(there.DateTime) - ofDay);
-    }
-
     private static string Format(DateTimeOffset time, string format) => time.ToString(format, CultureInfo.InvariantCulture);
 
     private static string ZoneOf(TimeSpan offset) =>
         (offset < TimeSpan.Zero ? "-" : "+") + offset.ToString(@"hh\:mm", CultureInfo.InvariantCulture);
-
-    [GeneratedRegex(@"^(?<time>[0-9]{1,2}:[0-9:.]+) ?(?<zone>Z|UTC|[+-](?<hours>[0-9]{1,2})(:?(?<minutes>[0-5][0-9]))?)?$")]
-    private static partial Regex TimeOfDay();
 }

@@ -36,7 +36,7 @@ internal static class ByteSize
         int unit = number.Length == 0 ? -1 : Units.IndexOf(char.ToUpperInvariant(number[^1]));
         if (unit >= 0)
             number = number[..^1];
-        if (!double.TryParse(number.TrimEnd(), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double value))
+        if (!Numbers.TryParse(number, out double value) || value < 0)
             return false;
         double total = value * Math.Pow(Kilo, unit + 1);
         if (total >= long.MaxValue)

@@ -1,10 +1,22 @@
 using System.Globalization;
+using Moldau.Schemas.Text;
 
 namespace Moldau.Operations.Formats;
 
-/// <summary>Formats numbers and times for people.</summary>
+/// <summary>Formats numbers and times for people, and parses the numbers that they type.</summary>
 internal static class Numbers
 {
+    /// <summary>Parses a number with an optional sign, decimal point and exponent.</summary>
+    public static bool TryParse(string text, out double number)
+    {
+        bool isNumber = TypedDecimal.TryParse(text, out TypedDecimal typed);
+        number = typed.ToDouble();
+        return isNumber;
+    }
+
+    /// <inheritdoc cref="TypedDecimal.ExplainSeparators"/>
+    public static string? ExplainSeparators(string text) => TypedDecimal.ExplainSeparators(text);
+
     /// <summary>Returns a whole number with thousands separated; a dash if it is unknown.</summary>
     public static string Of(long? number) => number is { } known ? known.ToString("N0", CultureInfo.InvariantCulture) : "–";
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Xml;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Protocol;
@@ -12,10 +11,13 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
     public const string Syntax =
         "beginning, end, an offset, a time such as 2026-01-31T12:00:00Z (UTC if no zone is given) or an age such as -1h30m";
 
+    /// <summary>Gets the time that was given; null for other positions.</summary>
+    public DateTimeOffset? Time { get; private init; }
+
     /// <exception cref="UsageException">The text does not match <see cref="Syntax"/>.</exception>
     public static OffsetArgument Parse(string option, string text, TimeProvider clock)
     {
-        switch (text.ToLowerInvariant())
+        switch (text.Trim().ToLowerInvariant())
         {
             case "beginning" or "earliest":
                 return new(null, OffsetSpec.Earliest);
@@ -23,23 +25,26 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
                 return new(null, OffsetSpec.Latest);
         }
 
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
+        if (long.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out long offset))
             return new(offset, null);
         if (TryParseTime(text, clock, out DateTimeOffset time))
-            return new(null, OffsetSpec.At(time));
-        throw new UsageException($"{option} {text}: expected {Syntax}");
+            return new(null, OffsetSpec.At(time)) { Time = time };
+        throw TimeText.Refusal(option, text, Syntax);
     }
 
-    /// <summary>Parses a time or an age.</summary>
+    /// <summary>Parses a time or an age. A time of day needs its zone, because it is usually meant in the zone of the user.</summary>
     public static bool TryParseTime(string text, TimeProvider clock, out DateTimeOffset time)
     {
-        bool isAge = TryParseAge(text, out TimeSpan age);
-        time = isAge ? clock.GetUtcNow() - age : default;
-        return isAge
-            || (
-                text.Contains('-') && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time)
-            );
+        TimeText? read = TimeText.Read(text, clock);
+        time = read?.Time ?? default;
+        return read is { HasZone: true } or { IsTimeOfDay: false };
     }
+
+    /// <summary>Returns the warning for a time that has not come yet, and therefore stands for the end; null for any other position.</summary>
+    public string? FindFutureWarning(string option, TimeProvider clock) =>
+        Time is { } time && time > clock.GetUtcNow()
+            ? $"{option}: {Numbers.Time(time.ToUnixTimeMilliseconds())} UTC has not come yet, so partitions without later records are taken at their end. A time without a zone is UTC"
+            : null;
 
     /// <summary>
     /// Seeks a consumer to this position in each partition. If the record at the offset was deleted, the consumer starts at the beginning
@@ -84,57 +89,4 @@ internal readonly record struct OffsetArgument(long? Offset, OffsetSpec? Spec)
             >= 1_000_000_000_000 and < 10_000_000_000_000 => DateTimeOffset.FromUnixTimeMilliseconds(number),
             _ => null,
         };
-
-    // A minus sign, then numbers with units: -90s, -1h30m, -7d. Kafka's own tools take PT1H30M.
-    private static bool TryParseAge(string text, out TimeSpan age)
-    {
-        if (text is ['P' or 'p', ..] or ['+', 'P' or 'p', ..])
-            return TryParseIsoDuration(text, out age);
-        age = TimeSpan.Zero;
-        if (text.Length < 3 || text[0] != '-')
-            return false;
-        long? number = null;
-        foreach (char letter in text.AsSpan(1))
-        {
-            if (char.IsAsciiDigit(letter))
-            {
-                number = (number ?? 0) * 10 + letter - '0';
-                if (number > 100_000_000)
-                    return false;
-                continue;
-            }
-
-            TimeSpan? unit = letter switch
-            {
-                's' => TimeSpan.FromSeconds(1),
-                'm' => TimeSpan.FromMinutes(1),
-                'h' => TimeSpan.FromHours(1),
-                'd' => TimeSpan.FromDays(1),
-                'w' => TimeSpan.FromDays(7),
-                _ => null,
-            };
-            if (number is null || unit is null || unit.Value.Ticks * (double)number > TimeSpan.FromDays(300_000).Ticks)
-                return false;
-            age += unit.Value * number.Value;
-            number = null;
-        }
-
-        return number is null && age <= TimeSpan.FromDays(300_000);
-    }
-
-    private static bool TryParseIsoDuration(string text, out TimeSpan age)
-    {
-        try
-        {
-            // What Kafka's tools take, and also months and years.
-            if (!JavaDuration.TryParseAge(text, out age))
-                age = XmlConvert.ToTimeSpan(text);
-            return age <= TimeSpan.FromDays(300_000);
-        }
-        catch (Exception e) when (e is FormatException or OverflowException)
-        {
-            age = default;
-            return false;
-        }
-    }
 }

@@ -105,10 +105,10 @@ internal sealed record MirrorDocument(MirrorDefinition Definition, bool IsPaused
 
     // An age would make another definition in each run.
     private static DateTimeOffset TimeOf(YamlValue value) =>
-        value.AsText() is [not '-', _, _, _, '-', ..] text
-        && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
-            ? time
-            : throw value.Place.Error("expected a time such as 2026-01-31T12:00:00Z");
+        TimeText.ReadAbsolute(value.AsText())
+        ?? throw value.Place.Error(
+            TimeText.Explain(value.AsText()) is { } problem ? $"{value.AsText()} {problem}" : "expected a time such as 2026-01-31T12:00:00Z"
+        );
 
     private static SchemaSource? SchemasOf(YamlValue? from, YamlValue? subjects)
     {

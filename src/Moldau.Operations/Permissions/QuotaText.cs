@@ -1,4 +1,3 @@
-using System.Globalization;
 using Moldau.Client.Admin;
 using Moldau.Operations.Formats;
 
@@ -17,9 +16,11 @@ internal static class QuotaText
     {
         if (key.EndsWith(ByteRate, StringComparison.Ordinal) && ByteSize.TryParse(text, out long bytes))
             return bytes;
-        return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double limit)
+        return Numbers.TryParse(text, out double limit)
             ? limit
-            : throw new UsageException($"{key}={text}: expected a number");
+            : throw new UsageException(
+                Numbers.ExplainSeparators(text) is { } problem ? $"{key}={text} {problem}" : $"{key}={text}: expected a number"
+            );
     }
 
     /// <summary>Returns quotas as a table.</summary>

@@ -7,6 +7,7 @@ using Moldau.Operations.Formats;
 using Moldau.Protocol.Batches;
 using Moldau.Schemas;
 using Moldau.Schemas.Avro;
+using Moldau.Schemas.Json;
 using Moldau.Schemas.Protobuf;
 
 namespace Moldau.Operations.Registries;
@@ -18,15 +19,17 @@ internal sealed class RecordEncoder(RegisteredSchema schema, string? message = n
 {
     private const int JsonDepthMax = 1000;
 
-    /// <summary>Returns the encoder for the latest version of a subject.</summary>
-    /// <exception cref="SchemaException">The schema is invalid.</exception>
-    /// <exception cref="SchemaRegistryException">The subject does not exist, or the registry does not answer.</exception>
-    public static async Task<RecordEncoder> ForAsync(SchemaRegistryClient registry, string subject, CancellationToken cancellation) =>
-        new(await registry.GetLatestAsync(subject, cancellation));
+    private bool hasWarned;
+
+    /// <summary>Gets how strings for Avro's decimals are meant: as numbers, or as bytes in Avro's JSON encoding.</summary>
+    public AvroJsonStyle Style { get; init; }
+
+    /// <summary>Gets what receives doubts about values that are stored; null to skip the checks that only warn.</summary>
+    public Action<string>? Warn { get; init; }
 
     /// <summary>
-    /// Returns the data for a text. A text for an Avro schema of the type string needs no quotes. As in Confluent's serializer by default,
-    /// JSON is not validated against a JSON schema.
+    /// Returns the data for a text. An Avro value that is a single string needs no quotes, because it is decoded without them. As in
+    /// Confluent's serializer by default, JSON that its JSON schema forbids is not refused.
     /// </summary>
     /// <exception cref="SchemaDataException">The schema has no such value.</exception>
     public NullableBytes Encode(NullableBytes text)
@@ -41,11 +44,11 @@ internal sealed class RecordEncoder(RegisteredSchema schema, string? message = n
             case ParsedAvroSchema { Schema: { Type: AvroType.Bytes, LogicalType: null } }:
                 buffer.Write(text.Span);
                 break;
-            case ParsedAvroSchema { Schema.Type: AvroType.String } avro:
+            case ParsedAvroSchema { Schema: { Type: AvroType.String, LogicalType: null } } avro:
                 AvroEncoder.Encode(avro.Schema, TextOf(text), buffer);
                 break;
             case ParsedAvroSchema avro:
-                AvroEncoder.EncodeJson(avro.Schema, TextOf(text), buffer);
+                AvroEncoder.Encode(avro.Schema, ReadAvro(avro.Schema, TextOf(text)), buffer);
                 break;
             case ParsedProtoSchema proto:
                 IReadOnlyList<int> indexes = message is null ? [0] : proto.FindIndexes(message);
@@ -53,7 +56,9 @@ internal sealed class RecordEncoder(RegisteredSchema schema, string? message = n
                 buffer.Write(ProtoEncoder.EncodeJson(proto, proto.FindMessage(indexes), TextOf(text)));
                 break;
             default:
-                RequireJson(TextOf(text));
+                if (FindJsonError(TextOf(text)) is { } error)
+                    throw new SchemaDataException($"the text is no JSON: {error.Message}", error);
+                WarnIfForbidden(text.Span);
                 buffer.Write(text.Span);
                 break;
         }
@@ -61,15 +66,56 @@ internal sealed class RecordEncoder(RegisteredSchema schema, string? message = n
         return buffer.WrittenMemory;
     }
 
-    private static void RequireJson(string text)
+    private object? ReadAvro(AvroSchema avro, string text)
+    {
+        object? value = AvroJson.Read(
+            avro,
+            IsBareString(avro, text) ? $"\"{JsonEncodedText.Encode(text)}\"" : text,
+            Style,
+            out var warnings
+        );
+        foreach (string warning in warnings)
+            Warn?.Invoke(warning);
+        return value;
+    }
+
+    // Damaged JSON and blank lines must not become the string of a union.
+    private static bool IsBareString(AvroSchema avro, string text) =>
+        avro.Type == AvroType.String
+        || (
+            avro.Type is not (AvroType.Record or AvroType.Array or AvroType.Map)
+            && text.AsSpan().Trim() is [not ('{' or '[' or '"'), ..]
+            && (FindJsonError(text) is not null || (avro is AvroUnionSchema union && IsOptionalString(union) && text.Trim() != "null"))
+        );
+
+    private static bool IsOptionalString(AvroUnionSchema union) =>
+        union.Branches.All(static branch => branch.Type is AvroType.Null or AvroType.String);
+
+    private void WarnIfForbidden(ReadOnlySpan<byte> json)
+    {
+        if (Warn is null || hasWarned || schema.Schema is not ParsedJsonSchema rules)
+            return;
+        try
+        {
+            rules.Validate(json);
+        }
+        catch (Exception e) when (e is SchemaDataException or SchemaException)
+        {
+            hasWarned = true;
+            Warn($"the JSON is sent as it is, although {(e is SchemaException ? "it cannot be checked: " : "")}{e.Message}");
+        }
+    }
+
+    private static JsonException? FindJsonError(string text)
     {
         try
         {
             JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = JsonDepthMax }).Dispose();
+            return null;
         }
         catch (JsonException e)
         {
-            throw new SchemaDataException($"the text is no JSON: {e.Message}", e);
+            return e;
         }
     }
 

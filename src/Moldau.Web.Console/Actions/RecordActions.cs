@@ -7,6 +7,7 @@ using Moldau.Operations.Registries;
 using Moldau.Protocol;
 using Moldau.Protocol.Batches;
 using Moldau.Schemas;
+using Moldau.Schemas.Avro;
 using Moldau.Security;
 using Moldau.Web.Pages;
 using Moldau.Web.Records;
@@ -81,14 +82,19 @@ internal static class RecordActions
         if (chosen.Length > 0 && schemas[1] is null)
             throw new PageException(404, $"There is no subject '{chosen}'.");
         string? message = form["message"] is { Length: > 0 } type ? type : null;
-        return (Encode("key", subjects[0], schemas[0], null, key), Encode("value", subjects[1], schemas[1], message, value));
+        AvroJsonStyle style = form["avro-encoding"].Length > 0 ? AvroJsonStyle.Avro : AvroJsonStyle.Readable;
+        RecordEncoder? EncoderOf(RegisteredSchema? schema, string? type) => schema is null ? null : new(schema, type) { Style = style };
+        return (
+            Encode("key", subjects[0], EncoderOf(schemas[0], null), key),
+            Encode("value", subjects[1], EncoderOf(schemas[1], message), value)
+        );
     }
 
-    private static NullableBytes Encode(string part, string subject, RegisteredSchema? schema, string? message, NullableBytes text)
+    private static NullableBytes Encode(string part, string subject, RecordEncoder? encoder, NullableBytes text)
     {
         try
         {
-            return schema is null ? text : new RecordEncoder(schema, message).Encode(text);
+            return encoder is null ? text : encoder.Encode(text);
         }
         catch (Exception e) when (e is SchemaDataException or SchemaException)
         {

@@ -38,6 +38,10 @@ internal static class RecordForm
                 "checked",
                 field("plain").Length > 0
             )}> As typed: without a schema</label>
+            <label class="choice"><input type="checkbox" name="avro-encoding" value="1"{new Flag(
+                "checked",
+                field("avro-encoding").Length > 0
+            )}> Avro's JSON encoding: a string for a decimal has one character for each byte</label>
             <p class="hint">An Avro string takes no quotes. A JSON Schema is not checked.</p><button>Write</button></form>
             """
         );

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Moldau.Operations.Formats;
 
 namespace Moldau.Web.Records;
 
@@ -43,6 +44,9 @@ internal sealed partial class FieldCondition
             : given;
         operandBytes = Encoding.UTF8.GetBytes(operand);
         number = isQuoted ? null : NumberOf(operandBytes);
+        // Such an operand would be compared as text, letter by letter, and select other records than those that are meant.
+        if (!isQuoted && comparison is ['<' or '>', ..] && (Numbers.ExplainSeparators(operand) ?? TimeText.Explain(operand)) is { } problem)
+            throw new PageException(400, $"JSON fields: {operand} {problem}. To compare it as text, quote it.");
     }
 
     /// <summary>Gets whether the field is in the key, and not in the value.</summary>

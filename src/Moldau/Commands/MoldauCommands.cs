@@ -73,7 +73,7 @@ internal static class MoldauCommands
         RootCommand root = Create(args);
         if (Suggestions.AreRequested(args))
             return Suggestions.Print(root, args);
-        ParseResult parsed = root.Parse(args);
+        ParseResult parsed = CommandLineText.Parse(root, args);
         if (HasError(parsed))
             return ReportUsage(parsed);
         try
@@ -109,8 +109,9 @@ internal static class MoldauCommands
         );
     }
 
-    /// <summary>Returns whether a command line does not parse or has a mistyped option among its names.</summary>
-    public static bool HasError(ParseResult parsed) => parsed.Action is ParseErrorAction || UnknownOptions.Find(parsed) is not null;
+    /// <summary>Returns whether a command line does not parse, has a mistyped option among its names, or a number with a comma.</summary>
+    public static bool HasError(ParseResult parsed) =>
+        parsed.Action is ParseErrorAction || (UnknownOptions.Find(parsed) ?? CommandLineText.FindMisreadNumber(parsed)) is not null;
 
     private static int ReportUsage(ParseResult parsed)
     {
@@ -124,6 +125,10 @@ internal static class MoldauCommands
                 unknown
             );
             Terminal.Error($"'{path}' has no command or option '{unknown}'{(nearest is null ? "" : $"; did you mean '{nearest}'?")}");
+        }
+        else if (CommandLineText.FindMisreadNumber(parsed) is { } misread)
+        {
+            Terminal.Error(misread);
         }
         else if (parsed.Errors.Count == 1 && command is { Subcommands.Count: > 0, Action: null })
         {

@@ -37,7 +37,7 @@ internal static class Suggestions
             line = $"{line[..(line.Length - word.Length + equals - 1)]} {word[equals..]}";
         string[] found =
         [
-            .. root.Parse(line)
+            .. root.Parse(line, CommandLineText.Literal)
                 .GetCompletions(line.Length)
                 .Select(static item => item.InsertText ?? item.Label)
                 // Aliases of --help, and one-letter options, which are not shorter to complete than to type.

@@ -5,13 +5,14 @@ using Moldau.Client.Admin;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Groups;
+using Moldau.Output;
 using Moldau.Protocol;
 
 namespace Moldau.Commands.Groups;
 
 /// <summary>
 /// Finds the offsets to which <c>moldau group reset</c> sets a group: a position in the log, a distance from the committed offsets, or the
-/// offsets of another group or in a file. They are kept within the log.
+/// offsets of another group or in a file. They are kept within the log, with a warning.
 /// </summary>
 /// <param name="session">The command's session.</param>
 /// <param name="group">The group.</param>
@@ -41,6 +42,8 @@ internal sealed class NewOffsets(Session session, string group, Dictionary<Topic
 
     // Far beyond any log, and small enough to be added to an offset.
     private const long DistanceMax = long.MaxValue / 2;
+
+    private const int NamedPartitionsMax = 10;
 
     /// <summary>Checks that one of the options is given.</summary>
     /// <exception cref="UsageException">There is none, or several.</exception>
@@ -74,12 +77,27 @@ internal sealed class NewOffsets(Session session, string group, Dictionary<Topic
         }
 
         if (parsed.GetValue(FromFile) is { } path)
-            return await WithinLogAsync(Wanted(OffsetTable.Read(path, group), selected, group));
+            return await WithinLogAsync(Wanted(OffsetTable.Read(path, group, Terminal.Warning), selected, group));
         OffsetArgument position = OffsetArgument.Parse("--to", parsed.GetValue(To)!, session.Time);
         IReadOnlyCollection<TopicPartition> partitions = selected ?? [.. committed.Keys];
-        return partitions.Count > 0
-            ? await LogOffsets.OfAsync(session, "--to", partitions, position)
-            : throw new UsageException($"group '{group}' has no committed offsets: select partitions with --topic");
+        if (partitions.Count == 0)
+            throw new UsageException($"group '{group}' has no committed offsets: select partitions with --topic");
+        if (position.FindFutureWarning("--to", session.Time) is { } future)
+            Terminal.Warning(future);
+        List<CommittedOffset> found = await LogOffsets.OfAsync(session, "--to", partitions, position);
+        WarnOfReplaced(found, each => position.Offset ?? each.Offset);
+        return found;
+    }
+
+    private static void WarnOfReplaced(List<CommittedOffset> offsets, Func<CommittedOffset, long> wanted)
+    {
+        CommittedOffset[] replaced = [.. offsets.Where(each => each.Offset != wanted(each))];
+        foreach (CommittedOffset each in replaced.Take(NamedPartitionsMax))
+            Terminal.Warning(
+                $"{each.Partition}: offset {wanted(each)} is {(wanted(each) > each.Offset ? "beyond the end" : "before the beginning")} of the log, so the new offset is {each.Offset}"
+            );
+        if (replaced.Length > NamedPartitionsMax)
+            Terminal.Warning($"further partitions with an offset outside their log: {replaced.Length - NamedPartitionsMax}");
     }
 
     private static long ParseDistance(string text) =>
@@ -107,12 +125,15 @@ internal sealed class NewOffsets(Session session, string group, Dictionary<Topic
     {
         Dictionary<TopicPartition, long> first = await LogOffsets.ListAsync(session, offsets.Keys, OffsetSpec.Earliest),
             last = await LogOffsets.ListAsync(session, offsets.Keys, OffsetSpec.Latest);
-        return
+        long WantedIn(TopicPartition partition) => change?.Invoke(offsets[partition]) ?? offsets[partition];
+        List<CommittedOffset> found =
         [
-            .. offsets.Select(each => new CommittedOffset(
-                each.Key,
-                Math.Clamp(change?.Invoke(each.Value) ?? each.Value, first[each.Key], Math.Max(first[each.Key], last[each.Key]))
+            .. offsets.Keys.Select(each => new CommittedOffset(
+                each,
+                Math.Clamp(WantedIn(each), first[each], Math.Max(first[each], last[each]))
             )),
         ];
+        WarnOfReplaced(found, each => WantedIn(each.Partition));
+        return found;
     }
 }

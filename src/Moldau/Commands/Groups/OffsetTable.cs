@@ -25,38 +25,58 @@ internal static class OffsetTable
     public static string Line(string? group, CommittedOffset offset) =>
         $"{(group is null ? "" : $"{Quoted(group)},")}{Quoted(offset.Partition.Topic)},{offset.Partition.Partition},{offset.Offset}";
 
-    /// <summary>Reads the offsets for a group from a file. Lines for other groups are skipped.</summary>
+    /// <summary>Reads the offsets for a group from a file.</summary>
+    /// <param name="path">The file.</param>
+    /// <param name="group">The group. Lines for other groups are skipped.</param>
+    /// <param name="warn">Receives which lines have no effect.</param>
     /// <exception cref="UsageException">The file does not exist, or a line is malformed.</exception>
-    public static Dictionary<TopicPartition, long> Read(string path, string group)
+    public static Dictionary<TopicPartition, long> Read(string path, string group, Action<string> warn)
     {
-        if (!File.Exists(path))
-            throw new UsageException($"--from-file {path}: no such file");
-        if (new FileInfo(path).Length > FileBytesMax)
-            throw new UsageException($"--from-file {path}: larger than {ByteSize.Text(FileBytesMax)}");
         Dictionary<TopicPartition, long> offsets = [];
-        int number = 0;
-        foreach (string line in PropertiesText.Decode(File.ReadAllBytes(path)).ReplaceLineEndings("\n").Split('\n'))
+        int others = 0;
+        foreach ((int number, string[] fields) in Rows(path))
         {
-            number++;
-            if (line.Trim() is not { Length: > 0 } text || text.StartsWith('#'))
-                continue;
-            string[] fields = Fields(text);
-            // The names of the columns, if a spreadsheet has added them.
-            if (number == 1 && fields[^1].Equals("offset", StringComparison.OrdinalIgnoreCase))
-                continue;
             if (
                 fields.Length is not (3 or 4)
-                || !int.TryParse(fields[^2], NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
+                || !int.TryParse(fields[^2], NumberStyles.None, CultureInfo.InvariantCulture, out int index)
                 || !long.TryParse(fields[^1], NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
             )
                 throw new UsageException(
                     $"--from-file {path}: line {number}: expected TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET"
                 );
-            if (fields.Length == 3 || fields[0] == group)
-                offsets[new TopicPartition(fields[^3], partition)] = offset;
+            if (fields.Length == 4 && fields[0] != group)
+            {
+                others++;
+                continue;
+            }
+
+            var partition = new TopicPartition(fields[^3], index);
+            if (offsets.TryGetValue(partition, out long earlier) && earlier != offset)
+                warn($"--from-file {path}: line {number} replaces the offset {earlier} that an earlier line has for {partition}");
+            offsets[partition] = offset;
         }
 
-        return offsets.Count > 0 ? offsets : throw new UsageException($"--from-file {path}: no offsets for group '{group}'");
+        if (offsets.Count == 0)
+            throw new UsageException($"--from-file {path}: no offsets for group '{group}'");
+        if (others > 0)
+            warn($"--from-file {path}: ignored {Numbers.Of(others, "line")} for other groups than '{group}'");
+        return offsets;
+    }
+
+    private static IEnumerable<(int Number, string[] Fields)> Rows(string path)
+    {
+        if (!File.Exists(path))
+            throw new UsageException($"--from-file {path}: no such file");
+        if (new FileInfo(path).Length > FileBytesMax)
+            throw new UsageException($"--from-file {path}: larger than {ByteSize.Text(FileBytesMax)}");
+        return PropertiesText
+            .Decode(File.ReadAllBytes(path))
+            .ReplaceLineEndings("\n")
+            .Split('\n', StringSplitOptions.TrimEntries)
+            .Select(static (line, index) => (Number: index + 1, Fields: line.StartsWith('#') ? [] : Fields(line)))
+            // Spreadsheets write empty rows as separators alone, and add the names of the columns.
+            .Where(static row => row.Fields.Any(static field => field.Length > 0))
+            .Where(static (row, index) => index > 0 || !row.Fields[^1].Equals("offset", StringComparison.OrdinalIgnoreCase));
     }
 
     private static string Quoted(string text) =>

@@ -101,7 +101,7 @@ internal static class EventListCommand
     private static long FromMsOf(Session session) =>
         session.Parsed.GetValue(From) is not { } text ? long.MinValue
         : OffsetArgument.TryParseTime(text, session.Time, out DateTimeOffset time) ? time.ToUnixTimeMilliseconds()
-        : throw new UsageException($"--from {text}: expected a time such as 2026-01-31T12:00:00Z or an age such as -1h30m");
+        : throw TimeText.Refusal("--from", text, "a time such as 2026-01-31T12:00:00Z or an age such as -1h30m");
 
     private static void Write(ClusterEvent[] events, bool json)
     {

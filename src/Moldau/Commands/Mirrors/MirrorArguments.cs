@@ -229,9 +229,7 @@ internal static class MirrorArguments
     private static DateTimeOffset? TimeOf(string text, TimeProvider clock) =>
         text is "beginning" or "earliest" ? null
         : !OffsetArgument.TryParseTime(text, clock, out DateTimeOffset time)
-            ? throw new UsageException(
-                $"{Since.Name} {text}: expected beginning, a time such as 2026-01-31T12:00:00Z, or an age such as -7d"
-            )
+            ? throw TimeText.Refusal(Since.Name, text, "beginning, a time such as 2026-01-31T12:00:00Z, or an age such as -7d")
         : time > clock.GetUtcNow() ? throw new UsageException($"{Since.Name} {text}: that time has not come yet; without a zone it is UTC")
         : DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, time.ToUnixTimeMilliseconds()));
 

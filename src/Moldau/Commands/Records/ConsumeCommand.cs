@@ -1,11 +1,11 @@
 using System.CommandLine;
-using System.Text;
 using Moldau.Client.Admin;
 using Moldau.Client.Consuming;
 using Moldau.Client.Sharing;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
 using Moldau.Operations.Records;
+using Moldau.Output;
 
 namespace Moldau.Commands.Records;
 
@@ -27,7 +27,11 @@ internal static class ConsumeCommand
             "Exit before this position, given as for --from, or at the present end if that is earlier. Without --from, start at the beginning.",
         HelpName = "POSITION",
     };
-    private static readonly Option<int?> Last = new("--last", "-l") { Description = "Start with the last N records.", HelpName = "N" };
+    private static readonly Option<int?> Last = new("--last", "-l")
+    {
+        Description = "Start with the last N records that the filters select.",
+        HelpName = "N",
+    };
     private static readonly Option<bool> Beginning = new("--from-beginning") { Description = "Same as --from beginning." };
     private static readonly Option<string?> Group = new("--group", "-g")
     {
@@ -47,18 +51,6 @@ internal static class ConsumeCommand
     };
     private static readonly Option<long?> Max = new("--max", "-n") { Description = "Exit after N records.", HelpName = "N" };
     private static readonly Option<double?> TimeLimit = new("--time-limit") { Description = "Exit after this time.", HelpName = "SECONDS" };
-    private static readonly Option<string> KeySeparator = new("--key-separator", "-K")
-    {
-        Description = "The text between key and value. Default: a tab.",
-        HelpName = "TEXT",
-        DefaultValueFactory = static _ => "\t",
-    };
-    private static readonly Option<string> NullMarker = new("--null-marker")
-    {
-        Description = "The text for a null key or value. Default: empty.",
-        HelpName = "TEXT",
-        DefaultValueFactory = static _ => "",
-    };
     private static readonly Option<bool> ExitAtEnd = new("--exit-at-end", "-e")
     {
         Description = "Exit at the current end of the topics instead of waiting for new records.",
@@ -89,8 +81,8 @@ internal static class ConsumeCommand
             RecordFilter.Grep,
             RecordFormat.Option,
             RecordDecoding.Option,
-            KeySeparator,
-            NullMarker,
+            RecordFormat.KeySeparator,
+            RecordFormat.NullMarker,
             ExitAtEnd,
             Committed,
         };
@@ -113,17 +105,21 @@ internal static class ConsumeCommand
     private static async Task<int> RunAsync(Session session)
     {
         ParseResult parsed = session.Parsed;
+        foreach (string warning in RecordFormat.FindIgnored(parsed))
+            Terminal.Warning(warning);
         if (parsed.GetValue(ShareGroup) is { } shareGroup)
             return await ShareAsync(session, shareGroup);
         OffsetArgument? to = parsed.GetValue(To) is { } text ? OffsetArgument.Parse("--to", text, session.Time) : null,
             from = FromOf(session, to);
         string? group = parsed.GetValue(Group) ?? session.Properties.GetText("group.id");
         Check(parsed, group, from);
+        foreach (string warning in FindIdlePositions(session, group, from, to))
+            Terminal.Warning(warning);
         RecordSelection selection = RecordSelection.Of(session);
         ReadingLimit limit = LimitOf(session);
         ConsumedTopics topics = await ConsumedTopics.FindAsync(session);
         if (from?.Offset is { } offset)
-            await topics.ThrowIfAllEndBeforeAsync(session, "--from", offset);
+            await topics.CheckStartAsync(session, "--from", offset);
         ConsumerOptions options = OptionsOf(session, group, from);
         await using var consumer = new Consumer(session.Client, options with { AutoCommit = false, CommitStart = options.AutoCommit });
         bool exitsAtEnd = parsed.GetValue(ExitAtEnd) || to is not null;
@@ -132,7 +128,7 @@ internal static class ConsumeCommand
                 ? await PartitionEnds.ReadAsync(session, topics.Partitions, options.IsolationLevel, to)
                 : null;
         GroupOffsetCommitter? committer = group is null ? null : new GroupOffsetCommitter(session, consumer, options, from);
-        var run = new ConsumeRun(session, consumer, PrinterOf(session), limit, selection, committer);
+        var run = new ConsumeRun(session, consumer, RecordFormat.PrinterOf(parsed), limit, selection, committer);
         if (committer is not null)
         {
             topics.Subscribe(consumer, committer, includesLater: !exitsAtEnd);
@@ -141,13 +137,26 @@ internal static class ConsumeCommand
 
         consumer.Assign(topics.Partitions);
         await (from ?? new OffsetArgument(null, OffsetSpec.Latest)).SeekAsync(session, consumer, topics.Partitions);
-        return await run.RunAsync(
-            parsed.GetValue(Last) is { } count
-                ? await new LastRecords(session, consumer, options.IsolationLevel, selection).ReadAsync(count, ends!)
-                : [],
-            ends,
-            exitsAtEnd
-        );
+        var last = new LastRecords(session, consumer, options.IsolationLevel, selection);
+        return await run.RunAsync(parsed.GetValue(Last) is { } count ? await last.ReadAsync(count, ends!) : [], ends, exitsAtEnd);
+    }
+
+    // Returns a warning for each position that is ignored, or that selects no record.
+    private static IEnumerable<string> FindIdlePositions(Session session, string? group, OffsetArgument? from, OffsetArgument? to)
+    {
+        ParseResult parsed = session.Parsed;
+        if (parsed.GetValue(Beginning) && parsed.GetValue(From) is { } ignored)
+            yield return $"--from {ignored} is ignored because of --from-beginning";
+        if (from?.FindFutureWarning("--from", session.Time) is { } future)
+            yield return future;
+        if (from?.Offset >= to?.Offset || from?.Time >= to?.Time)
+            yield return "--to is not after --from, so the range is empty";
+        if (group is not null || from is not null || parsed.GetValue(Last) is not null)
+            yield break;
+        if (session.Properties.GetText("auto.offset.reset") is { } reset && !reset.Equals("latest", StringComparison.OrdinalIgnoreCase))
+            yield return $"auto.offset.reset={reset} does not choose the start without --group. Use --from";
+        if (parsed.GetValue(ExitAtEnd))
+            yield return "the default start is the end, so --exit-at-end prints nothing. Add --from beginning or --last N";
     }
 
     // An end alone describes a range from the beginning.
@@ -159,12 +168,14 @@ internal static class ConsumeCommand
         return text is null ? null : OffsetArgument.Parse("--from", text, session.Time);
     }
 
-    private static ReadingLimit LimitOf(Session session) =>
-        new(
-            session.Parsed.GetValue(Max) ?? long.MaxValue,
-            session.Parsed.GetValue(TimeLimit) is { } seconds ? TimeArgument.Wait(TimeLimit.Name, seconds) : null,
-            session.Time
-        );
+    private static ReadingLimit LimitOf(Session session)
+    {
+        long max = session.Parsed.GetValue(Max) ?? long.MaxValue;
+        if (max < 0)
+            Terminal.Warning($"--max {max} prints nothing. For all records, leave it out");
+        TimeSpan? time = session.Parsed.GetValue(TimeLimit) is { } seconds ? TimeArgument.Wait(TimeLimit.Name, seconds) : null;
+        return new ReadingLimit(max, time, session.Time);
+    }
 
     private static async Task<int> ShareAsync(Session session, string group)
     {
@@ -192,7 +203,8 @@ internal static class ConsumeCommand
             options = options with { AcquireMode = AcquireMode.RecordLimit, PollRecordsMax = (int)Math.Min(max, options.PollRecordsMax) };
         await using var consumer = new ShareConsumer(session.Client, options);
         topics.Subscribe(consumer.Subscribe);
-        return await new ShareConsumeRun(session, consumer, PrinterOf(session), LimitOf(session), RecordSelection.Of(session)).RunAsync();
+        RecordPrinter printer = RecordFormat.PrinterOf(session.Parsed);
+        return await new ShareConsumeRun(session, consumer, printer, LimitOf(session), RecordSelection.Of(session)).RunAsync();
     }
 
     private static void Check(ParseResult parsed, string? group, OffsetArgument? from)
@@ -222,15 +234,5 @@ internal static class ConsumeCommand
         if (session.Parsed.GetValue(ProtocolName) is { } protocol)
             options = options with { GroupProtocol = protocol == "consumer" ? GroupProtocol.Consumer : GroupProtocol.Classic };
         return session.Parsed.GetValue(Committed) ? options with { IsolationLevel = IsolationLevel.ReadCommitted } : options;
-    }
-
-    private static RecordPrinter PrinterOf(Session session)
-    {
-        string format = session.Json ? "json" : session.Parsed.GetValue(RecordFormat.Option)!;
-        return new RecordPrinter(
-            format,
-            Encoding.UTF8.GetBytes(session.Parsed.GetValue(KeySeparator)!),
-            Encoding.UTF8.GetBytes(session.Parsed.GetValue(NullMarker)!)
-        );
     }
 }

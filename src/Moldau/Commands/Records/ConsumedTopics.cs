@@ -4,6 +4,7 @@ using Moldau.Client.Clusters;
 using Moldau.Client.Consuming;
 using Moldau.Operations;
 using Moldau.Operations.Formats;
+using Moldau.Output;
 using Moldau.Protocol;
 using Moldau.Security;
 
@@ -77,19 +78,23 @@ internal sealed class ConsumedTopics
 
     /// <summary>
     /// Rejects an offset beyond the end of all partitions, which is a mistake. Partitions that end before it are read from their next record
-    /// on. One without a leader has no known end.
+    /// on. One without a leader has no known end. Warns if the record at the offset was deleted.
     /// </summary>
     /// <exception cref="UsageException">All partitions end before the offset.</exception>
-    public async Task ThrowIfAllEndBeforeAsync(Session session, string option, long offset)
+    public async Task CheckStartAsync(Session session, string option, long offset)
     {
-        IReadOnlyList<ListedOffset> ends = await session.Admin.Partitions.ListOffsetsAsync(
-            Partitions,
-            OffsetSpec.Latest,
-            cancellation: session.Cancellation
-        );
+        IReadOnlyList<ListedOffset> ends = await ListAsync(OffsetSpec.Latest);
         if (ends.Any(static end => end.Error != ErrorCode.None))
             return;
         ListedOffset longest = ends.MaxBy(static end => end.Offset)!;
         OffsetArgument.ThrowIfBeyondEnd(option, offset, longest.Partition, longest.Offset);
+        if ((await ListAsync(OffsetSpec.Earliest)).Where(start => start.Offset > offset).ToArray() is [var first, .. var others])
+            Terminal.Warning(
+                $"{option} {offset}: {first.Partition} begins at offset {first.Offset}, because earlier records were deleted"
+                    + (others.Length > 0 ? $". Other partitions that begin later: {others.Length}" : "")
+            );
+
+        Task<IReadOnlyList<ListedOffset>> ListAsync(OffsetSpec spec) =>
+            session.Admin.Partitions.ListOffsetsAsync(Partitions, spec, cancellation: session.Cancellation);
     }
 }

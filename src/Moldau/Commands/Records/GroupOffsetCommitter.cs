@@ -135,12 +135,15 @@ internal sealed class GroupOffsetCommitter(Session session, Consumer consumer, C
                 .Select(static each => each.Partition),
         ];
         await position.SeekAsync(session, consumer, [.. partitions.Where(partition => !known.Contains(partition))]);
-        if (known.Count == 0 || hasPrintedHint || !Terminal.IsInteractive)
+        if (known.Count == 0 || hasPrintedHint)
             return;
         hasPrintedHint = true;
-        Console.Error.WriteLine(
-            $"Group '{Group}' continues at its committed offsets. To change them: moldau group reset {Group} --to POSITION"
-        );
+        string hint = $"continues at its committed offsets. To change them: moldau group reset {Group} --to POSITION";
+        // Scripts pass beginning or end in every run, as applications set auto.offset.reset.
+        if (position is { Offset: not null } or { Time: not null })
+            Terminal.Warning($"--from is ignored: group '{Group}' {hint}");
+        else if (Terminal.IsInteractive)
+            Console.Error.WriteLine($"Group '{Group}' {hint}");
     }
 
     public async ValueTask RevokedAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)

@@ -1,18 +1,34 @@
 using System.Text;
 using System.Text.Json;
 using Moldau.Client.Producing;
+using Moldau.Operations;
 using Moldau.Operations.Formats;
+using Moldau.Operations.Records;
 using Moldau.Protocol.Batches;
 
 namespace Moldau.Commands.Records;
 
 /// <summary>
-/// Parses JSON objects as written by <c>consume --format json</c>. Uses the key, value, headers and timestamp, and ignores the topic,
-/// partition and offset from which the record was read. Strings become UTF-8, <c>keyBase64</c> and <c>valueBase64</c> hold binary data, and
-/// any other JSON value is stored as its JSON text.
+/// Parses JSON objects as written by <c>consume --format json</c>. Uses the key, value, headers and timestamp, and on request the partition.
+/// Strings become UTF-8, <c>keyBase64</c> and <c>valueBase64</c> hold binary data, and any other JSON value is stored as its JSON text.
 /// </summary>
-internal sealed class JsonLineParser(string topic, int? partition, RecordHeader[] headers) : ILineParser
+/// <param name="defaults">The topic, and the key, partition and headers that the options give to every record.</param>
+/// <param name="warnings">Receives what is ignored.</param>
+/// <param name="timestampUnit">The unit of timestamps; null if none was given.</param>
+internal sealed class JsonLineParser(ProducerRecord defaults, InputWarnings warnings, string? timestampUnit = null) : ILineParser
 {
+    private const int NameCharsMax = 100;
+
+    // The last three say where a record was read.
+    private static readonly string[] RecordFields =
+        ["key", "keyBase64", "value", "valueBase64", "headers", "timestamp", "partition", "topic", "offset", "deliveries"],
+        HeaderFields = ["key", "value", "valueBase64"];
+
+    private readonly RecordTimestamp timestamps = new(timestampUnit, warnings.Add);
+
+    /// <summary>Gets whether a record goes to the partition that its line names.</summary>
+    public bool KeepsPartitions { get; init; }
+
     public ProducerRecord Parse(ReadOnlyMemory<byte> line)
     {
         try
@@ -23,6 +39,10 @@ internal sealed class JsonLineParser(string topic, int? partition, RecordHeader[
         catch (JsonException e)
         {
             throw new InvalidLineException($"invalid JSON at byte {e.BytePositionInLine}");
+        }
+        catch (UsageException e)
+        {
+            throw new InvalidLineException(e.Message);
         }
         catch (FormatException)
         {
@@ -41,48 +61,91 @@ internal sealed class JsonLineParser(string topic, int? partition, RecordHeader[
             || (!record.TryGetProperty("value", out _) && !record.TryGetProperty("valueBase64", out _))
         )
             throw new InvalidLineException("""expected an object with a "value", which is null for a tombstone""");
-        return new ProducerRecord(topic, Bytes(record, "key"), Bytes(record, "value"))
+        WarnOfIgnoredFields(record, RecordFields, "", "To send each line as a value, leave out --format json");
+        if (Find(record, "offset") is null && Find(record, "topic") is { } topic && topic.ToString() != defaults.Topic)
+            warnings.Add($"\"topic\" is ignored: all records go to {defaults.Topic}");
+        NullableBytes key = Bytes(record, "key", "keyBase64");
+        return defaults with
         {
-            Partition = partition,
+            Key = key.HasValue ? key : defaults.Key,
+            Value = Bytes(record, "value", "valueBase64"),
+            Partition = PartitionOf(record),
             Headers = Headers(record),
-            Timestamp = record.TryGetProperty("timestamp", out JsonElement at) ? Time(at) : null,
+            Timestamp = Find(record, "timestamp") is { } at ? timestamps.Read(at) : null,
         };
     }
 
-    // Null lets the producer set the current time, also for timestamps that DateTimeOffset cannot represent.
-    private static DateTimeOffset? Time(JsonElement at) =>
-        at.ValueKind switch
-        {
-            JsonValueKind.Null => null,
-            JsonValueKind.Number => at.TryGetInt64(out long ms) && ms is >= 0 and < 253_402_300_800_000
-                ? DateTimeOffset.FromUnixTimeMilliseconds(ms)
-                : null,
-            _ => throw new InvalidLineException("\"timestamp\" must be a number of milliseconds"),
-        };
-
-    private RecordHeader[] Headers(JsonElement record)
+    private void WarnOfIgnoredFields(JsonElement owner, string[] names, string place, string advice)
     {
-        if (!record.TryGetProperty("headers", out JsonElement own) || own.ValueKind == JsonValueKind.Null)
-            return headers;
-        if (own.ValueKind == JsonValueKind.Object)
-            return [.. headers, .. own.EnumerateObject().Select(static header => new RecordHeader(header.Name, Bytes(header.Value)))];
-        if (own.ValueKind != JsonValueKind.Array)
-            throw new InvalidLineException("\"headers\" must be an array or an object");
-        return [.. headers, .. own.EnumerateArray().Select(static header => new RecordHeader(KeyOf(header), Bytes(header, "value")))];
+        int seen = 0;
+        foreach (JsonProperty field in owner.EnumerateObject())
+        {
+            int index = names.Length - 1;
+            while (index >= 0 && !field.NameEquals(names[index]))
+                index--;
+            if (index < 0)
+                warnings.Add($"the field \"{field.Name[..Math.Min(field.Name.Length, NameCharsMax)]}\"{place} is ignored. {advice}");
+            else if ((seen & (1 << index)) != 0)
+                warnings.Add($"the field \"{names[index]}\"{place} is given twice, and only its last value is used");
+            else
+                seen |= 1 << index;
+        }
     }
 
-    private static string KeyOf(JsonElement header) =>
-        header.ValueKind == JsonValueKind.Object
-        && header.TryGetProperty("key", out JsonElement key)
-        && key.ValueKind == JsonValueKind.String
-            ? key.GetString()!
-            : throw new InvalidLineException("a header has no key");
+    private int? PartitionOf(JsonElement record)
+    {
+        JsonElement? given = Find(record, "partition");
+        int? number = given is { ValueKind: JsonValueKind.Number } field && field.TryGetInt32(out int read) && read >= 0 ? read : null;
+        if (KeepsPartitions)
+            return number ?? throw new InvalidLineException("--keep-partitions needs a \"partition\", which is a number from 0");
+        // The output of consume for a topic with one partition has no distribution that could be lost.
+        if (given is not null && defaults.Partition is null && (number != 0 || Find(record, "offset") is null))
+            warnings.Add("\"partition\" is ignored. To use it, add --keep-partitions");
+        else if (given is not null && defaults.Partition is { } chosen && number != chosen && Find(record, "offset") is null)
+            warnings.Add("\"partition\" is ignored because of --partition");
+        return defaults.Partition;
+    }
 
-    private static NullableBytes Bytes(JsonElement owner, string name) =>
-        owner.TryGetProperty(name, out JsonElement text) ? Bytes(text)
-        : !owner.TryGetProperty(name + "Base64", out JsonElement bytes) || bytes.ValueKind == JsonValueKind.Null ? default
-        : bytes.ValueKind == JsonValueKind.String ? new NullableBytes(bytes.GetBytesFromBase64())
-        : throw new InvalidLineException($"\"{name}Base64\" must be a string");
+    private ReadOnlyMemory<RecordHeader> Headers(JsonElement record)
+    {
+        if (Find(record, "headers") is not { } own)
+            return defaults.Headers;
+        IEnumerable<RecordHeader> headers = own.ValueKind switch
+        {
+            JsonValueKind.Object => own.EnumerateObject().Select(static header => new RecordHeader(header.Name, Bytes(header.Value))),
+            JsonValueKind.Array => own.EnumerateArray().Select(HeaderOf),
+            _ => throw new InvalidLineException("\"headers\" must be an array or an object"),
+        };
+        return (RecordHeader[])[.. defaults.Headers.Span, .. headers];
+    }
+
+    private RecordHeader HeaderOf(JsonElement header)
+    {
+        if (header.ValueKind != JsonValueKind.Object || Find(header, "key") is not { ValueKind: JsonValueKind.String } key)
+            throw new InvalidLineException("a header has no key");
+        WarnOfIgnoredFields(header, HeaderFields, " of a header", "A header has \"key\", and \"value\" or \"valueBase64\"");
+        return new RecordHeader(key.GetString()!, Bytes(header, "value", "valueBase64"));
+    }
+
+    // Programs with typed records write both fields, and null in the one that they do not use.
+    private NullableBytes Bytes(JsonElement owner, string name, string binaryName)
+    {
+        JsonElement? binary = Find(owner, binaryName);
+        if (Find(owner, name) is { } text)
+        {
+            if (binary is not null)
+                warnings.Add($"\"{binaryName}\" is ignored, because \"{name}\" is given too");
+            return Bytes(text);
+        }
+
+        return binary is not { } bytes ? default
+            : bytes.ValueKind == JsonValueKind.String ? new NullableBytes(bytes.GetBytesFromBase64())
+            : throw new InvalidLineException($"\"{binaryName}\" must be a string");
+    }
+
+    // Returns null for a field that is missing or null.
+    private static JsonElement? Find(JsonElement owner, string name) =>
+        owner.TryGetProperty(name, out JsonElement value) && value.ValueKind != JsonValueKind.Null ? value : null;
 
     private static NullableBytes Bytes(JsonElement value) =>
         value.ValueKind switch

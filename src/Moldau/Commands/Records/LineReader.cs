@@ -18,6 +18,9 @@ internal sealed class LineReader(Stream source, int lineBytesMax, bool keepsRetu
     private bool isAtEnd;
     private byte lineEnd = (byte)'\n';
 
+    /// <summary>Gets whether the whole stream is one line, with its line endings.</summary>
+    public bool IsWhole { get; init; }
+
     /// <summary>Gets the number of bytes read from the stream.</summary>
     public long BytesRead { get; private set; }
 
@@ -27,6 +30,8 @@ internal sealed class LineReader(Stream source, int lineBytesMax, bool keepsRetu
     /// <exception cref="IOException">The line exceeds the maximum length, or reading fails.</exception>
     public async ValueTask<ReadOnlyMemory<byte>?> ReadAsync(CancellationToken cancellation)
     {
+        if (IsWhole)
+            return await ReadWholeAsync(cancellation);
         int searched = 0;
         while (true)
         {
@@ -66,6 +71,15 @@ internal sealed class LineReader(Stream source, int lineBytesMax, bool keepsRetu
         buffer = [];
     }
 
+    private async ValueTask<ReadOnlyMemory<byte>?> ReadWholeAsync(CancellationToken cancellation)
+    {
+        if (isAtEnd)
+            return null;
+        while (!isAtEnd)
+            await FillAsync(cancellation);
+        return buffer.AsMemory(0, end);
+    }
+
     // That is known only when the whole input, or more than a line may have, was read without a line feed.
     private bool EndsLinesWithReturns() =>
         !keepsReturns
@@ -85,7 +99,7 @@ internal sealed class LineReader(Stream source, int lineBytesMax, bool keepsRetu
         if (end == buffer.Length)
         {
             if (end >= lineBytesMax)
-                throw new IOException($"a line is longer than {lineBytesMax} bytes");
+                throw new IOException($"{(IsWhole ? "the input" : "a line")} is longer than {lineBytesMax} bytes");
             byte[] larger = ArrayPool<byte>.Shared.Rent(buffer.Length * 2);
             buffer.AsSpan(0, end).CopyTo(larger);
             ArrayPool<byte>.Shared.Return(buffer);

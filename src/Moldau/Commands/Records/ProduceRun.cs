@@ -11,7 +11,7 @@ namespace Moldau.Commands.Records;
 /// Sends the lines of a stream as records. Every line that is read is either delivered or reported with its number. The first signal stops
 /// reading, but lines that were read are still delivered.
 /// </summary>
-internal sealed class ProduceRun(Session session, ProducerOptions options, string topic, ILineParser parser)
+internal sealed class ProduceRun(Session session, ProducerOptions options, string topic, ILineParser parser, InputWarnings warnings)
 {
     /// <summary>The maximum number of deliveries in progress. Bounds the memory and the delay until a failure is noticed.</summary>
     private const int PendingMax = 10_000;
@@ -79,12 +79,13 @@ internal sealed class ProduceRun(Session session, ProducerOptions options, strin
     {
         for (long number = 1; await NextAsync(lines, number) is { } line; number++)
         {
+            warnings.Line = number;
             try
             {
                 pending.Enqueue((number, await send(parser.Parse(line))));
                 bytes += line.Length;
             }
-            catch (InvalidLineException) when (line.Span.Trim(" \t\r"u8).IsEmpty)
+            catch (InvalidLineException) when (!lines.IsWhole && line.Span.Trim(" \t\r"u8).IsEmpty)
             {
                 // Editors leave blank lines. They are records only in a format that has empty ones.
             }

@@ -4,35 +4,25 @@ using Moldau.Protocol.Batches;
 namespace Moldau.Commands.Records;
 
 /// <summary>Parses lines that hold a value, or a key and a value.</summary>
-internal sealed class TextLineParser : ILineParser
+/// <param name="defaults">The topic, and the key, partition and headers that the options give to every record.</param>
+/// <param name="keySeparator">The separator between key and value; null if lines have no key.</param>
+/// <param name="nullMarker">The text that represents a null key or value; null if there is none.</param>
+internal sealed class TextLineParser(ProducerRecord defaults, byte[]? keySeparator, byte[]? nullMarker) : ILineParser
 {
-    public required string Topic { get; init; }
-
-    public required int? Partition { get; init; }
-
-    /// <summary>Gets the separator between key and value; null if lines have no key.</summary>
-    public required byte[]? KeySeparator { get; init; }
-
-    /// <summary>Gets the text that represents a null key or value; null if there is none.</summary>
-    public required byte[]? NullMarker { get; init; }
-
-    public required RecordHeader[] Headers { get; init; }
-
     public ProducerRecord Parse(ReadOnlyMemory<byte> line)
     {
-        NullableBytes key = default;
-        if (KeySeparator is { } separator)
-        {
-            int index = line.Span.IndexOf(separator);
-            if (index < 0)
-                throw new InvalidLineException("the key separator is missing");
-            key = ToBytes(line[..index]);
-            line = line[(index + separator.Length)..];
-        }
-
-        return new ProducerRecord(Topic, key, ToBytes(line)) { Partition = Partition, Headers = Headers };
+        if (keySeparator is null)
+            return defaults with { Value = ToBytes(line) };
+        int index = line.Span.IndexOf(keySeparator);
+        return index < 0
+            ? throw new InvalidLineException("the key separator is missing")
+            : defaults with
+            {
+                Key = ToBytes(line[..index]),
+                Value = ToBytes(line[(index + keySeparator.Length)..]),
+            };
     }
 
     private NullableBytes ToBytes(ReadOnlyMemory<byte> text) =>
-        NullMarker is { } marker && text.Span.SequenceEqual(marker) ? default : new NullableBytes(text);
+        nullMarker is not null && text.Span.SequenceEqual(nullMarker) ? default : new NullableBytes(text);
 }
