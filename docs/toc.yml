@@ -193,6 +193,8 @@
       href: reference/commands.md
     - name: Command line details
       href: reference/command-line.md
+    - name: Times, numbers and values
+      href: reference/input-values.md
     - name: Overview and exit codes
       href: ../src/Moldau/README.md
     - name: Kafka's commands
