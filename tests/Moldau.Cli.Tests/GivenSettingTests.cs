@@ -59,7 +59,7 @@ public sealed class GivenSettingTests(MoldauCli cli)
             ];
         Assert.Equal([Remedy], await RemediesAsync());
         Assert.Contains(Remedy, node.Log, StringComparison.Ordinal);
-        Assert.DoesNotContain("topic move", node.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("--replication-factor", node.Log, StringComparison.Ordinal);
         (await RunAsync(Remedy.Split(' ')[1..])).Succeeded();
         await UntilAsync(async () => await RemediesAsync() is []);
     }
@@ -71,7 +71,7 @@ public sealed class GivenSettingTests(MoldauCli cli)
         1,
         1,
         3,
-        "topic move __transaction_state --replicas 2,1,3",
+        "topic alter __transaction_state --replication-factor 3",
         "topic alter __transaction_state --config min.insync.replicas=2"
     )]
     [InlineData(3, 2, 1, 1, 1)]

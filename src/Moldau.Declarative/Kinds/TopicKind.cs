@@ -194,7 +194,8 @@ internal sealed class TopicKind : ResourceKind
             throw topic.Configs.Place.Error($"the topic '{topic.Name}' has {partitions} partitions, and their number cannot be reduced");
         if (topic.Replicas is { } wanted && wanted != replicas)
             throw topic.Configs.Place.Error(
-                $"the topic '{topic.Name}' has {replicas} replicas, and not {wanted}. Change that with 'moldau topic move', "
+                $"the topic '{topic.Name}' has {replicas} replicas, and not {wanted}. Change that with "
+                    + $"'moldau topic alter {topic.Name} --replication-factor {wanted}', "
                     + $"or leave 'replicas' out"
             );
         return topic.Configs.Compare(existing.ConfigsOf(topic.Name), ConfigSource.DynamicTopic, planner);

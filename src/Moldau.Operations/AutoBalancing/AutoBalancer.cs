@@ -5,6 +5,7 @@ using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
 using Moldau.Operations.Diagnosing;
 using Moldau.Operations.Health;
+using Moldau.Operations.Moving;
 
 namespace Moldau.Operations.AutoBalancing;
 
@@ -71,15 +72,21 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
     // Limits must not slow down replicas that catch up after a failure. Several brokers may do this at once.
     private async Task CleanUpAsync(BalanceClaim claim, AutoBalanceOptions? options)
     {
-        var left = new BalanceRun(cluster, claim, []);
         string? reason =
             !hasEndedRun ? $"broker {claim.Node}, which began them, has stopped"
             : options is null ? "it was turned off"
             : (await ClusterStatus.ReadAsync(cluster)).Faults is [var problem, ..] ? $"the cluster is not healthy: {problem}"
             : null;
-        if (reason is not null && (await cluster.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation)).Any(claim.Owns))
-            report(EventCatalog.BalanceEnded.Of(clusterId).With(EventField.Reason, await left.CancelAsync(reason)));
-        await left.ReleaseAsync();
+        PartitionReassignment[] left = reason is null
+            ? []
+            : [.. (await cluster.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation)).Where(claim.Owns)];
+        if (left.Length > 0)
+        {
+            await MoveExecutor.CancelAsync(cluster, left.Select(static move => move.Partition));
+            report(EventCatalog.BalanceEnded.Of(clusterId).With(EventField.Reason, BalanceClaim.ExplainCancellation(reason!)));
+        }
+
+        await claim.ReleaseAsync(cluster, new ReplicationThrottle(cluster));
     }
 
     private async Task ConsiderAsync(AutoBalanceOptions options, bool isClaimed)
@@ -104,9 +111,13 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
         if (cluster.Time.GetElapsedTime(unevenSince.Value) < options.Delay / (imbalance.Kind == ImbalanceKind.Idle ? IdleDelayDivisor : 1))
             return;
         unevenSince = null;
-        // Only now, because that reads the settings of all topics.
+        // Only now, because these read the settings of all topics.
         if (await new ReplicationThrottle(cluster).IsSetAsync())
             Postpone("somebody has limited replication; 'moldau cluster rebalance --cancel' removes the limits");
+        else if (
+            (await PlanReview.ReadAsync(cluster, view, plan.Moves)).FindingsOf(plan.Moves) is [{ Severity: > Severity.Notice } worst, ..]
+        )
+            Postpone($"its moves would cause a finding ({worst.Rule}), which 'moldau cluster rebalance --dry-run' shows");
         else
             await BeginAsync(plan, imbalance, options);
     }
@@ -123,7 +134,7 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
 
     private async Task BeginAsync(BalancePlan plan, Imbalance imbalance, AutoBalanceOptions options)
     {
-        run = new BalanceRun(cluster, new BalanceClaim(node, [], []), plan.Moves);
+        run = new BalanceRun(cluster, node, plan);
         report(
             EventCatalog
                 .BalanceStarted.Of(clusterId)
@@ -132,7 +143,7 @@ internal sealed class AutoBalancer(IClusterAccess cluster, int node, Action<Occu
                 .With(EventField.Bytes, plan.CopiedBytes)
                 .With(EventField.Limit, options.BytesPerSecond)
         );
-        await run.StartMovesAsync(options.BytesPerSecond);
+        await run.MoveAsync(options.BytesPerSecond);
     }
 
     private async Task ContinueAsync(BalanceRun current, AutoBalanceOptions? options)

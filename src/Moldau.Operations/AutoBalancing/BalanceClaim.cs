@@ -38,8 +38,8 @@ internal sealed record BalanceClaim(int Node, IReadOnlyList<string> Rates, IRead
             : new BalanceClaim(broker, [], []);
     }
 
-    /// <summary>Removes the stored claim.</summary>
-    public static Task RemoveAsync(IClusterAccess cluster) => AlterAsync(cluster, new ConfigChange(Key, ConfigOperation.Delete, null));
+    /// <summary>Returns the end of an event that says why the claimed moves were taken back.</summary>
+    public static string ExplainCancellation(string reason) => $"the remaining moves are cancelled, because {reason}";
 
     /// <summary>Returns the claim for the next moves, or for the same ones at another rate.</summary>
     public BalanceClaim For(IEnumerable<PlannedMove> moves, long rate) =>
@@ -59,6 +59,24 @@ internal sealed record BalanceClaim(int Node, IReadOnlyList<string> Rates, IRead
     /// <summary>Stores this claim.</summary>
     public Task StoreAsync(IClusterAccess cluster) =>
         AlterAsync(cluster, new ConfigChange(Key, ConfigOperation.Set, $"{Node};{string.Join(',', Rates)};{string.Join(',', Moves)}"));
+
+    /// <summary>
+    /// Removes the limits and the stored claim, as far as that is possible now. Limits stay while any move runs, and a broker that is down
+    /// keeps its own: then the claim stays too.
+    /// </summary>
+    public async Task ReleaseAsync(IClusterAccess cluster, ReplicationThrottle throttle)
+    {
+        if (Owns(await throttle.RatesAsync()))
+        {
+            if ((await cluster.Admin.Replicas.ListReassignmentsAsync(cluster.Cancellation)).Count > 0)
+                return;
+            await throttle.ClearAsync();
+            if ((await cluster.Admin.Cluster.DescribeAsync(cluster.Cancellation)).Fenced.Count > 0)
+                return;
+        }
+
+        await AlterAsync(cluster, new ConfigChange(Key, ConfigOperation.Delete, null));
+    }
 
     private static Task AlterAsync(IClusterAccess cluster, ConfigChange change) =>
         cluster.Admin.Configs.AlterAsync(AllBrokers, [change], cancellation: cluster.Cancellation);

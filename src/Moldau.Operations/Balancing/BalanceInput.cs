@@ -39,8 +39,31 @@ internal enum BrokerUse
 /// <param name="Use">What the plan may do with the broker.</param>
 internal sealed record BalancedBroker(int Id, string? Rack = null, BrokerUse Use = BrokerUse.Balanced)
 {
-    /// <summary>Gets the number of bytes that can be copied to the broker.</summary>
+    /// <summary>Gets the number of bytes that can be copied to the broker before a replica has left it.</summary>
     public long Room { get; init; } = long.MaxValue;
+
+    /// <summary>Gets the volumes as they are after the moves in progress; empty if their sizes are unknown.</summary>
+    public IReadOnlyList<BalancedVolume> Volumes { get; init; } = [];
+}
+
+/// <summary>Represents the volume of a log directory for a plan.</summary>
+/// <param name="TotalBytes">The size.</param>
+/// <param name="FreeBytes">The free space.</param>
+/// <param name="Replicas">The size of each replica in the directory.</param>
+/// <param name="IsOpen">Whether the broker may create replicas in the directory, which it does not if that is cordoned.</param>
+internal sealed record BalancedVolume(
+    long TotalBytes,
+    long FreeBytes,
+    IReadOnlyDictionary<TopicPartition, long> Replicas,
+    bool IsOpen = true
+)
+{
+    // Some of the free space is left, for records that arrive during the moves and for replicas that are deleted only after them.
+    private const int ReserveDivisor = 10;
+
+    /// <summary>Returns the number of bytes that can be copied to a broker whose open volumes have this free space.</summary>
+    public static long RoomOf(IEnumerable<long> freeBytes) =>
+        freeBytes.DefaultIfEmpty().Min() is > 0 and var least ? least - (least / ReserveDivisor) : 0;
 }
 
 /// <summary>Represents a partition for a plan.</summary>

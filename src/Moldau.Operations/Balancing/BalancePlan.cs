@@ -17,6 +17,9 @@ internal sealed record PlannedMove(TopicPartition Partition, IReadOnlyList<int> 
 
     /// <summary>Gets the number of bytes that are copied between brokers.</summary>
     public long CopiedBytes => Added.Count() * Bytes;
+
+    /// <summary>Gets whether the move does more than change the order of the replicas.</summary>
+    public bool ChangesBrokers => To.Count != From.Count || Added.Any();
 }
 
 /// <summary>Represents the load of a broker before and after a plan.</summary>
@@ -30,18 +33,28 @@ internal sealed record BrokerForecast(int Id, BrokerLoad Before, BrokerLoad Afte
 /// <param name="Leaders">The number of partitions whose preferred leader is the broker.</param>
 /// <param name="Bytes">The size of all replicas.</param>
 /// <param name="Traffic">The bytes per second that it receives and sends, replication included.</param>
-internal readonly record struct BrokerLoad(int Replicas, int Leaders, long Bytes, long Traffic = 0);
+/// <param name="DiskUsedPercent">How full its fullest volume is; null if that is unknown.</param>
+internal readonly record struct BrokerLoad(int Replicas, int Leaders, long Bytes, long Traffic = 0, int? DiskUsedPercent = null);
 
 /// <summary>Represents the moves that lead from one placement of replicas to another.</summary>
 /// <param name="Moves">The partitions whose replicas change, those of internal topics last.</param>
 /// <param name="Brokers">The load of each broker, ordered by node id.</param>
-/// <param name="Unmovable">The partitions with a replica that must leave its broker, but has no other broker to go to.</param>
+/// <param name="Unmovable">The partitions that must change, but for which no broker is left.</param>
 internal sealed record BalancePlan(
     IReadOnlyList<PlannedMove> Moves,
     IReadOnlyList<BrokerForecast> Brokers,
     IReadOnlyList<TopicPartition> Unmovable
 )
 {
+    /// <summary>
+    /// Gets the moves in the order of execution. A stage needs the disk space that those before it free, so a partition can be in several.
+    /// Most plans have one stage.
+    /// </summary>
+    public IReadOnlyList<IReadOnlyList<PlannedMove>> Stages { get; init; } = [Moves];
+
+    /// <summary>Gets the node ids of the brokers that would get more if their disks allowed it.</summary>
+    public IReadOnlyList<int> ShortOfSpace { get; init; } = [];
+
     /// <summary>Gets the number of bytes that are copied between brokers.</summary>
-    public long CopiedBytes => Moves.Sum(static move => move.CopiedBytes);
+    public long CopiedBytes => Stages.Sum(static stage => stage.Sum(static move => move.CopiedBytes));
 }

@@ -1,30 +1,27 @@
 namespace Moldau.Operations.Balancing;
 
 /// <summary>
-/// Plans where the replicas of a cluster go. Pure: the same input gives the same plan. A plan keeps the replication factor of each
-/// partition, and repeating it on its own result changes nothing.
+/// Plans where the replicas of a cluster go. Pure: the same input gives the same plan. Repeating a plan on its own result changes nothing.
 /// </summary>
 internal static class BalancePlanner
 {
-    private const int RoundsMax = 10;
+    private const int PassesMax = 10;
 
     /// <summary>
-    /// Plans an even spread. Replicas of a partition are spread over the racks first, then each broker gets a similar number of replicas,
-    /// then of bytes, of leaders and of traffic. Drained brokers lose all replicas. A cluster that is even within a tolerance stays as it
-    /// is, because each move costs network and disk.
+    /// Plans an even spread. Nearly full disks are relieved, and the replicas of a partition are spread over the racks. Then each broker
+    /// gets a similar number of replicas, of bytes, of leaders and of traffic, as far as its disks allow it. No disk becomes nearly full,
+    /// and no spread over racks worse, except to empty a drained broker. A cluster that is even within a tolerance stays as it is, because
+    /// each move costs network and disk.
     /// </summary>
-    public static BalancePlan Rebalance(IReadOnlyList<BalancedBroker> brokers, IReadOnlyList<BalancedPartition> partitions)
-    {
-        var placement = new Placement(brokers, partitions);
-        List<int> unmovable = Evacuation.Run(placement);
-        int round = 0;
-        do
+    public static BalancePlan Rebalance(IReadOnlyList<BalancedBroker> brokers, IReadOnlyList<BalancedPartition> partitions) =>
+        PlanRounds.Run(brokers, partitions, static placement =>
         {
+            List<int> unmovable = Evacuation.Run(placement);
+            DiskRelief.Run(placement);
             SpreadReplicas(placement);
-            LeaderSpread.Run(placement);
-        } while (++round < RoundsMax && TrafficSpread.Run(placement, mayCopy: true));
-        return placement.ToPlan(unmovable);
-    }
+            SpreadLeaders(placement, mayCopy: true);
+            return unmovable;
+        });
 
     /// <summary>Plans to move only the replicas of drained brokers.</summary>
     public static BalancePlan Drain(IReadOnlyList<BalancedBroker> brokers, IReadOnlyList<BalancedPartition> partitions)
@@ -41,24 +38,38 @@ internal static class BalancePlanner
     }
 
     /// <summary>Plans an even spread of the preferred leaders, without copying data.</summary>
-    public static BalancePlan SpreadLeaders(IReadOnlyList<BalancedBroker> brokers, IReadOnlyList<BalancedPartition> partitions)
+    public static BalancePlan SpreadLeaders(IReadOnlyList<BalancedBroker> brokers, IReadOnlyList<BalancedPartition> partitions) =>
+        PlanRounds.Run(brokers, partitions, static placement =>
+        {
+            SpreadLeaders(placement, mayCopy: false);
+            return [];
+        });
+
+    /// <summary>Plans to give all partitions of a topic a replication factor, over as many racks as possible.</summary>
+    public static BalancePlan ChangeFactor(
+        IReadOnlyList<BalancedBroker> brokers,
+        IReadOnlyList<BalancedPartition> partitions,
+        string topic,
+        int factor
+    )
     {
         var placement = new Placement(brokers, partitions);
-        int round = 0;
-        do
-        {
-            LeaderSpread.Run(placement);
-        } while (++round < RoundsMax && TrafficSpread.Run(placement, mayCopy: false));
-        return placement.ToPlan([]);
+        return placement.ToPlan(FactorChange.Run(placement, topic, factor));
     }
 
     private static void SpreadReplicas(Placement placement)
     {
         // An exchange for the sake of bytes can open the way for a replica that racks held back.
         for (
-            int round = 0;
-            round < RoundsMax && (RackSpread.Run(placement) | ReplicaSpread.Run(placement) | ByteSpread.Run(placement));
-            round++
+            int pass = 0;
+            pass < PassesMax && (RackSpread.Run(placement) | ReplicaSpread.Run(placement) | ByteSpread.Run(placement));
+            pass++
         ) { }
+    }
+
+    private static void SpreadLeaders(Placement placement, bool mayCopy)
+    {
+        LeaderSpread.Run(placement);
+        TrafficSpread.Run(placement, mayCopy);
     }
 }

@@ -73,6 +73,8 @@ internal static class ByteSpread
                     gain = Math.Min(shift, difference - shift);
                 if (gain <= best || gain < (placement.BytesOf(large) + sizes[i]) / GainDivisor)
                     continue;
+                if (!placement.CanAffordExchange(large, heavy, smalls[i], light))
+                    continue;
                 best = gain;
                 found = (large, smalls[i]);
             }

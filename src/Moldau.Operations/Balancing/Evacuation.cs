@@ -1,6 +1,8 @@
 namespace Moldau.Operations.Balancing;
 
-/// <summary>Moves all replicas off drained brokers, each to the broker with the best rack and the fewest replicas.</summary>
+/// <summary>
+/// Moves all replicas off drained brokers, each to the broker with the best rack, enough disk space and the fewest replicas.
+/// </summary>
 internal static class Evacuation
 {
     /// <summary>Returns the partitions with a replica for which no broker is left.</summary>
@@ -41,23 +43,9 @@ internal static class Evacuation
     }
 
     private static PlacedBroker? Target(Placement placement, int partition, PlacedBroker from) =>
-        placement
-            .Brokers.Where(to =>
-                to.Use is BrokerUse.Balanced or BrokerUse.Avoided
-                && !placement.IsOn(partition, to)
-                && placement.Fits(partition, to)
-                && placement.ReplicasOf(partition).All(static broker => broker.Use != BrokerUse.Closed)
-            )
-            .MinBy(to =>
-                (
-                    to.Use == BrokerUse.Avoided,
-                    placement.Neighbours(partition, from, to),
-                    to.Replicas,
-                    to.ReplicasOf(placement.TopicOf(partition)),
-                    to.Bytes,
-                    to.Id
-                )
-            );
+        placement.ReplicasOf(partition).Any(static broker => broker.Use == BrokerUse.Closed)
+            ? null
+            : placement.HomeFor(partition, from, to => (to.Replicas, to.ReplicasOf(placement.TopicOf(partition))));
 
     private static PlacedBroker? LeastLeading(Placement placement, int partition, PlacedBroker current) =>
         placement

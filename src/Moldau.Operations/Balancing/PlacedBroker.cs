@@ -35,7 +35,23 @@ internal sealed class PlacedBroker(int index, BalancedBroker broker, int rack)
     /// <summary>Gets or sets the size of the replicas that the plan copies to the broker.</summary>
     public long Copied { get; set; }
 
-    public BrokerLoad Load => new(Replicas, Leaders, Bytes, Traffic);
+    public DiskSpace Disk { get; } = new(broker.Volumes);
+
+    /// <summary>Gets or sets whether the broker was denied a replica for lack of disk space.</summary>
+    public bool IsShortOfSpace { get; set; }
+
+    public BrokerLoad Load => new(Replicas, Leaders, Bytes, Traffic, Disk.UsedPercent);
+
+    /// <summary>Returns the broker as a later plan finds it, when all moves have ended.</summary>
+    public BalancedBroker ToBalanced()
+    {
+        BalancedVolume[] volumes = Disk.ToVolumes();
+        long room =
+            volumes.Length > 0 ? BalancedVolume.RoomOf(volumes.Where(static each => each.IsOpen).Select(static each => each.FreeBytes))
+            : Room == long.MaxValue ? Room
+            : Room - Copied;
+        return broker with { Room = room, Volumes = volumes };
+    }
 
     /// <summary>Returns the number of replicas of a topic.</summary>
     public int ReplicasOf(string topic) => topics.GetValueOrDefault(topic);

@@ -1,12 +1,8 @@
-using Moldau.Operations.Formats;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Balancing;
 
-/// <summary>
-/// Holds the placement of all replicas while a plan is made. Never puts two replicas of a partition on one broker, and never changes their
-/// number.
-/// </summary>
+/// <summary>Holds the placement of all replicas while a plan is made. Never puts two replicas of a partition on one broker.</summary>
 internal sealed class Placement
 {
     private const long BusyBytesPerSecond = 1024;
@@ -44,16 +40,12 @@ internal sealed class Placement
         {
             Invariant.That(replicas[partition].Distinct().Count() == replicas[partition].Length);
             foreach (int broker in replicas[partition])
-            {
                 Brokers[broker].Add(partition, TopicOf(partition), BytesOf(partition));
-                Brokers[broker].Traffic += TrafficOf(partition, Brokers[broker]);
-            }
-
-            if (replicas[partition].Length > 0)
-                Brokers[replicas[partition][0]].Leaders++;
+            Count(partition, 1);
         }
 
         before = [.. Brokers.Select(static broker => broker.Load)];
+        FillCeiling = Tolerance.Fill(Balanced);
     }
 
     public int Partitions => partitions.Count;
@@ -63,6 +55,11 @@ internal sealed class Placement
 
     /// <summary>Gets the brokers that can receive replicas.</summary>
     public IReadOnlyList<PlacedBroker> Balanced { get; }
+
+    /// <summary>Gets the share of its disk space up to which a broker gets replicas for the sake of an even load.</summary>
+    public double FillCeiling { get; }
+
+    public TopicPartition IdOf(int partition) => partitions[partition].Partition;
 
     public string TopicOf(int partition) => partitions[partition].Partition.Topic;
 
@@ -93,6 +90,10 @@ internal sealed class Placement
     public bool CanLead(int partition, PlacedBroker broker) =>
         broker.Use is BrokerUse.Balanced or BrokerUse.Closed or BrokerUse.Avoided && partitions[partition].InSync.Contains(broker.Id);
 
+    /// <summary>Returns whether a broker runs and has all records of a partition.</summary>
+    public bool IsInSync(int partition, PlacedBroker broker) =>
+        broker.Use != BrokerUse.Unavailable && partitions[partition].InSync.Contains(broker.Id);
+
     /// <summary>Returns whether a broker leads a partition now, preferred or not.</summary>
     public bool Leads(int partition, PlacedBroker broker) => partitions[partition].Leader == broker.Id;
 
@@ -100,32 +101,73 @@ internal sealed class Placement
     public bool IsFixed(int partition) => isFixed[partition];
 
     /// <summary>
-    /// Returns whether a broker has room for a replica. What leaves the broker gives no room, because it is deleted last.
+    /// Returns whether a broker has room for the copy of a replica. What leaves the broker gives no room, because it is deleted last.
     /// </summary>
-    public bool Fits(int partition, PlacedBroker to) => BytesOf(partition) <= to.Room - to.Copied || WasOn(partition, to);
+    public bool Fits(int partition, PlacedBroker to) =>
+        Note(to, (to.Room > 0 && BytesOf(partition) <= to.Room - to.Copied) || WasOn(partition, to));
+
+    /// <summary>Returns whether the doctor would find nothing new about the disks of a broker that gets a replica.</summary>
+    public bool StaysHealthy(int partition, PlacedBroker to) => Note(to, to.Disk.StaysHealthy(BytesOf(partition)));
+
+    /// <summary>Returns whether a broker can spare the disk space for a replica that only evens out the load.</summary>
+    /// <param name="partition">The partition that the broker gets.</param>
+    /// <param name="to">The broker.</param>
+    /// <param name="leaving">The partition that it gives in exchange; null for none.</param>
+    public bool CanAfford(int partition, PlacedBroker to, int? leaving = null) =>
+        Note(
+            to,
+            to.Disk.StaysWithin(FillCeiling, BytesOf(partition) - (leaving is { } given ? BytesOf(given) : 0))
+                && to.Disk.StaysHealthy(BytesOf(partition), leaving is { } other ? IdOf(other) : null)
+        );
+
+    /// <summary>Returns whether two brokers can spare the disk space for an exchange of replicas.</summary>
+    public bool CanAffordExchange(int given, PlacedBroker from, int taken, PlacedBroker to) =>
+        CanAfford(given, to, taken) && CanAfford(taken, from, given);
 
     /// <summary>
     /// Returns how many other replicas of a partition would share the rack of <paramref name="at"/>, if the replica on
-    /// <paramref name="moved"/> were there.
+    /// <paramref name="moved"/>, or a further one, were there. Replicas that have to leave do not count.
     /// </summary>
-    public int Neighbours(int partition, PlacedBroker moved, PlacedBroker at)
+    public int Neighbours(int partition, PlacedBroker? moved, PlacedBroker at)
     {
         int count = 0;
         foreach (int index in replicas[partition])
         {
-            if (index != moved.Index && Brokers[index].Rack == at.Rack)
+            if (index != moved?.Index && Brokers[index].Rack == at.Rack && Brokers[index].Use != BrokerUse.Drained)
                 count++;
         }
 
         return count;
     }
 
-    /// <summary>Returns whether a replica can move to a broker, without a worse spread over the racks.</summary>
+    /// <summary>Returns whether a replica can be copied to a broker, without a worse spread over the racks.</summary>
     public bool CanMove(int partition, PlacedBroker from, PlacedBroker to) =>
         !IsFixed(partition)
         && !IsOn(partition, to)
-        && Fits(partition, to)
-        && Neighbours(partition, from, to) <= Neighbours(partition, from, from);
+        && Neighbours(partition, from, to) <= Neighbours(partition, from, from)
+        && Fits(partition, to);
+
+    /// <summary>
+    /// Returns the best broker for a replica that needs one; null if none has room. A worse rack or a nearly full disk is the last resort.
+    /// </summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="from">The broker that the replica leaves; null for a further replica.</param>
+    /// <param name="load">Orders brokers that are otherwise equal, the best first.</param>
+    public PlacedBroker? HomeFor(int partition, PlacedBroker? from, Func<PlacedBroker, (int, int)> load) =>
+        Brokers
+            .Where(to => to.Use is BrokerUse.Balanced or BrokerUse.Avoided && !IsOn(partition, to) && Fits(partition, to))
+            .MinBy(to =>
+                (
+                    to.Use == BrokerUse.Avoided,
+                    Neighbours(partition, from, to),
+                    !StaysHealthy(partition, to),
+                    // Among disks that are all too full, the emptiest one.
+                    CanAfford(partition, to) ? 0 : (double)(to.Disk.UsedBytes + BytesOf(partition)) / to.Disk.TotalBytes,
+                    load(to),
+                    to.Bytes,
+                    to.Id
+                )
+            );
 
     /// <summary>Moves a replica. The new replica takes the place of the old one in the order of leadership.</summary>
     public void Move(int partition, PlacedBroker from, PlacedBroker to)
@@ -135,17 +177,29 @@ internal sealed class Placement
         long traffic = TrafficOf(partition, from);
         from.Traffic -= traffic;
         to.Traffic += traffic;
-        from.Remove(partition, TopicOf(partition), BytesOf(partition));
-        to.Add(partition, TopicOf(partition), BytesOf(partition));
-        if (!WasOn(partition, from))
-            from.Copied -= BytesOf(partition);
-        if (!WasOn(partition, to))
-            to.Copied += BytesOf(partition);
+        Leave(partition, from);
+        Enter(partition, to);
         replicas[partition][position] = to.Index;
         if (position > 0)
             return;
         from.Leaders--;
         to.Leaders++;
+    }
+
+    /// <summary>Adds a replica, as the last one in the order of leadership.</summary>
+    public void Add(int partition, PlacedBroker to)
+    {
+        Invariant.That(!IsOn(partition, to));
+        Enter(partition, to);
+        Resize(partition, [.. replicas[partition], to.Index]);
+    }
+
+    /// <summary>Removes one of several replicas.</summary>
+    public void Remove(int partition, PlacedBroker from)
+    {
+        Invariant.That(IsOn(partition, from) && replicas[partition].Length > 1);
+        Leave(partition, from);
+        Resize(partition, [.. replicas[partition].Where(index => index != from.Index)]);
     }
 
     /// <summary>Makes a replica the preferred leader of its partition.</summary>
@@ -172,22 +226,60 @@ internal sealed class Placement
     }
 
     /// <summary>Returns the changes since the placement was created.</summary>
-    public BalancePlan ToPlan(IReadOnlyList<int> unmovable)
+    public BalancePlan ToPlan(IReadOnlyList<int> unmovable) =>
+        new(
+            Layout.Moves(partitions, CurrentPartitions()),
+            [.. Brokers.Select(broker => new BrokerForecast(broker.Id, before[broker.Index], broker.Load))],
+            [.. unmovable.Select(IdOf)]
+        );
+
+    /// <summary>Returns the cluster as a later plan finds it, when all moves have ended.</summary>
+    public Layout ToLayout() => new([.. Brokers.Select(static broker => broker.ToBalanced())], CurrentPartitions());
+
+    private BalancedPartition[] CurrentPartitions() =>
+        [.. partitions.Select((given, index) => given with { Replicas = [.. ReplicasOf(index).Select(static broker => broker.Id)] })];
+
+    private void Enter(int partition, PlacedBroker to)
     {
-        List<PlannedMove> moves = [];
-        for (int partition = 0; partition < replicas.Length; partition++)
+        to.Add(partition, TopicOf(partition), BytesOf(partition));
+        if (WasOn(partition, to))
         {
-            BalancedPartition given = partitions[partition];
-            int[] to = [.. ReplicasOf(partition).Select(static broker => broker.Id)];
-            if (!to.SequenceEqual(given.Replicas))
-                moves.Add(new PlannedMove(given.Partition, given.Replicas, to, given.Bytes) { Traffic = given.BytesIn + given.BytesOut });
+            to.Disk.Restore(IdOf(partition));
+            return;
         }
 
-        return new BalancePlan(
-            [.. moves.OrderBy(static move => TopicOrder.IsInternal(move.Partition.Topic))],
-            [.. Brokers.Select(broker => new BrokerForecast(broker.Id, before[broker.Index], broker.Load))],
-            [.. unmovable.Select(index => partitions[index].Partition)]
-        );
+        to.Copied += BytesOf(partition);
+        to.Disk.Add(IdOf(partition), BytesOf(partition));
+    }
+
+    private void Leave(int partition, PlacedBroker from)
+    {
+        from.Remove(partition, TopicOf(partition), BytesOf(partition));
+        from.Disk.Remove(IdOf(partition));
+        if (!WasOn(partition, from))
+            from.Copied -= BytesOf(partition);
+    }
+
+    // What the leader sends depends on the number of replicas.
+    private void Resize(int partition, int[] order)
+    {
+        Count(partition, -1);
+        replicas[partition] = order;
+        Count(partition, 1);
+    }
+
+    private void Count(int partition, int sign)
+    {
+        foreach (PlacedBroker broker in ReplicasOf(partition))
+            broker.Traffic += sign * TrafficOf(partition, broker);
+        if (replicas[partition].Length > 0)
+            LeaderOf(partition).Leaders += sign;
+    }
+
+    private static bool Note(PlacedBroker broker, bool hasSpace)
+    {
+        broker.IsShortOfSpace |= !hasSpace;
+        return hasSpace;
     }
 
     private bool WasOn(int partition, PlacedBroker broker) => partitions[partition].Replicas.Contains(broker.Id);

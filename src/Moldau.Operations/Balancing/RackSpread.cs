@@ -38,11 +38,19 @@ internal static class RackSpread
             PlacedBroker? to = placement
                 .Balanced.Where(to =>
                     !placement.IsOn(partition, to)
-                    && placement.Fits(partition, to)
                     && placement.Neighbours(partition, from, to) < neighbours
+                    && placement.Fits(partition, to)
+                    && placement.StaysHealthy(partition, to)
                 )
                 .MinBy(to =>
-                    (placement.Neighbours(partition, from, to), to.Replicas, to.ReplicasOf(placement.TopicOf(partition)), to.Bytes, to.Id)
+                    (
+                        placement.Neighbours(partition, from, to),
+                        !placement.CanAfford(partition, to),
+                        to.Replicas,
+                        to.ReplicasOf(placement.TopicOf(partition)),
+                        to.Bytes,
+                        to.Id
+                    )
                 );
             if (to is not null)
                 return (from, to);

@@ -35,7 +35,7 @@ internal static class ReplicaSpread
                 foreach (int partition in chosen)
                 {
                     // The first one always fits. Together they may need more room than there is.
-                    if (placement.Fits(partition, to))
+                    if (placement.Fits(partition, to) && placement.CanAfford(partition, to))
                         placement.Move(partition, from, to);
                 }
 
@@ -60,7 +60,7 @@ internal static class ReplicaSpread
     {
         long wanted = Math.Max(0, (from.Bytes - to.Bytes) / 2 / count);
         return from
-            .Partitions.Where(partition => placement.CanMove(partition, from, to))
+            .Partitions.Where(partition => placement.CanMove(partition, from, to) && placement.CanAfford(partition, to))
             .GroupBy(placement.TopicOf, StringComparer.Ordinal)
             // Each partition that moves lowers the difference of its topic by two.
             .SelectMany(topic =>

@@ -15,6 +15,18 @@ internal static class Tolerance
     // Traffic varies from minute to minute.
     private const int TrafficDivisor = 5;
 
+    // Below this share, the size of a disk is no reason to give its broker less load than the others.
+    private const double HarmlessFill = 0.5;
+
+    /// <summary>Returns the share of its disk space up to which a broker may be filled: ten points above the average, or half.</summary>
+    public static double Fill(IReadOnlyList<PlacedBroker> brokers)
+    {
+        PlacedBroker[] known = [.. brokers.Where(static broker => broker.Disk.Count > 0)];
+        double used = known.Sum(static broker => (double)broker.Disk.UsedBytes),
+            total = known.Sum(static broker => (double)broker.Disk.TotalBytes);
+        return known.Length == 0 ? 1 : Math.Max(HarmlessFill, (used / total) + (1.0 / Divisor));
+    }
+
     /// <summary>Returns the accepted difference between the numbers of replicas of two brokers.</summary>
     public static int Replicas(IReadOnlyList<PlacedBroker> brokers) =>
         Math.Max(1, brokers.Sum(static broker => broker.Replicas) / brokers.Count / Divisor);

@@ -73,7 +73,9 @@ internal sealed class TrafficSpread
             from given in Movable(busy, quiet).OrderByDescending(partition => placement.TrafficOf(partition, busy)).Take(Tries)
             from taken in returns[placement.IsLedBy(given, busy)]
             select new Exchange(given, taken, placement.TrafficOf(given, busy) - placement.TrafficOf(taken, quiet));
-        if (Best(options, busy, quiet, each => KeepsBytesEven(each, busy, quiet)) is not { } best)
+        bool IsAllowed(Exchange each) =>
+            KeepsBytesEven(each, busy, quiet) && placement.CanAffordExchange(each.Given, busy, each.Taken!.Value, quiet);
+        if (Best(options, busy, quiet, IsAllowed) is not { } best)
             return false;
         placement.Move(best.Given, busy, quiet);
         placement.Move(best.Taken!.Value, quiet, busy);

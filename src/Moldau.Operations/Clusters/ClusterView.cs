@@ -79,6 +79,25 @@ internal sealed record ClusterView(
         };
     }
 
+    /// <summary>
+    /// Reads as much of the cluster as the user may see, for a change of single topics. Brokers that refuse the user count as unreachable.
+    /// </summary>
+    /// <exception cref="KafkaException">The cluster has no controller, or no broker answers.</exception>
+    public static async Task<ClusterView> ReadVisibleAsync(IClusterAccess session)
+    {
+        ClusterDescription cluster = await session.Admin.Cluster.DescribeAsync(session.Cancellation);
+        (IReadOnlyList<TopicMetadata> topics, IReadOnlyDictionary<TopicPartition, PartitionReassignment> moving) =
+            await OngoingReassignments.ReadAsync(session);
+        BrokerSurvey brokers = await BrokerSurvey.ReadAsync(session, cluster);
+        return new ClusterView(cluster, topics, brokers.Directories, moving)
+        {
+            Refusals = brokers.Refusals,
+            Reports = brokers.Reports,
+            Differences = await SettingComparison.ReadAsync(session, brokers),
+            Delays = brokers.Delays,
+        };
+    }
+
     /// <summary>Reads the log directories of all brokers. A broker that is down is omitted.</summary>
     /// <exception cref="KafkaException">A broker that runs could not be asked.</exception>
     public static async Task<IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>>> ReadDirectoriesAsync(
@@ -107,9 +126,15 @@ internal sealed record ClusterView(
     {
         Dictionary<TopicPartition, long> sizes = Sizes();
         BrokerEndpoint[] registered = [.. Cluster.Brokers, .. Cluster.Fenced];
+        ClusterView settled = MoveForecast.After(this, []);
         return
         [
-            .. registered.Select(broker => ToPlan(broker, drained.Contains(broker.Id), sizes)),
+            .. registered.Select(broker =>
+                ToPlan(broker, drained.Contains(broker.Id), sizes) with
+                {
+                    Volumes = DiskRoom.VolumesOf(settled.Directories.GetValueOrDefault(broker.Id, [])),
+                }
+            ),
             // Their registrations were removed, but not their replicas.
             .. drained
                 .Except(registered.Select(static broker => broker.Id))

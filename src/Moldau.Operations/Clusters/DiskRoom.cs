@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Operations.Balancing;
 using Moldau.Protocol;
 
 namespace Moldau.Operations.Clusters;
@@ -9,9 +10,6 @@ namespace Moldau.Operations.Clusters;
 /// </summary>
 internal static class DiskRoom
 {
-    // Some of the free space is left, for records that arrive during the moves and for replicas that are deleted only after them.
-    private const int ReserveDivisor = 10;
-
     /// <summary>
     /// Returns the number of bytes that can be copied to a broker; <see cref="long.MaxValue"/> if it does not report its free space.
     /// </summary>
@@ -32,10 +30,29 @@ internal static class DiskRoom
         ];
         if (free.Any(static bytes => bytes < 0))
             return long.MaxValue;
-        long room = free.Length == 0 ? 0 : free.Min() - (free.Min() / ReserveDivisor);
+        long room = BalancedVolume.RoomOf(free);
         ILookup<TopicPartition, long> copied = directories
             .SelectMany(static directory => directory.Replicas)
             .ToLookup(static replica => replica.Partition, static replica => replica.Bytes);
         return Math.Max(0, room - copying.Sum(partition => Math.Max(0, sizes.GetValueOrDefault(partition) - copied[partition].Sum())));
+    }
+
+    /// <summary>Returns the volumes of the log directories that work; none if the size of one is unknown.</summary>
+    public static BalancedVolume[] VolumesOf(IReadOnlyList<LogDirDescription> directories)
+    {
+        LogDirDescription[] working = [.. directories.Where(static directory => directory.Error == ErrorCode.None)];
+        return Array.Exists(working, static directory => directory.TotalBytes <= 0)
+            ? []
+            :
+            [
+                .. working.Select(static directory => new BalancedVolume(
+                    directory.TotalBytes,
+                    directory.UsableBytes,
+                    directory
+                        .Replicas.AggregateBy(static each => each.Partition, 0L, static (sum, each) => sum + each.Bytes)
+                        .ToDictionary(),
+                    !directory.IsCordoned
+                )),
+            ];
     }
 }

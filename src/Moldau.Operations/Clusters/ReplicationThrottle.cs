@@ -24,15 +24,22 @@ internal sealed class ReplicationThrottle(IClusterAccess session)
     private readonly Dictionary<ConfigResource, string[]> written = [];
 
     /// <summary>Sets the rate of each broker, and applies it to planned moves and to those in progress.</summary>
-    public Task SetAsync(long bytesPerSecond, BalancePlan plan, IReadOnlyDictionary<TopicPartition, PartitionReassignment> inProgress) =>
+    public Task SetAsync(
+        long bytesPerSecond,
+        IEnumerable<PlannedMove> moves,
+        IReadOnlyDictionary<TopicPartition, PartitionReassignment> inProgress
+    ) =>
         SetAsync(
             bytesPerSecond,
             [
-                .. plan
-                    .Moves.Select(move => OngoingReassignments.Forecast(move, inProgress.GetValueOrDefault(move.Partition)))
-                    .UnionBy(inProgress.Values, static each => each.Partition),
+                .. moves.Select(move => OngoingReassignments.Forecast(move, inProgress.GetValueOrDefault(move.Partition))),
+                .. inProgress.Values,
             ]
         );
+
+    /// <summary>Returns whether the replicas of all these topics are limited. A topic that was deleted needs no limit.</summary>
+    public async Task<bool> CoversAsync(IEnumerable<string> topics) =>
+        (await TopicLimitsAsync(topics)).All(static topic => topic.Limits.Length > 0);
 
     /// <summary>
     /// Returns the rates that limit the copies of topics, in words; none if their replicas are not limited, or the user may not see
@@ -156,7 +163,7 @@ internal sealed class ReplicationThrottle(IClusterAccess session)
 
     private static string List(IEnumerable<PartitionReassignment> moves, Func<PartitionReassignment, IEnumerable<int>> replicas)
     {
-        string[] items = [.. moves.SelectMany(move => replicas(move).Select(broker => $"{move.Partition.Partition}:{broker}"))];
+        string[] items = [.. moves.SelectMany(move => replicas(move).Select(broker => $"{move.Partition.Partition}:{broker}")).Distinct()];
         return items.Length > ListedReplicas ? AllReplicas : string.Join(',', items);
     }
 }

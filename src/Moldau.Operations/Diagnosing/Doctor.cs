@@ -51,6 +51,7 @@ internal static class Doctor
         FloodRules.Apply,
         ProducerRules.Apply,
         BalanceRules.Apply,
+        PlacementRules.Apply,
         SettingRules.Apply,
         TierMetadataRules.Apply,
     ];

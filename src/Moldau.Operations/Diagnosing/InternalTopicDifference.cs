@@ -1,5 +1,6 @@
 using System.Globalization;
 using Moldau.Metadata;
+using Moldau.Operations.Diagnosing.Rules;
 
 namespace Moldau.Operations.Diagnosing;
 
@@ -39,10 +40,7 @@ internal sealed record InternalTopicDifference(string Given, string InForce, Rem
             yield return Difference(
                 "replication.factor",
                 $"the replication factor {fewest.Count}",
-                new Remedy(
-                    "Move it, and then spread its replicas and leaders with 'moldau cluster rebalance'.",
-                    ShellCommand.Of("topic move", topic.Name).With("--replicas", string.Join(',', fewest.Union(brokers).Take((int)factor)))
-                )
+                new Remedy("Add replicas.", Proposals.Factor(topic.Name, factor))
             );
         foreach (
             (string suffix, string key) in ((string, string)[])[("min.isr", "min.insync.replicas"), ("segment.bytes", "segment.bytes")]

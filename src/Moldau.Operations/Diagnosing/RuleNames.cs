@@ -95,6 +95,12 @@ internal static class RuleNames
     /// <summary>All replicas of a partition are in one rack.</summary>
     public const string OneRack = "one-rack";
 
+    /// <summary>
+    /// The loss of one rack leaves a partition with fewer replicas than <c>min.insync.replicas</c>. It is a notice if the cluster has too
+    /// few racks to avoid that, or if replicas share a rack without this effect.
+    /// </summary>
+    public const string RackLoss = "rack-loss";
+
     /// <summary>A topic has <c>unclean.leader.election.enable=true</c>.</summary>
     public const string UncleanElection = "unclean-election";
 

@@ -41,7 +41,7 @@ internal static class ReassignmentsPage
             ShownSizes.WriteWhyUnknown(html, silent);
         html.Write($"<p class=\"hint\">");
         html.WriteWithCode(
-            "`moldau cluster rebalance`, `moldau cluster drain` and `moldau topic move` begin moves. "
+            "`moldau cluster rebalance`, `moldau cluster drain`, `moldau topic move` and `moldau topic alter` begin moves. "
                 + "`moldau topic move TOPIC --cancel` ends them."
         );
         html.Write($"</p>");

@@ -8,6 +8,11 @@ internal static class Confirmation
 {
     public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Start without asking." };
 
+    /// <summary>Returns whether to go on after a warning. Only a person at a terminal is asked: a script goes on.</summary>
+    /// <exception cref="OperationCanceledException">A signal came instead of an answer.</exception>
+    public static async Task<bool> AcceptsRiskAsync(ParseResult parsed, string question, CancellationToken cancellation) =>
+        Console.IsInputRedirected || !Terminal.IsInteractive || !Terminal.CanRead || await AskAsync(parsed, question, cancellation);
+
     /// <summary>Returns whether the user agrees. The plan must have been shown.</summary>
     /// <exception cref="UsageException">Nobody can answer, and <c>--yes</c> was not given.</exception>
     /// <exception cref="OperationCanceledException">A signal came instead of an answer.</exception>

@@ -2,6 +2,7 @@ using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Moving;
 using Moldau.Protocol;
 
 namespace Moldau.Cli.Tests.Clusters;
@@ -41,8 +42,10 @@ public sealed class ReassignmentTests
             refused
         );
         Assert.Equal([First], targets.Keys);
-        // The topic of the third one was deleted.
-        Assert.Equal(Second, Assert.Single(refused).Partition);
+        Assert.Equal(
+            [(Second, ErrorCode.InvalidReplicaAssignment), (Third, ErrorCode.UnknownTopicOrPartition)],
+            refused.Select(static each => (each.Partition, each.Error))
+        );
     }
 
     [Fact]

@@ -107,6 +107,8 @@ internal sealed class CommandTrial(GuardedWard ward) : IAsyncDisposable
                 return Shown($"topic copy {Topic} {Other}", $"config describe topic --name {Other}", "7654321");
             case "topic move TOPIC":
                 return new($"topic move {Topic} --replicas 2,1", _ => PlacementAsync(), "replicas 2,1");
+            case "topic alter TOPIC --replication-factor N":
+                return new($"topic alter {Topic} --replication-factor 3", async _ => $"{(await PartitionsAsync())[0].Isr.Count}", "3");
             case "topic elect TOPIC":
                 await ward.DoAsync($"topic move {Topic} --replicas 2,1");
                 return new($"topic elect {Topic}", _ => PlacementAsync(), "leader 2");

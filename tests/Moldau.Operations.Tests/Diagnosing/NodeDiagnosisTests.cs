@@ -446,7 +446,7 @@ public sealed class NodeDiagnosisTests
             ],
             found.Select(static each => (each.Subject.Name, each.Rule))
         );
-        Assert.Equal("moldau topic move single --replicas 3,1,2", CommandsOf(found[1])[0]);
+        Assert.Equal("moldau topic alter single --replication-factor 3", CommandsOf(found[1])[0]);
         Assert.Equal("moldau topic alter strict --config min.insync.replicas=2", CommandsOf(found[2])[0]);
     }
 

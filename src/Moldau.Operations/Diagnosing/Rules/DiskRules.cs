@@ -61,7 +61,8 @@ internal static class DiskRules
         };
     }
 
-    private static Finding? OfDirectory(Evidence evidence, int broker, LogDirDescription directory)
+    /// <summary>Returns what is wrong with a log directory; null if it works and has enough free space.</summary>
+    public static Finding? OfDirectory(Evidence evidence, int broker, LogDirDescription directory)
     {
         ClusterStatus status = evidence.Status;
         if (directory.Error != ErrorCode.None)
@@ -86,7 +87,7 @@ internal static class DiskRules
                 Severity.Critical,
                 Subject.Broker(broker),
                 $"The volume of {directory.Path} on broker {broker} is full, and records are refused.{Contents(directory)}{Harm.Describe(Harm.By(status, broker))}",
-                MakeRoom(evidence, directory)
+                MakeRoom(evidence, broker, directory)
             );
         double free = (double)directory.UsableBytes / directory.TotalBytes;
         AlertRule alert = SharedAlerts.DiskFillsUp;
@@ -96,7 +97,7 @@ internal static class DiskRules
                 Severity.Warning,
                 Subject.Broker(broker),
                 $"{alert.Describe(free, $"broker {broker}", directory.Path)} ({ByteSize.Text(directory.UsableBytes)}).{Contents(directory)}",
-                MakeRoom(evidence, directory)
+                MakeRoom(evidence, broker, directory)
             )
             : null;
     }
@@ -153,17 +154,22 @@ internal static class DiskRules
             ) + (others > directory.TotalBytes / 2 ? $" Other files take {ByteSize.Text(others)} of the volume." : "");
     }
 
-    private static Remedy[] MakeRoom(Evidence evidence, LogDirDescription directory) =>
+    private static Remedy[] MakeRoom(Evidence evidence, int broker, LogDirDescription directory) =>
         [
             new Remedy(
                 "Enlarge the volume, or delete what is no longer needed. No restart is needed.",
                 ShellCommand.Of("cluster logs").With("--by-topic")
             ),
             .. from topic in Largest(directory).Take(1) where !TopicOrder.IsInternal(topic.Key) select KeepLess(evidence, topic.Key),
-            .. evidence.View.Cluster.Brokers.Count > 1
+            .. CanRelieve(evidence, broker)
                 ? [new Remedy("Or move replicas to brokers with more room.", ShellCommand.Of("cluster rebalance").With("--dry-run"))]
                 : Array.Empty<Remedy>(),
         ];
+
+    // Without a plan, as while the cluster is not healthy, the dry run has to tell.
+    private static bool CanRelieve(Evidence evidence, int broker) =>
+        evidence.Plan?.Brokers.Any(each => each.Id == broker && each.After.Bytes < each.Before.Bytes)
+        ?? evidence.View.Cluster.Brokers.Count > 1;
 
     /// <summary>Returns the step that makes a topic take less room.</summary>
     public static Remedy KeepLess(Evidence evidence, string topic) =>

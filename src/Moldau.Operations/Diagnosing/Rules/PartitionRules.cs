@@ -23,14 +23,18 @@ internal static class PartitionRules
         ClusterView view = status.View;
         HashSet<int> alive = [.. view.Cluster.Brokers.Select(static broker => broker.Id)];
         if (MoveObstacles.Of([.. view.Moving.Values], alive, OngoingReassignments.LeaderlessOf(view.Topics)) is { } obstacles)
-            yield return new Finding(
-                RuleNames.MoveStuck,
-                Severity.Warning,
-                Subject.Cluster,
-                $"The moves of {Phrases.Topics(view.Moving.Keys)} cannot end.",
-                [new Remedy(obstacles.Explain()), new Remedy("Or cancel all moves.", ShellCommand.Of("cluster rebalance").With("--cancel"))]
-            );
+            yield return Stuck(view.Moving.Keys, obstacles);
     }
+
+    /// <summary>Returns the finding about moves that cannot end.</summary>
+    public static Finding Stuck(IEnumerable<TopicPartition> partitions, MoveObstacles obstacles) =>
+        new(
+            RuleNames.MoveStuck,
+            Severity.Warning,
+            Subject.Cluster,
+            $"The moves of {Phrases.Topics(partitions)} cannot end.",
+            [new Remedy(obstacles.Explain()), new Remedy("Or cancel all moves.", ShellCommand.Of("cluster rebalance").With("--cancel"))]
+        );
 
     // One follower may just be slow. If several are behind only in the partitions of one leader, they probably cannot connect to it.
     private static Finding? UnreachedLeader(ClusterView view, PartitionStatus[] partitions)

@@ -12,6 +12,10 @@ internal static class Proposals
     public static ShellCommand Alter(string topic, string key, long value) =>
         Alter(topic, key, value.ToString(CultureInfo.InvariantCulture));
 
+    /// <summary>Returns the command that changes the replication factor of a topic.</summary>
+    public static ShellCommand Factor(string topic, long factor) =>
+        ShellCommand.Of("topic alter", topic).With("--replication-factor", factor);
+
     /// <summary>Returns the command that moves a group in some partitions of one topic.</summary>
     public static ShellCommand Reset(string group, IReadOnlyList<TopicPartition> partitions, string position) =>
         ShellCommand

@@ -21,7 +21,7 @@ internal static class TierMetadataRules
     {
         BrokerEndpoint[] brokers = [.. evidence.View.Cluster.Brokers, .. evidence.View.Cluster.Fenced];
         PartitionMetadata fewest = topic.Partitions.MinBy(static each => each.Replicas.Count)!;
-        return fewest.Replicas.Count >= Math.Min(SettingRules.UsualReplicas, brokers.Length)
+        return fewest.Replicas.Count >= Math.Min(PlacementRules.UsualReplicas, brokers.Length)
             ? null
             : new Finding(
                 RuleNames.TierMetadata,
@@ -29,7 +29,7 @@ internal static class TierMetadataRules
                 Subject.Topic(Name),
                 $"Topic {Name} has {Numbers.Of(fewest.Replicas.Count, "replica")}. If it is lost, so is all that tiered topics have only in "
                     + "the object store.",
-                [SettingRules.MoreReplicas(evidence, topic, fewest, brokers, "Add replicas")]
+                [PlacementRules.MoreReplicas(evidence, Name, "Add replicas")]
             );
     }
 

@@ -71,7 +71,7 @@ internal static class ClusterDrainCommand
     private static int ReportNone(Session session, int highest)
     {
         if (session.Json)
-            JsonText.Write(PlanReport.ToJson(BalancePlanner.Drain([], []), !DryRun.IsRequested(session)));
+            JsonText.Write(PlanReport.ToJson(BalancePlanner.Drain([], []), [], null, !DryRun.IsRequested(session)));
         else
             Console.Out.WriteLine($"The cluster has no broker above {highest}.");
         return ExitCode.Success;
@@ -85,7 +85,7 @@ internal static class ClusterDrainCommand
         if (plan.Unmovable.Count > 0)
             throw new KafkaException(ErrorCode.InvalidReplicaAssignment, $"nothing was moved: {Obstacle(brokers, partitions, plan)}");
         int[] cordoned = await DrainCordon.AnnounceAsync(session, view, nodes, cordonsAll);
-        return await PlanExecution.RunAsync(session, view, plan, isLeadersOnly: false, async () =>
+        return await PlanExecution.RunAsync(session, view, plan, isLeadersOnly: false, async _ =>
         {
             foreach (int node in cordoned)
                 await DrainCordon.SetAsync(session, node);
@@ -162,7 +162,7 @@ internal static class ClusterDrainCommand
     private static async Task<int> DrainLeadersAsync(Session session, ClusterView view, int node)
     {
         BalancePlan plan = BalancePlanner.DrainLeaders(view.ToPlan(node), view.PartitionsToPlan());
-        return await PlanExecution.RunAsync(session, view, plan, isLeadersOnly: true, async () =>
+        return await PlanExecution.RunAsync(session, view, plan, isLeadersOnly: true, async _ =>
         {
             // With a single replica there is no other leader.
             TopicPartition[] led =

@@ -3,6 +3,7 @@ using Moldau.Client.Admin;
 using Moldau.Commands.Clusters.Moving;
 using Moldau.Operations.Balancing;
 using Moldau.Operations.Clusters;
+using Moldau.Operations.Moving;
 using Moldau.Output;
 using Moldau.Protocol;
 
@@ -17,7 +18,9 @@ internal static class ClusterRebalanceCommand
     };
     private static readonly Option<bool> Cancel = new("--cancel")
     {
-        Description = "Cancel all reassignments in progress, including those of 'drain', and remove the throttle.",
+        Description =
+            "Cancel all reassignments in progress, including those of 'drain', and remove the throttle. "
+            + "Commands that wait for them start no further ones.",
     };
 
     public static Command Create() =>
@@ -63,14 +66,18 @@ internal static class ClusterRebalanceCommand
         BalancePlan plan = isLeadersOnly
             ? BalancePlanner.SpreadLeaders(brokers, view.PartitionsToPlan())
             : BalancePlanner.Rebalance(brokers, view.PartitionsToPlan());
-        return await PlanExecution.RunAsync(session, view, plan, isLeadersOnly, async () =>
+        if (plan.ShortOfSpace.Count > 0)
+            Terminal.Warning($"brokers get less than their share, for lack of disk space: {string.Join(", ", plan.ShortOfSpace)}");
+        return await PlanExecution.RunAsync(session, view, plan, isLeadersOnly, async isComplete =>
         {
             await PlanExecution.ElectAsync(session, null);
-            if (!session.Json)
+            string reservation =
+                down.Length > 0 ? ", except for the brokers that are down"
+                : plan.ShortOfSpace.Count > 0 ? " as far as its disks allow"
+                : "";
+            if (isComplete && !session.Json)
                 Console.Out.WriteLine(
-                    plan.Moves.Count > 0
-                        ? $"The cluster is balanced: {plan.Moves.Count} partitions were changed."
-                        : "The cluster is balanced."
+                    $"The cluster is balanced{reservation}{(plan.Moves.Count > 0 ? $": {plan.Moves.Count} partitions were changed" : "")}."
                 );
             return ExitCode.Success;
         });
@@ -78,26 +85,25 @@ internal static class ClusterRebalanceCommand
 
     private static async Task<int> CancelAsync(Session session)
     {
-        Dictionary<TopicPartition, IReadOnlyList<int>?> moving = (
-            await session.Admin.Replicas.ListReassignmentsAsync(session.Cancellation)
-        ).ToDictionary(static move => move.Partition, static _ => (IReadOnlyList<int>?)null);
+        if (session.IsSpecified(PlanExecution.Throttle) || session.IsSpecified(LeadersOnly))
+            Terminal.Warning("--cancel ignores --throttle and --leaders-only: it cancels all reassignments, and removes the throttle");
+        IEnumerable<TopicPartition> moving = (await session.Admin.Replicas.ListReassignmentsAsync(session.Cancellation)).Select(
+            static move => move.Partition
+        );
         var report = new ResultReport(session.Json, DryRun.Verb(session, "cancelled", "cancel"));
         if (DryRun.IsRequested(session))
         {
-            foreach (TopicPartition partition in moving.Keys)
+            foreach (TopicPartition partition in moving)
                 report.Add($"{partition}", ErrorCode.None, null);
             return report.Complete();
         }
 
-        if (moving.Count > 0)
+        foreach (PartitionResult result in await MoveExecutor.CancelAsync(session, moving))
         {
-            foreach (PartitionResult result in await session.Admin.Replicas.ReassignAsync(moving, cancellation: session.Cancellation))
-            {
-                if (result.Error == ErrorCode.NoReassignmentInProgress)
-                    report.AddUnchanged($"{result.Partition}", "has been moved");
-                else
-                    report.Add($"{result.Partition}", result.Error, result.Message);
-            }
+            if (result.Error == ErrorCode.NoReassignmentInProgress)
+                report.AddUnchanged($"{result.Partition}", "has been moved");
+            else
+                report.Add($"{result.Partition}", result.Error, result.Message);
         }
 
         await new ReplicationThrottle(session).ClearAsync();

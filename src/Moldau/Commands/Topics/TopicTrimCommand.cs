@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Moldau.Client.Admin;
+using Moldau.Client.Clusters;
 using Moldau.Operations.Formats;
 using Moldau.Output;
 using Moldau.Protocol;
@@ -12,6 +13,8 @@ internal static class TopicTrimCommand
 {
     // DeleteRecords takes -1 for the high watermark.
     private const long HighWatermark = -1;
+
+    private const string CleanupPolicy = "cleanup.policy";
 
     private static readonly Argument<string[]> Topics = new("TOPIC")
     {
@@ -27,14 +30,93 @@ internal static class TopicTrimCommand
 
     public static Command Create() =>
         Session
-            .SetAction(new Command("trim", "Delete the oldest records of partitions.") { Topics, Before, DryRun.Option }, RunAsync)
+            .SetAction(
+                new Command("trim", "Delete the oldest records of partitions.") { Topics, Before, Confirmation.Yes, DryRun.Option },
+                RunAsync
+            )
             .WithExamples("moldau topic trim lines --before 2026-01-31T12:00:00Z", "moldau topic trim lines:0,2 --before end");
 
     private static async Task<int> RunAsync(Session session)
     {
         OffsetArgument position = OffsetArgument.Parse("--before", session.Parsed.GetValue(Before)!, session.Time);
-        List<TopicPartition> partitions = await PartitionArguments.ResolveAsync(session, session.Parsed.GetValue(Topics)!);
+        List<TopicPartition> partitions =
+        [
+            .. (await PartitionArguments.ResolveAsync(session, session.Parsed.GetValue(Topics)!)).Distinct(),
+        ];
+        if (await FindInvalidAsync(session, partitions, position) is [_, ..] invalid)
+        {
+            Report(session, invalid);
+            Terminal.Error("nothing was deleted");
+            return ExitCode.Failure;
+        }
+
+        if (!await AcceptsAsync(session, position))
+            return ExitCode.Failure;
         Dictionary<TopicPartition, long> before = await ResolveAsync(session, partitions, position);
+        return Report(
+            session,
+            DryRun.IsRequested(session)
+                ? await ForecastAsync(session, before)
+                : await session.Admin.Partitions.DeleteRecordsAsync(before, session.Cancellation)
+        );
+    }
+
+    // A partition that is only unavailable does not count: it must not keep an operator from freeing the disks of the others.
+    private static async Task<List<ListedOffset>> FindInvalidAsync(
+        Session session,
+        List<TopicPartition> partitions,
+        OffsetArgument position
+    )
+    {
+        string[] names = [.. partitions.Select(static each => each.Topic).Distinct()];
+        ILookup<string, TopicMetadata> topics = (await session.Admin.Topics.DescribeAsync(names, session.Cancellation)).ToLookup(
+            static topic => topic.Name
+        );
+        IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> policies = await session.Admin.Configs.DescribeTopicsAsync(
+            names,
+            [CleanupPolicy],
+            session.Cancellation
+        );
+        PartitionMetadata? StateOf(TopicPartition id) => topics[id.Topic].FirstOrDefault()?.Partition(id.Partition);
+        IReadOnlyList<ListedOffset> ends = position.Offset is null
+            ? []
+            : await session.Admin.Partitions.ListOffsetsAsync(
+                partitions.FindAll(each => StateOf(each)?.LeaderId >= 0),
+                OffsetSpec.Latest,
+                cancellation: session.Cancellation
+            );
+        HashSet<TopicPartition> shorter =
+        [
+            .. ends.Where(end => end.Error == ErrorCode.None && end.Offset < position.Offset).Select(static end => end.Partition),
+        ];
+        return
+        [
+            .. from partition in partitions
+            let error = StateOf(partition) is null ? ErrorCode.UnknownTopicOrPartition
+            : policies.GetValueOrDefault(partition.Topic)?.Any(static entry => entry is { Name: CleanupPolicy, Value: "compact" }) == true
+                ? ErrorCode.PolicyViolation
+            : shorter.Contains(partition) ? ErrorCode.OffsetOutOfRange
+            : ErrorCode.None
+            where error != ErrorCode.None
+            select new ListedOffset(partition, -1, -1, -1, error),
+        ];
+    }
+
+    private static async Task<bool> AcceptsAsync(Session session, OffsetArgument position)
+    {
+        long aheadMs = (position.Spec?.TimestampMs ?? 0) - session.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        if (aheadMs <= 0)
+            return true;
+        Terminal.Warning(
+            $"--before is {Numbers.Time(position.Spec!.Value.TimestampMs)} UTC, which is {Numbers.Duration(aheadMs / 1000)} in the future. "
+                + "That deletes all records written so far, as '--before end' does"
+        );
+        return DryRun.IsRequested(session)
+            || await Confirmation.AcceptsRiskAsync(session.Parsed, "Delete all records?", session.Cancellation);
+    }
+
+    private static int Report(Session session, IReadOnlyList<ListedOffset> results)
+    {
         var listing = new Listing(
             new("Topic", "topic"),
             new("Partition", "partition", true),
@@ -42,9 +124,6 @@ internal static class TopicTrimCommand
             new("Error", "error")
         );
         int code = ExitCode.Success;
-        IReadOnlyList<ListedOffset> results = DryRun.IsRequested(session)
-            ? await ForecastAsync(session, before)
-            : await session.Admin.Partitions.DeleteRecordsAsync(before, session.Cancellation);
         foreach (
             ListedOffset each in results
                 .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Operations;
 using Moldau.Operations.Balancing;
@@ -43,50 +42,40 @@ internal static class PlanExecution
     /// <param name="view">The cluster for which the plan was made.</param>
     /// <param name="plan">The plan.</param>
     /// <param name="isLeadersOnly">Whether the plan changes only preferred leaders.</param>
-    /// <param name="finish">Runs after the moves, and returns the exit code.</param>
-    public static async Task<int> RunAsync(Session session, ClusterView view, BalancePlan plan, bool isLeadersOnly, Func<Task<int>> finish)
+    /// <param name="finish">Runs if no move was interrupted, with whether all have succeeded, and returns the exit code.</param>
+    public static async Task<int> RunAsync(
+        Session session,
+        ClusterView view,
+        BalancePlan plan,
+        bool isLeadersOnly,
+        Func<bool, Task<int>> finish
+    )
     {
-        long? rate = ReadThrottle(session.Parsed);
         if (!session.Json)
             PlanReport.Write(plan);
         if (!session.Json && view.Moving.Count > 0)
             Console.Error.WriteLine($"{view.Moving.Count} partitions are already being moved.");
         if (!session.Json && DryRun.IsRequested(session) && plan.Moves.Count == 0)
             Console.Error.WriteLine("No partition needs to change.");
-        if (DryRun.IsRequested(session))
-            return Complete(session, plan, isComplete: false, ExitCode.Success);
-        // The limits of all topics are removed in the end: a user who may not see them is refused before anything is moved.
-        if (rate is not null && !isLeadersOnly)
-            _ = await new ReplicationThrottle(session).IsSetAsync();
-        if (plan.Moves.Count > 0 && !await Confirmation.AskAsync(session.Parsed, PlanReport.Summary(plan), session.Cancellation))
-            return ExitCode.Failure;
-        var run = new MoveRun(session);
-        try
+        // A change of leaders copies nothing, so it neither waits for the moves in progress nor changes their limits.
+        MoveRun run = await MoveRun.PrepareAsync(session, view, plan, isLeadersOnly ? null : [.. view.Moving.Values]);
+        int code = ExitCode.Success;
+        if (!DryRun.IsRequested(session))
         {
-            if (isLeadersOnly)
-                await run.ReorderAsync(plan);
-            else
-                await run.RunAsync(plan, view.Moving, rate);
-        }
-        catch (Exception e) when (e is OperationCanceledException or KafkaException)
-        {
-            int code = Failures.Report(e);
-            Console.Error.WriteLine(
-                "The moves that were started go on. Run the command again to continue, or cancel them: moldau cluster rebalance --cancel"
-            );
-            if (rate is not null && !isLeadersOnly)
-                Console.Error.WriteLine("The limit of --throttle stays until the repeated command has ended, or the moves are cancelled.");
-            return code;
+            if (plan.Moves.Count > 0 && !await Confirmation.AskAsync(session.Parsed, PlanReport.Summary(plan), session.Cancellation))
+                return ExitCode.Failure;
+            code = await run.ExecuteAsync();
+            foreach (PartitionResult refused in run.Ledger.Refused)
+                Terminal.Error(
+                    $"{refused.Partition}: {refused.Error.KafkaName()}{(refused.Message is null ? "" : $" ({refused.Message})")}"
+                );
+            if (code == ExitCode.Success)
+                code = await finish(run.Ledger.IsComplete) is var finished && run.Ledger.IsComplete ? finished : ExitCode.Failure;
         }
 
-        foreach (PartitionResult refused in run.Refused)
-            Terminal.Error($"{refused.Partition}: {refused.Error.KafkaName()}{(refused.Message is null ? "" : $" ({refused.Message})")}");
-        Dictionary<TopicPartition, IReadOnlyList<int>> targets = TargetsOf(view, plan, isLeadersOnly, run.Refused);
-        await BrokerAgreement.WaitAsync(session, view.Directories.Keys, targets.Keys, (id, state) =>
-            state.Replicas.SequenceEqual(targets[id])
-        );
-        int finished = await finish();
-        return Complete(session, plan, run.Refused.Count == 0, run.Refused.Count == 0 ? finished : ExitCode.Failure);
+        if (session.Json)
+            JsonText.Write(run.ToJson(isComplete: code == ExitCode.Success && !DryRun.IsRequested(session)));
+        return code;
     }
 
     /// <summary>Elects the preferred leader of partitions, or of all.</summary>
@@ -106,37 +95,5 @@ internal static class PlanExecution
             if (result.Error is not (ErrorCode.None or ErrorCode.ElectionNotNeeded or ErrorCode.UnknownTopicOrPartition))
                 Terminal.Warning($"{result.Partition}: {result.Error.KafkaName()}");
         }
-    }
-
-    // The replicas of the partitions whose moves have ended. A run for leaders does not wait for the moves in progress.
-    private static Dictionary<TopicPartition, IReadOnlyList<int>> TargetsOf(
-        ClusterView view,
-        BalancePlan plan,
-        bool isLeadersOnly,
-        List<PartitionResult> refused
-    )
-    {
-        Dictionary<TopicPartition, IReadOnlyList<int>> targets = plan.Moves.ToDictionary(
-            static move => move.Partition,
-            static move => move.To
-        );
-        foreach (PartitionReassignment move in view.Moving.Values)
-        {
-            if (isLeadersOnly)
-                targets.Remove(move.Partition);
-            else
-                targets.TryAdd(move.Partition, OngoingReassignments.Remaining(move.Replicas, move));
-        }
-
-        foreach (PartitionResult result in refused)
-            targets.Remove(result.Partition);
-        return targets;
-    }
-
-    private static int Complete(Session session, BalancePlan plan, bool isComplete, int code)
-    {
-        if (session.Json)
-            JsonText.Write(PlanReport.ToJson(plan, isComplete && code == ExitCode.Success));
-        return code;
     }
 }

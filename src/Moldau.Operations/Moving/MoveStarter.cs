@@ -2,18 +2,23 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Client.Clusters;
 using Moldau.Operations.Balancing;
+using Moldau.Operations.Clusters;
 using Moldau.Protocol;
 
-namespace Moldau.Operations.Clusters;
+namespace Moldau.Operations.Moving;
 
 /// <summary>Starts the moves of a plan, as far as the partitions are still as the plan has found them.</summary>
-internal sealed class MoveStarter(IClusterAccess session)
+internal static class MoveStarter
 {
-    /// <summary>Gets the partitions that were not moved, with the reason.</summary>
-    public List<PartitionResult> Refused { get; } = [];
-
-    /// <summary>Starts moves, and does not wait for their end.</summary>
-    public async Task StartAsync(IReadOnlyCollection<PlannedMove> moves)
+    /// <summary>Starts moves, and does not wait for their end. Returns the partitions that are not moved, with the reason.</summary>
+    /// <param name="session">The cluster.</param>
+    /// <param name="moves">The moves.</param>
+    /// <param name="startsLeaderless">Whether to start a copy that has to wait for a leader.</param>
+    public static async Task<List<PartitionResult>> StartAsync(
+        IClusterAccess session,
+        IReadOnlyCollection<PlannedMove> moves,
+        bool startsLeaderless
+    )
     {
         (IReadOnlyList<TopicMetadata> topics, IReadOnlyDictionary<TopicPartition, PartitionReassignment> moving) =
             await OngoingReassignments.ReadAsync(session, [.. moves.Select(static move => move.Partition.Topic).Distinct()]);
@@ -25,17 +30,16 @@ internal sealed class MoveStarter(IClusterAccess session)
                 static partition => partition.Id,
                 partition => OngoingReassignments.Remaining(partition.Replicas, moving.GetValueOrDefault(partition.Id))
             );
+        List<PartitionResult> refused = [];
         Dictionary<TopicPartition, IReadOnlyList<int>?> targets = TargetsOf(
             moves,
             replicas,
-            OngoingReassignments.LeaderlessOf(topics),
-            Refused
+            startsLeaderless ? [] : OngoingReassignments.LeaderlessOf(topics),
+            refused
         );
-        if (targets.Count == 0)
-            return;
-        Refused.AddRange(
-            (await ReassignAsync(targets)).Where(static result => result.Error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition))
-        );
+        if (targets.Count > 0)
+            refused.AddRange(await ReassignAsync(session, targets, moves.Any(static move => move.To.Count != move.From.Count)));
+        return refused.FindAll(static result => result.Error != ErrorCode.None);
     }
 
     /// <summary>Returns the new replicas for moves. A run can take hours, and must not undo what was changed meanwhile.</summary>
@@ -54,13 +58,12 @@ internal sealed class MoveStarter(IClusterAccess session)
         Dictionary<TopicPartition, IReadOnlyList<int>?> targets = [];
         foreach (PlannedMove move in moves)
         {
-            // A topic that was deleted meanwhile needs no move.
             if (!replicas.TryGetValue(move.Partition, out IReadOnlyList<int>? current))
-                continue;
-            if (leaderless.Contains(move.Partition) && move.Added.Any())
+                refused.Add(new PartitionResult(move.Partition, ErrorCode.UnknownTopicOrPartition, "its topic was deleted"));
+            else if (leaderless.Contains(move.Partition) && move.Added.Any())
                 refused.Add(new PartitionResult(move.Partition, ErrorCode.LeaderNotAvailable, "nothing can be copied without a leader"));
-            // Their order does not matter: the move sets it.
-            else if (current.Order().SequenceEqual(move.From.Order()))
+            // Their order does not matter: the move sets it. A second run of the same command may have been faster.
+            else if (current.Order().SequenceEqual(move.From.Order()) || current.Order().SequenceEqual(move.To.Order()))
                 targets.Add(move.Partition, move.To);
             else
                 refused.Add(
@@ -75,11 +78,15 @@ internal sealed class MoveStarter(IClusterAccess session)
         return targets;
     }
 
-    private async Task<IReadOnlyList<PartitionResult>> ReassignAsync(IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>?> targets)
+    private static async Task<IReadOnlyList<PartitionResult>> ReassignAsync(
+        IClusterAccess session,
+        IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>?> targets,
+        bool mayChangeFactor
+    )
     {
         try
         {
-            return await session.Admin.Replicas.ReassignAsync(targets, mayChangeFactor: false, session.Cancellation);
+            return await session.Admin.Replicas.ReassignAsync(targets, mayChangeFactor, session.Cancellation);
         }
         catch (KafkaException e) when (e.Code == ErrorCode.UnsupportedVersion)
         {
