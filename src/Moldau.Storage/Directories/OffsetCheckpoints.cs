@@ -11,7 +11,7 @@ namespace Moldau.Storage.Directories;
 /// </summary>
 internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
 {
-    private long savedMs;
+    private TimeSpan savedAt;
 
     /// <summary>Writes all checkpoints when the directory is closed.</summary>
     public void WriteAll()
@@ -141,8 +141,8 @@ internal sealed class OffsetCheckpoints(LogStore store, LogDirectory directory)
     private void Save(PartitionLog[] logs)
     {
         long writtenMs = directory.UptimeMs;
-        int allowed = directory.Io.Policy.SnapshotLogs(TimeSpan.FromMilliseconds(writtenMs - savedMs));
-        savedMs = writtenMs;
+        int allowed = directory.Io.Policy.SnapshotLogs(directory.Io.Now - savedAt);
+        savedAt = directory.Io.Now;
         foreach (LogState[] group in Unsaved(logs).Take(allowed).Chunk(Limits.SnapshotGroupLogs))
         {
             RecoveryAdvance.Run(group);

@@ -7,8 +7,7 @@ internal static class FileFlush
     public static void FlushIfPresent(this IFileSystem files, string path) => IfPresent(files, path, static file => file.Flush());
 
     /// <summary>Writes the dirty pages of a small file to the device if it exists, so that its flush only needs a commit. Blocking.</summary>
-    public static void WriteBackIfPresent(this IFileSystem files, string path) =>
-        IfPresent(files, path, static file =>
+    public static void WriteBackIfPresent(this IFileSystem files, string path) => IfPresent(files, path, static file =>
         {
             if ((int)file.Length is > 0 and var bytes && file.TryWriteBack(0, bytes, waits: false))
                 file.TryWriteBack(0, bytes, waits: true);

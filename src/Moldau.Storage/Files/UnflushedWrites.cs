@@ -26,13 +26,13 @@ internal readonly record struct UnflushedWrites(int From, int To, long FirstOffs
     /// <summary>Returns the batches before a position.</summary>
     public UnflushedWrites Before(int position) => this with { To = Math.Min(To, position) };
 
-    /// <summary>Returns the batches from the one at a position on; none if the file ends before its offset.</summary>
+    /// <summary>Returns the batches from the one at a position on; none if its offset is not in the page cache. Never waits for the disk.</summary>
     public UnflushedWrites After(int position, IFile file)
     {
         if (position <= From)
             return this;
         Span<byte> first = stackalloc byte[sizeof(long)];
-        return position < To && file.Read(position, first) == first.Length
+        return position < To && file.ReadCached(position, first) == first.Length
             ? new(position, To, BinaryPrimitives.ReadInt64BigEndian(first))
             : default;
     }

@@ -33,7 +33,13 @@ internal sealed class JournalRelease(LogDirectory directory, Journal journal)
         var prefixes = new Dictionary<LogState, LogPrefix?>();
         bool areMany = logs.Length >= Limits.ManyLogs;
         if (areMany)
-            await InGroupsAsync(logs, 0, WrittenShare, static log => LogWriteBack.DirtyBytes(log), (some, done) => WriteBackAsync(some, done, prefixes));
+            await InGroupsAsync(
+                logs,
+                0,
+                WrittenShare,
+                static log => LogWriteBack.DirtyBytes(log),
+                (some, done) => WriteBackAsync(some, done, prefixes)
+            );
         await InGroupsAsync(
             logs,
             areMany ? WrittenShare : 0,
@@ -54,7 +60,13 @@ internal sealed class JournalRelease(LogDirectory directory, Journal journal)
     private IoShare ShareAt(double done) => directory.Io.ShareOf(journal.Fill > 0.4 + done / 2 ? IoClass.Awaited : IoClass.Release);
 
     // Passes as many logs at a time as the share allows, with the part of the release that is done.
-    private async Task InGroupsAsync(LogState[] logs, double from, double to, Func<LogState, long> bytesOf, Func<LogState[], double, Task> run)
+    private async Task InGroupsAsync(
+        LogState[] logs,
+        double from,
+        double to,
+        Func<LogState, long> bytesOf,
+        Func<LogState[], double, Task> run
+    )
     {
         for (int next = 0, end; next < logs.Length && GoesOn; next = end)
         {

@@ -81,6 +81,9 @@ internal sealed class FlushState(LogState log)
         set => field = log.Owned(value);
     } = -1;
 
+    /// <summary>Gets or sets the flush that has failed, after which no other one proves anything. Guarded by <see cref="Gate"/>.</summary>
+    public Files.DiskException? Failure { get; set; }
+
     /// <summary>Gets how often segments were removed.</summary>
     public int Removals { get; private set; }
 

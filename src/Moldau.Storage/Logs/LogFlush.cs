@@ -79,6 +79,9 @@ internal static class LogFlush
 
     private static bool TryRun(LogState log, FlushScope scope, LogPrefix? prefix, bool isOnlyFlush)
     {
+        // Indexes are flushed through new descriptors, which would know nothing of the failure.
+        if (log.Flush.Failure is { } earlier)
+            throw new DiskException(DiskFailure.Flush, earlier.Path, earlier.Message, earlier);
         Plan? plan;
         lock (log.Gate)
         {
@@ -94,8 +97,10 @@ internal static class LogFlush
         {
             Execute(log, plan);
         }
-        catch (IOException)
+        catch (IOException failure)
         {
+            if (failure is DiskException { Failure: DiskFailure.Flush } lost)
+                log.Flush.Failure = lost;
             Restore(log, plan);
             throw;
         }

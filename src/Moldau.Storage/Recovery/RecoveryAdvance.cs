@@ -20,7 +20,11 @@ internal static class RecoveryAdvance
     {
         List<Snapshot> written = [];
         foreach (LogState log in logs)
+        {
+            LogWriteBack.Run(log, IoClass.Release);
             UnlessClosed(log, () => Write(log, written));
+        }
+
         written.ForEach(static each => UnlessClosed(each.Log, () => Flush(each)));
         written.ForEach(static each => UnlessClosed(each.Log, () => Add(each)));
         written.ForEach(static each => UnlessClosed(each.Log, () => each.Log.Files.FlushDirectory(each.Log.Folder)));
@@ -30,8 +34,12 @@ internal static class RecoveryAdvance
     {
         try
         {
-            if (!log.Closed)
-                step();
+            // A move that fails renames the folder away and back with this lock held.
+            lock (log.SwapGate)
+            {
+                if (!log.Closed)
+                    step();
+            }
         }
         catch (IOException)
         {
@@ -46,7 +54,6 @@ internal static class RecoveryAdvance
 
     private static void Write(LogState log, List<Snapshot> written)
     {
-        LogWriteBack.Run(log, IoClass.Release);
         if (Take(log, out byte[] content) is not { } snapshot)
             return;
         ProducerSnapshotFile.Write(log.Files, snapshot.Temporary, content);
@@ -79,34 +86,47 @@ internal static class RecoveryAdvance
         {
             if (log.Closed)
                 return null;
-            log.Recovery.BytesSinceSnapshot = 0;
             log.Active.Offsets.File.Persist();
             log.Active.Times.File.Persist();
             content = ProducerSnapshotFile.Encode(log.Producers.Ordered());
-            return new Snapshot(log, log.Active, log.Producers, LogPrefix.Of(log), log.Producers.EndOffset);
+            return new Snapshot(
+                log,
+                log.Active,
+                log.Producers,
+                LogPrefix.Of(log),
+                log.Producers.EndOffset,
+                log.Recovery.BytesSinceSnapshot
+            );
         }
     }
 
     private static void Add(Snapshot snapshot)
     {
         LogState log = snapshot.Log;
-        lock (log.SwapGate)
-            lock (log.Gate)
+        lock (log.Gate)
+        {
+            log.Recovery.BytesSinceSnapshot = Math.Max(0, log.Recovery.BytesSinceSnapshot - snapshot.Bytes);
+            // A truncation or a repair has replaced the producers, or a roll has written a later snapshot.
+            bool isOutdated = log.Closed || log.Revision != snapshot.Records.Revision || log.Producers != snapshot.Producers;
+            if (isOutdated || snapshot.Offset <= (log.Recovery.Snapshots is [.., var last] ? last : 0))
             {
-                // A truncation or a repair has replaced the producers, or a roll has written a later snapshot.
-                bool isOutdated = log.Closed || log.Revision != snapshot.Records.Revision || log.Producers != snapshot.Producers;
-                if (isOutdated || snapshot.Offset <= (log.Recovery.Snapshots is [.., var last] ? last : 0))
-                {
-                    log.Files.DeleteFile(snapshot.Temporary);
-                    return;
-                }
-
-                log.Files.Rename(snapshot.Temporary, log.Recovery.SnapshotPath(snapshot.Offset));
-                log.Recovery.AddSnapshot(snapshot.Offset, isFlushed: true);
+                log.Files.DeleteFile(snapshot.Temporary);
+                return;
             }
+
+            log.Files.Rename(snapshot.Temporary, log.Recovery.SnapshotPath(snapshot.Offset));
+            log.Recovery.AddSnapshot(snapshot.Offset, isFlushed: true);
+        }
     }
 
-    private sealed record Snapshot(LogState Log, LogSegment Segment, ProducerStateTable Producers, LogPrefix Records, long Offset)
+    private sealed record Snapshot(
+        LogState Log,
+        LogSegment Segment,
+        ProducerStateTable Producers,
+        LogPrefix Records,
+        long Offset,
+        long Bytes
+    )
     {
         public string Temporary => Path.Join(Log.Folder, "moldau.producers" + SegmentNames.Temporary);
 

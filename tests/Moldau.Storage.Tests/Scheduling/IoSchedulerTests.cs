@@ -128,6 +128,25 @@ public sealed class IoSchedulerTests : ILogListener
         });
 
     [Fact]
+    public void A_failed_flush_of_an_index_is_not_repeated_by_a_checkpoint() =>
+        Run(async () =>
+        {
+            PartitionLog log = await CreateAsync("t");
+            long flushed = log.State.Flush.InPlace.Offset;
+            store.Disk.Faults.Rule = static operation =>
+                operation.Kind == DiskOperationKind.Flush && operation.Path.EndsWith(".index", StringComparison.Ordinal)
+                    ? Storage.Files.DiskFailure.Flush
+                    : null;
+            log.Roll();
+            Append(log, 200);
+            await store.Pass(TimeSpan.FromSeconds(5));
+            store.Disk.Faults.Rule = null;
+
+            Assert.Throws<Storage.Files.DiskException>(() => Storage.Recovery.RecoveryAdvance.Run([log.State]));
+            Assert.Equal((flushed, true), (log.State.Flush.InPlace.Offset, Directory.IsOffline));
+        });
+
+    [Fact]
     public void Cold_reads_and_a_replica_that_catches_up_both_proceed_and_leave_the_queue_short() =>
         Run(async () =>
         {
