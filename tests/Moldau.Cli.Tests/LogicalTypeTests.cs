@@ -121,8 +121,16 @@ public sealed partial class LogicalTypeTests(MoldauCli cli, ITestOutputHelper ou
         Assert.Equal(encoder.Encode(Encoding.UTF8.GetBytes(quoted)).Span, encoder.Encode(Encoding.UTF8.GetBytes(bare)).Span);
     }
 
+    // For a value that its type cannot store, the warning that it is truncated counts as a refusal.
     private static RecordEncoder EncoderOf(SchemaType type, string schema) =>
-        new(new RegisteredSchema(1, ParsedSchema.Parse(type, schema), []));
+        new(new RegisteredSchema(1, ParsedSchema.Parse(type, schema), []))
+        {
+            Warn = static warning =>
+            {
+                if (warning.EndsWith("is truncated", StringComparison.Ordinal))
+                    throw new SchemaDataException(warning);
+            },
+        };
 
     // A refusal ends the command, so the values without a meaning go to its encoder in this process.
     private static TypedValue[] Accepted(SchemaType type, string schema, Func<TypedValue> next)

@@ -7,7 +7,7 @@ namespace Moldau.Cli.Tests;
 
 /// <summary>Represents a value as someone types it in JSON.</summary>
 /// <param name="Json">The text.</param>
-/// <param name="Meaning">What Apache Avro must read; null if the text has no single exact meaning, and must be refused.</param>
+/// <param name="Meaning">What Apache Avro must read; null if the text has no single exact meaning, and must not pass silently.</param>
 internal sealed record TypedValue(string Json, object? Meaning);
 
 /// <summary>Represents a logical type of Avro, and the generator of its values.</summary>

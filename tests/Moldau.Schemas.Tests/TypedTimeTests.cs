@@ -39,6 +39,7 @@ public sealed class TypedTimeTests
     [InlineData("2026-03-04-05")]
     [InlineData("2026-03-0410:00")]
     [InlineData("2026-03-04 10.30")]
+    [InlineData("2026-03-04 10:00 -2 days")]
     [InlineData("4 Foo 2026")]
     public void Other_text_is_no_time(string text) => Assert.False(TypedTime.TryParse(text, out _, out _));
 

@@ -11,7 +11,7 @@ namespace Moldau.Schemas.Avro;
 
 /// <summary>
 /// Reads values of logical types as people type them, and as <see cref="AvroLogicalText"/> writes them. A value is stored exactly, or
-/// refused: nothing is rounded, and no text is taken for its bytes.
+/// refused. Only a time that is finer than its type is truncated, with a warning, because programs print all the digits of their clocks.
 /// </summary>
 /// <param name="style">With <see cref="AvroJsonStyle.Avro"/>, every string for bytes has one character for each byte.</param>
 /// <param name="warn">Receives what is doubtful about a value that is stored.</param>
@@ -44,11 +44,16 @@ internal sealed partial class AvroLogicalReader(AvroJsonStyle style, Action<stri
 
     private static SchemaDataException Refusal(JsonElement value, string problem) => new($"{JsonText.Shorten(value)} {problem}");
 
-    // Nobody types control characters, so text with one is in Avro's encoding whichever style was asked for.
+    // Nobody types control characters, so text with one is in Avro's encoding whichever style was asked for. The text of a UUID is also
+    // ASCII, whereas a typed amount can have a sign such as £.
+    private static bool IsBytes(AvroSchema schema, string text) =>
+        text.Any(static each => char.IsControl(each) && each is not ('\t' or '\n' or '\r'))
+        || (schema is AvroFixedSchema { LogicalType.Kind: AvroLogicalKind.Uuid } id && text.Length == id.Size && !Ascii.IsValid(text));
+
     private object? ReadBinary(AvroSchema schema, JsonElement value)
     {
         string text = value.GetString()!;
-        if (style == AvroJsonStyle.Readable && !text.Any(static each => char.IsControl(each) && each is not ('\t' or '\n' or '\r')))
+        if (style == AvroJsonStyle.Readable && !IsBytes(schema, text))
         {
             return schema.LogicalType!.Kind switch
             {
@@ -140,16 +145,16 @@ internal sealed partial class AvroLogicalReader(AvroJsonStyle style, Action<stri
         return new AvroFixed(schema, bytes);
     }
 
-    private static object ReadTime(AvroLogicalKind kind, JsonElement value)
+    private object ReadTime(AvroLogicalKind kind, JsonElement value)
     {
         if (!TypedTime.TryParse(value.GetString()!, out TypedTime time, out string? problem) || FindMismatch(kind, time) is not null)
             throw Refusal(value, problem ?? FindMismatch(kind, time) ?? ExpectedOf(kind));
+        (long nanos, string unit) = UnitOf(kind);
+        if (time.NanosOfDay % nanos > 0)
+            warn($"the time is more precise than {unit}, the unit of its type, and is truncated");
         if (kind == AvroLogicalKind.Date)
             return time.UnixDays;
-        (long nanos, string unit) = UnitOf(kind);
-        (Int128 count, Int128 rest) = Int128.DivRem(time.UnixNanos, nanos);
-        if (rest != 0)
-            throw Refusal(value, $"is more precise than {unit}, the unit of its type");
+        Int128 count = (time.UnixNanos - (time.NanosOfDay.GetValueOrDefault() % nanos)) / nanos;
         if (count < long.MinValue || count > long.MaxValue)
             throw Refusal(value, "is outside the years 1677 to 2262, the range of its type");
         return kind == AvroLogicalKind.TimeMillis ? (int)count : (object)(long)count;
@@ -162,7 +167,12 @@ internal sealed partial class AvroLogicalReader(AvroJsonStyle style, Action<stri
         if (isTimeOfDay ? time.Date is not null || time.NanosOfDay is null : time.Date is null)
             return ExpectedOf(kind);
         if (kind == AvroLogicalKind.Date)
-            return time.NanosOfDay > 0 ? "has a time of day, which a date cannot store" : null;
+        {
+            return time.NanosOfDay > 0 && time.Instant?.UtcDateTime.Day != time.Date?.Day
+                ? "is another day in UTC than in its own zone: write the date alone"
+                : null;
+        }
+
         return (isTimeOfDay || kind >= AvroLogicalKind.LocalTimestampMillis) && time.Offset.GetValueOrDefault() != TimeSpan.Zero
             ? "has a zone, which its type cannot store: write the time without it"
             : null;

@@ -111,7 +111,8 @@ internal readonly partial record struct TypedTime(DateOnly? Date, long? NanosOfD
 
     private static int NumberOf(Group digits) => digits.Success ? int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture) : 0;
 
-    // After a date alone, the offset needs its colon: 2026-01-31-05 could also have an hour.
+    // After a date alone, the offset needs its colon: 2026-01-31-05 could also have an hour. A name follows only an offset with minutes,
+    // because "10:00 -2 days" has no zone.
     [GeneratedRegex(
         """
             \A ( (?<weekday> (mon|tue|wed|thu|fri|sat|sun) [a-z]* ) ,? [ ] )?
@@ -131,7 +132,7 @@ internal readonly partial record struct TypedTime(DateOnly? Date, long? NanosOfD
             (   [ ]?
                 (   (?<utc>Z|UTC|GMT)
                 |   (UTC|GMT)? (?<sign>[-+]) (?<zoneHours>[0-9]{1,2}) (?(hour) ( :? (?<zoneMinutes>[0-5][0-9]) )? | : (?<zoneMinutes>[0-5][0-9]) )
-                    ( [ ] [a-z]{3,5} )?
+                    (?(zoneMinutes) ( [ ] [a-z]{3,5} )? )
                 |   (?<zoneName>[a-z]{2,5})
                 )
                 ( \[ [-+/\w]+ \] )?

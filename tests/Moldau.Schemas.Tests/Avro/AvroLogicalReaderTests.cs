@@ -24,11 +24,10 @@ public sealed class AvroLogicalReaderTests
     [InlineData($"""["null",{Money}]""", """{"bytes":"n/a"}""", "is no decimal number")]
     [InlineData($"""["null",{Date}]""", "\"04.03.2026\"", "2026-03-04 (4 March) or 2026-04-03 (3 April)")]
     [InlineData($"""["null","boolean",{Date}]""", "\"04.03.2026\"", "2026-03-04 (4 March) or 2026-04-03 (3 April)")]
-    [InlineData(Date, "\"2026-03-04T23:30:00-05:00\"", "has a time of day")]
+    [InlineData(Date, "\"2026-03-04T23:30:00-05:00\"", "another day in UTC")]
     [InlineData(Clock, "\"2026-03-04 10:00\"", "is no time of day")]
     [InlineData(Clock, "\"10:00+01:00\"", "has a zone")]
     [InlineData(Millis, "\"10:00\"", "is no date and time")]
-    [InlineData(Millis, "\"2026-03-04T10:00:00.0001Z\"", "more precise than milliseconds")]
     [InlineData(Local, "\"2026-03-04T10:00+01:00\"", "has a zone")]
     [InlineData("""{"type":"long","logicalType":"timestamp-nanos"}""", "\"2263-01-01\"", "1677 to 2262")]
     [InlineData(Duration, "\"1 hour 5 min\"", "is no duration")]
@@ -49,11 +48,20 @@ public sealed class AvroLogicalReaderTests
     [InlineData("""["double","long"]""", "9007199254740993", "9007199254740993")]
     [InlineData(Date, "\"2026-03-04T00:00:00+01:00\"", "\"2026-03-04\"")]
     [InlineData(Duration, "\"PT1H30M15.5S\"", "\"P0M0DT5415.500S\"")]
+    [InlineData(
+        """{"type":"fixed","name":"F","size":16,"logicalType":"uuid"}""",
+        "\"ÿ123456789abcdef\"",
+        "\"ff313233-3435-3637-3839-616263646566\""
+    )]
     public void A_value_is_stored_as_it_was_meant(string schema, string json, string stored) =>
         Assert.Equal((stored, ""), Store(schema, json));
 
     [Theory]
     [InlineData(Money, "\"\\u0007Ï\"", "19.99", "read as bytes")]
+    [InlineData(Millis, "\"2026-03-04T10:00:00.123999+01:00\"", "\"2026-03-04T09:00:00.123Z\"", "more precise than milliseconds")]
+    [InlineData(Millis, "\"1969-12-31T23:59:59.9995Z\"", "\"1969-12-31T23:59:59.999Z\"", "is truncated")]
+    [InlineData(Clock, "\"10:00:00.123456\"", "\"10:00:00.123\"", "is truncated")]
+    [InlineData(Date, "\"2026-03-04T10:00:00+01:00\"", "\"2026-03-04\"", "more precise than days")]
     [InlineData(Millis, "1767225600", "\"1970-01-21T10:53:45.600Z\"", "a time in 1970")]
     [InlineData(Millis, "1767225600000000", "1767225600000000", "outside the range")]
     [InlineData(Date, "20260304", "20260304", "stored as days")]
