@@ -132,6 +132,21 @@ public sealed class SchemaEditingTests
         );
     }
 
+    [Fact]
+    public async Task A_value_that_would_be_truncated_is_written_only_without_the_stop_at_warnings()
+    {
+        await using ConsoleCluster cluster = await ConsoleCluster.StartWithRegistryAsync();
+        await cluster.Kafka.CreateTopicAsync(Topic);
+        await SendAsync(cluster.Browser, "register-schema", """{"type":"int","logicalType":"date"}""");
+        (string, string)[] fields = [("topic", Topic), ("value", "1970-01-02 10:00")];
+
+        (HttpStatusCode status, string page) = await cluster.Browser.ActAsync("write-record", [.. fields, ("stop-at-warnings", "1")]);
+        Assert.Equal(HttpStatusCode.BadRequest, status);
+        Assert.Contains("more precise than days", page, StringComparison.Ordinal);
+        await cluster.Browser.ActAsync("write-record", fields);
+        Assert.Equal(2, Assert.Single(await cluster.Kafka.ReadAllAsync(Topic)).ValueBytes![^1]);
+    }
+
     private static string Order(string type) => $$"""{"type":"record","name":"Order","fields":[{"name":"id","type":"{{type}}"}]}""";
 
     private static Task<(HttpStatusCode Status, string Page)> SendAsync(

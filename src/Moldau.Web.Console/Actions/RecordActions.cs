@@ -83,12 +83,17 @@ internal static class RecordActions
             throw new PageException(404, $"There is no subject '{chosen}'.");
         string? message = form["message"] is { Length: > 0 } type ? type : null;
         AvroJsonStyle style = form["avro-encoding"].Length > 0 ? AvroJsonStyle.Avro : AvroJsonStyle.Readable;
-        RecordEncoder? EncoderOf(RegisteredSchema? schema, string? type) => schema is null ? null : new(schema, type) { Style = style };
+        Action<string>? warn = form[RecordForm.StopsAtWarnings].Length > 0 ? Stop : null;
+        RecordEncoder? EncoderOf(RegisteredSchema? schema, string? type) =>
+            schema is null ? null : new(schema, type) { Style = style, Warn = warn };
         return (
             Encode("key", subjects[0], EncoderOf(schemas[0], null), key),
             Encode("value", subjects[1], EncoderOf(schemas[1], message), value)
         );
     }
+
+    private static void Stop(string warning) =>
+        throw new PageException(400, $"Warning: {warning}. Nothing was written yet. To write the record, clear 'Stop at warnings'.");
 
     private static NullableBytes Encode(string part, string subject, RecordEncoder? encoder, NullableBytes text)
     {

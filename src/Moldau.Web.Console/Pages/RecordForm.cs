@@ -5,11 +5,25 @@ namespace Moldau.Web.Pages;
 /// <summary>Offers to write a new record.</summary>
 internal static class RecordForm
 {
+    /// <summary>The field with which a doubtful value brings the form back, instead of being written. An empty form has it set.</summary>
+    public const string StopsAtWarnings = "stop-at-warnings";
+
     /// <summary>Writes an empty form.</summary>
     /// <param name="html">The page.</param>
     /// <param name="topic">The topic.</param>
     /// <param name="hint">What happens to the texts.</param>
-    public static void Write(Html html, string topic, string hint) => Write(html, name => name == "topic" ? topic : "", hint);
+    public static void Write(Html html, string topic, string hint) =>
+        Write(
+            html,
+            name =>
+                name switch
+                {
+                    "topic" => topic,
+                    StopsAtWarnings => "1",
+                    _ => "",
+                },
+            hint
+        );
 
     /// <summary>Writes the form as it was sent.</summary>
     public static void WriteAgain(PageRequest form, Html html) => Write(html, form.Exact, "");
@@ -42,7 +56,11 @@ internal static class RecordForm
                 "checked",
                 field("avro-encoding").Length > 0
             )}> Avro's JSON encoding: a string for a decimal has one character for each byte</label>
-            <p class="hint">An Avro string takes no quotes. A JSON Schema is not checked.</p><button>Write</button></form>
+            <label class="choice"><input type="checkbox" name="{StopsAtWarnings}" value="1"{new Flag(
+                "checked",
+                field(StopsAtWarnings).Length > 0
+            )}> Stop at warnings: a value that is truncated, seems to be in another unit, or violates its JSON Schema</label>
+            <p class="hint">An Avro string takes no quotes.</p><button>Write</button></form>
             """
         );
     }
