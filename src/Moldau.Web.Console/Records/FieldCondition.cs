@@ -45,7 +45,7 @@ internal sealed partial class FieldCondition
         operandBytes = Encoding.UTF8.GetBytes(operand);
         number = isQuoted ? null : NumberOf(operandBytes);
         // Such an operand would be compared as text, letter by letter, and select other records than those that are meant.
-        if (!isQuoted && comparison is ['<' or '>', ..] && (Numbers.ExplainSeparators(operand) ?? TimeText.Explain(operand)) is { } problem)
+        if (!isQuoted && comparison is ['<' or '>', ..] && FindMisorder(operand) is { } problem)
             throw new PageException(400, $"JSON fields: {operand} {problem}. To compare it as text, quote it.");
     }
 
@@ -176,6 +176,12 @@ internal sealed partial class FieldCondition
             _ => OrderOf(found, isText) == 0,
         };
 
+    // Other text that merely resembles a date, such as the version 1.2.3, has the order of its letters.
+    private static string? FindMisorder(string operand) =>
+        YearLast().IsMatch(operand)
+            ? TimeText.Explain(operand) ?? "is ordered as a date only with the year first, as in 2026-01-31"
+            : Numbers.ExplainSeparators(operand);
+
     // Null if the two cannot be compared. A number also matches its digits in a text, which is how Protobuf's JSON has those of 64 bits.
     private int? OrderOf(ReadOnlySpan<byte> found, bool isText)
     {
@@ -200,4 +206,7 @@ internal sealed partial class FieldCondition
         RegexOptions.IgnorePatternWhitespace | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
     )]
     private static partial Regex Condition();
+
+    [GeneratedRegex(@"\A[0-9]{1,2}[-/.][0-9]{1,2}[-/.](19|20)[0-9]{2}\z")]
+    private static partial Regex YearLast();
 }
