@@ -18,7 +18,7 @@ public sealed class CommandLineTextTests
     }
 
     [Fact]
-    public void Only_an_existing_file_that_is_no_value_of_an_option_is_a_response_file()
+    public void Only_an_existing_file_that_is_not_given_as_free_text_is_a_response_file()
     {
         string file = Path.GetTempFileName();
         try
@@ -29,6 +29,24 @@ public sealed class CommandLineTextTests
             Assert.Equal("@team", Parse("group", "reset", "@team", "--to", "end").GetValue<string>("GROUP"));
             ParseResult both = Parse("consume", "t", $"@{file}", "--grep", "@example.com");
             Assert.Equal(("from", "@example.com"), (both.GetValue(RecordFilter.Header)![0], both.GetValue(RecordFilter.Grep)));
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    [Fact]
+    public void The_value_of_an_option_comes_from_a_response_file_unless_it_is_free_text()
+    {
+        string file = Path.GetTempFileName();
+        try
+        {
+            File.WriteAllText(file, "billing");
+            Assert.Equal("billing", Parse("consume", "t", "--group", $"@{file}").GetValue<string>("--group"));
+            List<string> warnings = [];
+            CommandLineText.Parse(CommandTree.Root, ["consume", "t", "--grep", $"@{file}"], warnings.Add);
+            Assert.Contains("is not read", Assert.Single(warnings), StringComparison.Ordinal);
         }
         finally
         {
@@ -60,5 +78,5 @@ public sealed class CommandLineTextTests
         Assert.Equal(option, warnings.SingleOrDefault()?.Split(" is ignored")[0]);
     }
 
-    private static ParseResult Parse(params string[] words) => CommandLineText.Parse(CommandTree.Root, words);
+    private static ParseResult Parse(params string[] words) => CommandLineText.Parse(CommandTree.Root, words, static _ => { });
 }

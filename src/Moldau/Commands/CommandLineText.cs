@@ -10,17 +10,21 @@ internal static class CommandLineText
     /// <summary>Gets the settings with which a word that begins with <c>@</c> is not the name of a response file.</summary>
     public static ParserConfiguration Literal { get; } = new() { ResponseFileTokenReplacer = null };
 
-    /// <summary>Parses a command line. <c>@FILE</c> stands for the words in that file only if it exists, and is no value of an option.</summary>
-    public static ParseResult Parse(Command root, string[] args)
+    /// <summary>Parses a command line. <c>@FILE</c> stands for the words in that file only if it exists, and is not given as free text.</summary>
+    /// <param name="root">The commands.</param>
+    /// <param name="args">The words.</param>
+    /// <param name="warn">Receives which files are not read.</param>
+    public static ParseResult Parse(Command root, string[] args, Action<string> warn)
     {
         string[] words = [.. args.SelectMany(SplitKeySeparator)];
         ParseResult parsed = root.Parse(words, Literal);
-        HashSet<string> files =
-        [
-            .. from token in parsed.Tokens.Except(OptionsOf(parsed).SelectMany(static option => option.Tokens))
-            where token.Value.StartsWith('@') && File.Exists(token.Value[1..])
-            select token.Value[1..],
-        ];
+        HashSet<string> files = [.. words.Where(static word => word.StartsWith('@')).Select(static word => word[1..]).Where(File.Exists)];
+        foreach (OptionResult text in OptionsOf(parsed).Where(static each => each.Option.HelpName is "TEXT" or "REGEX"))
+        {
+            foreach (Token token in text.Tokens.Where(token => token.Value.StartsWith('@') && files.Remove(token.Value[1..])))
+                warn($"{text.Option.Name} {token.Value} is taken as text, and the file of that name is not read");
+        }
+
         if (files.Count == 0)
             return parsed;
         TryReplaceToken read = new ParserConfiguration().ResponseFileTokenReplacer!;

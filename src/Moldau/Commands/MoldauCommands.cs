@@ -73,7 +73,7 @@ internal static class MoldauCommands
         RootCommand root = Create(args);
         if (Suggestions.AreRequested(args))
             return Suggestions.Print(root, args);
-        ParseResult parsed = CommandLineText.Parse(root, args);
+        ParseResult parsed = CommandLineText.Parse(root, args, Terminal.Warning);
         if (HasError(parsed))
             return ReportUsage(parsed);
         try
