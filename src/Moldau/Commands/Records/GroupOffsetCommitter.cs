@@ -141,7 +141,7 @@ internal sealed class GroupOffsetCommitter(Session session, Consumer consumer, C
         string hint = $"continues at its committed offsets. To change them: moldau group reset {Group} --to POSITION";
         // Scripts pass beginning or end in every run, as applications set auto.offset.reset.
         if (position is { Offset: not null } or { Time: not null })
-            Terminal.Warning($"--from is ignored: group '{Group}' {hint}");
+            Terminal.Warning($"--from is ignored in {Numbers.Of(known.Count, "partition")}, where group '{Group}' {hint}");
         else if (Terminal.IsInteractive)
             Console.Error.WriteLine($"Group '{Group}' {hint}");
     }
