@@ -57,6 +57,8 @@ internal static class PlanExecution
             Console.Error.WriteLine($"{view.Moving.Count} partitions are already being moved.");
         if (!session.Json && DryRun.IsRequested(session) && plan.Moves.Count == 0)
             Console.Error.WriteLine("No partition needs to change.");
+        if (isLeadersOnly && session.IsSpecified(Throttle))
+            Terminal.Warning("--leaders-only ignores --throttle, because it copies nothing");
         // A change of leaders copies nothing, so it neither waits for the moves in progress nor changes their limits.
         MoveRun run = await MoveRun.PrepareAsync(session, view, plan, isLeadersOnly ? null : [.. view.Moving.Values]);
         int code = ExitCode.Success;
