@@ -81,8 +81,9 @@ public sealed class LagAgreementTests
             }
         );
         member.Subscribe([Topic]);
-        while (member.Assignment.Count < 3)
+        for (int polls = 0; polls < 1200 && member.Assignment.Count < 3; polls++)
             await member.PollAsync(TimeSpan.FromMilliseconds(100), Cancellation);
+        Assert.Equal(3, member.Assignment.Count);
         ClientOptions client = ConsoleCluster.WithoutTimeouts(kafka.BootstrapServers);
         await using var console = new WebConsole(
             new WebAddress(new SocketTransport().Listen("127.0.0.1", 0)),
