@@ -9,7 +9,7 @@ internal static class ByteSpread
     // Replicas of a suitable size that are tried for an exchange: one may already be on the other broker, or needed in its rack.
     private const int Tries = 8;
 
-    /// <summary>The number of exchanges in one plan. The next plan continues from there.</summary>
+    /// <summary>The number of exchanges in one run. The next pass continues from there.</summary>
     private const int ExchangesMax = 2000;
 
     /// <summary>Returns whether replicas were exchanged.</summary>
