@@ -197,6 +197,42 @@ public sealed class ConfigAdmin
             );
     }
 
+    /// <summary>
+    /// Returns a number that each change of some keys raises (docs/adr/0053); null from Apache Kafka and earlier releases. Each broker has
+    /// its own numbers.
+    /// </summary>
+    /// <exception cref="KafkaException">The broker cannot be reached, or refuses.</exception>
+    internal async Task<long?> LastChangeAsync(
+        int broker,
+        ConfigResource resource,
+        IEnumerable<string> keys,
+        CancellationToken cancellation
+    )
+    {
+        const short FirstVersionWithTags = 4;
+        string subject = $"configuration of {Text(resource)}";
+        DescribeConfigsResponse response = await requests.BrokerAsync(
+            subject,
+            broker,
+            ApiKey.DescribeConfigs,
+            version =>
+            {
+                var request = new DescribeConfigsRequest();
+                request.UnknownTags = version >= FirstVersionWithTags ? [OwnTags.DescribeConfigs.LastChange.With([])] : null;
+                DescribeConfigsRequest.DescribeConfigsResource entry = request.Resources.Add();
+                (entry.ResourceType, entry.ResourceName, entry.ConfigurationKeys) = ((sbyte)resource.Type, resource.Name, [.. keys]);
+                return request;
+            },
+            static (DescribeConfigsResponse response) =>
+                response.Results is [var only] ? AdminRequests.Retriable(only.ErrorCode) : ErrorCode.UnknownServerError,
+            cancellation
+        );
+        DescribeConfigsResponse.DescribeConfigsResult result = response.Results[0];
+        return result.ErrorCode == 0
+            ? OwnTags.DescribeConfigs.LastChange.Int64In(result.UnknownTags)
+            : throw KafkaException.Of((ErrorCode)result.ErrorCode, subject, result.ErrorMessage);
+    }
+
     /// <summary>Changes the configuration of a resource (IncrementalAlterConfigs).</summary>
     /// <param name="resource">The resource.</param>
     /// <param name="changes">The changes.</param>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Moldau.Client;
 using Moldau.Client.Admin;
@@ -127,7 +128,9 @@ internal sealed class ConfigKind : ResourceKind
                 RetentionRisks.OfBrokers(changes, family.Source, family == Brokers ? entries : await planner.Target.SettingsAsync() ?? [])
             );
             if (risks.Count > 0)
-                id = await IdOfTopicsAsync(planner);
+                id = await IdOfTopicsAsync(planner) is { } topics
+                    ? topics + await planner.IdOfConfigsAsync(family.ResourceOf(name), changes, BrokerOf(family, name))
+                    : null;
             if (changes.Exists(static each => IsAccessKey(each.Request.Name)))
                 risks.Add("a change of listeners, certificates or authentication can lock clients out");
         }
@@ -182,6 +185,8 @@ internal sealed class ConfigKind : ResourceKind
         string[] names = await topics.OfUsersAsync(Scope.Everything);
         return string.Join(',', names.Select(topics.IdOfRecords).Order(StringComparer.Ordinal));
     }
+
+    private static int? BrokerOf(Family family, string name) => family == Brokers ? int.Parse(name, CultureInfo.InvariantCulture) : null;
 
     private static bool IsAccessKey(string key) =>
         key is "listeners" or "advertised.listeners" or "listener.security.protocol.map"

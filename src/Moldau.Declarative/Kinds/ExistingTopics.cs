@@ -72,6 +72,9 @@ internal sealed class ExistingTopics(ResourceTarget target, Dictionary<string, T
         $"{all[topic].Id}:"
         + string.Join(':', all[topic].Partitions.OrderBy(static each => each.Number).Select(static each => each.LeaderEpoch));
 
+    /// <summary>Returns the leader of the first partition, whose restart changes <see cref="IdOfRecords"/> anyway; negative for none.</summary>
+    public int? FirstLeaderOf(string topic) => all[topic].Partitions.MinBy(static each => each.Number)?.LeaderId;
+
     /// <summary>Returns the lowest number of replicas that a partition has, or will have after its reassignment.</summary>
     public int ReplicasOf(string topic) =>
         all[topic]

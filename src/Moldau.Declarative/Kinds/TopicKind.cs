@@ -49,9 +49,12 @@ internal sealed class TopicKind : ResourceKind
         CheckCollisions(planner.Problems);
         PlanCreations(wanted.FindAll(topic => !existing.All.ContainsKey(topic.Name)), planner);
         IReadOnlyList<ConfigEntry> broker = await planner.Target.SettingsAsync() ?? [];
+        List<(Topic Topic, List<SettingChange> Changes)> updates = [];
         planner.Problems.ForEach(wanted.Where(topic => existing.All.ContainsKey(topic.Name)), topic =>
-            PlanUpdate(topic, existing, broker, planner)
+            updates.Add((topic, Compare(topic, existing, planner)))
         );
+        foreach ((Topic topic, List<SettingChange> changes) in updates)
+            await PlanUpdateAsync(topic, changes, existing, broker, planner);
         if (!planner.Pruned.Reaches(Noun))
             return;
         await CheckVisibleAsync(planner);
@@ -200,9 +203,14 @@ internal sealed class TopicKind : ResourceKind
         return topic.Configs.Compare(existing.ConfigsOf(topic.Name), ConfigSource.DynamicTopic, planner);
     }
 
-    private static void PlanUpdate(Topic topic, ExistingTopics existing, IReadOnlyList<ConfigEntry> broker, Planner planner)
+    private static async Task PlanUpdateAsync(
+        Topic topic,
+        List<SettingChange> changes,
+        ExistingTopics existing,
+        IReadOnlyList<ConfigEntry> broker,
+        Planner planner
+    )
     {
-        List<SettingChange> changes = Compare(topic, existing, planner);
         int partitions = existing.All[topic.Name].Partitions.Count;
         bool grows = topic.Partitions > partitions;
         if (changes.Count == 0 && !grows)
@@ -225,7 +233,10 @@ internal sealed class TopicKind : ResourceKind
 
         List<FieldChange> fields = changes.ConvertAll(static each => each.Shown);
         List<string> risks = [.. RetentionRisks.OfTopic(changes, existing.ConfigsOf(topic.Name), broker)];
-        string id = risks.Count > 0 ? existing.IdOfRecords(topic.Name) : $"{existing.All[topic.Name].Id}";
+        string id =
+            risks.Count > 0
+                ? existing.IdOfRecords(topic.Name) + await planner.IdOfConfigsAsync(resource, changes, existing.FirstLeaderOf(topic.Name))
+                : $"{existing.All[topic.Name].Id}";
         if (grows)
         {
             fields.Insert(0, new FieldChange("partitions", $"{partitions}", $"{topic.Partitions}"));

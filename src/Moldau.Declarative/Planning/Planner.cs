@@ -100,6 +100,20 @@ internal sealed class Planner(ResourceTarget target, ResourceFiles files)
             Problems.Add(new ResourceException($"changing {what} needs alter on the cluster"));
     }
 
+    /// <summary>
+    /// Returns what tells the present values of some configs from the same values after a later change, so that a code of consent is used
+    /// up. Empty if the broker does not tell.
+    /// </summary>
+    /// <param name="resource">The topic, the broker or the cluster.</param>
+    /// <param name="changes">The changes of the configs.</param>
+    /// <param name="broker">The broker to ask; null or negative for the first one. Each has its own answer.</param>
+    public async Task<string> IdOfConfigsAsync(ConfigResource resource, List<SettingChange> changes, int? broker)
+    {
+        int asked = broker >= 0 ? broker.Value : (await target.DescribeAsync()).Brokers.Min(static each => each.Id);
+        IEnumerable<string> keys = changes.Select(static each => each.Request.Name);
+        return await Admin.Configs.LastChangeAsync(asked, resource, keys, Cancellation) is { } offset ? $"@{offset}" : "";
+    }
+
     /// <summary>Reports something that the cluster lacks: a problem, or in development a warning.</summary>
     public void Lacks(Place place, string what)
     {

@@ -22,6 +22,7 @@ public sealed class MetadataDelta
     // The topics that may have changed, each with the partitions that may have; null for all.
     private readonly SortedDictionary<Uuid, List<int>?> topics = [];
     private readonly SortedSet<ConfigResource> configs = [];
+    private readonly HashSet<(ConfigResource Resource, string Key)> writtenKeys = [];
     private readonly SortedSet<Uuid> acls = [];
     private bool everyElrCleared;
 
@@ -41,6 +42,9 @@ public sealed class MetadataDelta
 
     /// <summary>Gets whether a metadata transaction is open, so that the delta must not be applied.</summary>
     public bool InTransaction => tip.InTransaction;
+
+    /// <summary>Gets the configs that records have set or removed, also if their values are the same again; null after a snapshot.</summary>
+    public IReadOnlySet<(ConfigResource Resource, string Key)>? WrittenKeys => fromSnapshot ? null : writtenKeys;
 
     /// <summary>
     /// Returns a delta for the records of a snapshot: everything that is not among them is removed. Call <see cref="FinishSnapshot"/> after
@@ -82,7 +86,7 @@ public sealed class MetadataDelta
                 acls.Add(r.Id);
                 break;
             case ConfigRecord r:
-                configs.Add(new ConfigResource((ConfigResourceType)r.ResourceType, r.ResourceName));
+                Add(new ConfigResource((ConfigResourceType)r.ResourceType, r.ResourceName), r.Name);
                 break;
         }
 
@@ -123,6 +127,13 @@ public sealed class MetadataDelta
             topics[topic] = [partition];
         else
             partitions?.Add(partition);
+    }
+
+    private void Add(ConfigResource resource, string key)
+    {
+        configs.Add(resource);
+        if (!fromSnapshot)
+            writtenKeys.Add((resource, key));
     }
 
     private void AddAll(TopicsImage image)

@@ -18,6 +18,18 @@ public readonly record struct OwnField(int Number)
         return With(data);
     }
 
+    /// <inheritdoc cref="WithInt32"/>
+    public UnknownTag WithInt64(long value)
+    {
+        byte[] data = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(data, value);
+        return With(data);
+    }
+
+    /// <inheritdoc cref="Int32In"/>
+    public long? Int64In(List<UnknownTag>? tags) =>
+        In(tags) is { Length: sizeof(long) } data ? BinaryPrimitives.ReadInt64BigEndian(data) : null;
+
     /// <summary>Returns the number in the field among those of a message; null if it is absent or has another size.</summary>
     public int? Int32In(List<UnknownTag>? tags) =>
         In(tags) is { Length: sizeof(int) } data ? BinaryPrimitives.ReadInt32BigEndian(data) : null;
@@ -140,6 +152,16 @@ public static class OwnTags
     {
         /// <summary>Without data in the request; in the response the id of each credential or ACL (docs/adr/0053).</summary>
         public static readonly OwnField Id = new(0x4D61);
+    }
+
+    /// <summary>The fields of DescribeConfigs.</summary>
+    public static class DescribeConfigs
+    {
+        /// <summary>
+        /// Without data in the request. In each result, a metadata offset (int64) that is at least that of the last change of the
+        /// requested keys, and that stays while they and the broker's run do (docs/adr/0053).
+        /// </summary>
+        public static readonly OwnField LastChange = new(0x4D4F);
     }
 
     /// <summary>The fields of BrokerHeartbeat.</summary>

@@ -92,6 +92,27 @@ public sealed class ConsentTests
     }
 
     [Fact]
+    public async Task The_code_that_has_lowered_a_retention_does_not_lower_it_again()
+    {
+        await using ManagedNode node = await ManagedNode.StartAsync();
+        (string Longer, string Shorter)[] files =
+        [
+            ("topics: {a: {configs: {retention.ms: 9}}}", "topics: {a: {configs: {retention.ms: 5}}}"),
+            ("topics: {b: }", "topics: {b: {configs: {retention.ms: 5}}}"),
+            ("configs: {cluster: {log.retention.ms: -1}}", "configs: {cluster: {log.retention.ms: 5}}"),
+        ];
+        foreach ((string longer, string shorter) in files)
+        {
+            await node.PlanAsync(longer);
+            string code = await CodeAsync(node, shorter);
+            await node.PlanAsync(shorter, "--consent", code);
+            await node.PlanAsync(longer);
+
+            Assert.Equal(2, (await node.ApplyAsync(shorter, "--consent", code)).ExitCode);
+        }
+    }
+
+    [Fact]
     public void A_plan_that_deletes_something_without_an_id_has_no_code()
     {
         var change = new ResourceChange(ChangeAction.Delete, "user", "alice") { Id = null, Risks = ["its password cannot be restored"] };

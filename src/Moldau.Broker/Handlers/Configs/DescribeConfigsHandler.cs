@@ -20,14 +20,20 @@ namespace Moldau.Broker.Handlers;
 /// UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, INVALID_REQUEST, TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED,
 /// CLUSTER_AUTHORIZATION_FAILED.
 /// </remarks>
-internal sealed class DescribeConfigsHandler(MetadataCache metadata, DynamicConfig config, NodeLogger logger, int nodeId)
-    : ApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>(ApiKey.DescribeConfigs, 1, 4, ListenerKind.Both)
+internal sealed class DescribeConfigsHandler(
+    MetadataCache metadata,
+    DynamicConfig config,
+    ConfigChangeOffsets changes,
+    NodeLogger logger,
+    int nodeId
+) : ApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>(ApiKey.DescribeConfigs, 1, 4, ListenerKind.Both)
 {
     private const short FirstVersionWithTypes = 3;
 
     protected internal override ValueTask HandleAsync(Context context)
     {
         MetadataImage image = metadata.Image;
+        bool withLastChange = OwnTags.DescribeConfigs.LastChange.In(context.Request.UnknownTags) is not null;
         foreach (DescribeConfigsRequest.DescribeConfigsResource asked in context.Request.Resources)
         {
             DescribeConfigsResponse.DescribeConfigsResult result = context.Response.Results.Add();
@@ -41,6 +47,11 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, DynamicConf
             result.ErrorCode = (short)error.Code;
             // An empty string, never null, as in Kafka.
             result.ErrorMessage = error.Message ?? "";
+            if (withLastChange && !error.IsFailure)
+                result.UnknownTags =
+                [
+                    OwnTags.DescribeConfigs.LastChange.WithInt64(changes.LastOf(resource, asked.ConfigurationKeys ?? [])),
+                ];
             foreach (DescribedConfig described in found)
             {
                 if (asked.ConfigurationKeys is not { Count: > 0 } keys || keys.Contains(described.Name))

@@ -18,6 +18,7 @@ internal sealed class TopicsPart(
 ) : NodePart
 {
     private readonly RecentlyFenced failed = new(node.Scheduler.Time);
+    private readonly ConfigChangeOffsets configChanges = new();
 
     /// <summary>Gets the automatic creation of topics. Set by the start.</summary>
     public TopicAutoCreation AutoCreation { get; private set; } = null!;
@@ -35,7 +36,7 @@ internal sealed class TopicsPart(
             new DescribeTopicPartitionsHandler(node.Metadata, Leaders, () =>
                 node.Options.Values.Get(TopicDefaultKeys.MaxRequestPartitionSizeLimit)
             ),
-            new DescribeConfigsHandler(node.Metadata, node.DynamicConfig, node.Logger, node.Options.NodeId),
+            new DescribeConfigsHandler(node.Metadata, node.DynamicConfig, configChanges, node.Logger, node.Options.NodeId),
             new ListConfigResourcesHandler(node.Metadata),
             .. ControllerHandlerList.ForClients(
                 node.Controllers,
@@ -45,7 +46,7 @@ internal sealed class TopicsPart(
             ),
         ];
 
-    public override IEnumerable<IMetadataObserver> MetadataObservers => [failed];
+    public override IEnumerable<IMetadataObserver> MetadataObservers => [failed, configChanges];
 
     public override Task StartAsync(CancellationToken cancellation)
     {
