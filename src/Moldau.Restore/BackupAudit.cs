@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Backups.Verifying;
 using Moldau.Broker.Tiering;
 using Moldau.Broker.Tiering.Objects;
@@ -31,7 +32,11 @@ internal sealed record AuditProblem(
 /// <param name="ReadBytes">The size of the records that were read.</param>
 /// <param name="Problems">What restores would miss.</param>
 /// <param name="Newest">Up to when the newest state has everything; null if it is lost.</param>
-internal sealed record AuditReport(IReadOnlyList<PointName> Points, long ReadBytes, IReadOnlyList<AuditProblem> Problems, Coverage? Newest);
+internal sealed record AuditReport(IReadOnlyList<PointName> Points, long ReadBytes, IReadOnlyList<AuditProblem> Problems, Coverage? Newest)
+{
+    /// <summary>Gets why the times of the newest state say nothing; null if they are plausible.</summary>
+    public string? TimeDoubt { get; init; }
+}
 
 /// <summary>Verifies the newest state and all restore points of a backup, without a cluster. It changes nothing.</summary>
 /// <param name="store">The store.</param>
@@ -105,7 +110,11 @@ internal sealed class BackupAudit(IObjectStore store, Func<string, IObjectStore>
         }
 
         intact = audit.Intact;
-        return new AuditReport(points, readBytes += audit.ReadBytes, Join(findings), state.Cover());
+        string? doubt = await new BackupTimes(reader, scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds()).FindDoubtAsync(
+            state,
+            cancellation
+        );
+        return new AuditReport(points, readBytes += audit.ReadBytes, Join(findings), state.Cover()) { TimeDoubt = doubt };
 
         async Task CheckAsync(PointName? name, IEnumerable<SavedLog> logs)
         {

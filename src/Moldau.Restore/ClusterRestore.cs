@@ -132,7 +132,7 @@ internal sealed class ClusterRestore
             result = options.TakesOver
                 ? "a new cluster that takes over the object store"
                 : "a drill: a new cluster that only reads from the object store";
-        Plan = new RestorePlan(saved.ClusterId, chosen, result, state.Cover()!.CompleteAtMs)
+        Plan = new RestorePlan(saved.ClusterId, chosen, result, source.TimeDoubt is null ? state.Cover()!.CompleteAtMs : 0)
         {
             PointMs = source.Point?.TimeMs ?? 0,
             Shortfalls =
@@ -178,6 +178,7 @@ internal sealed class ClusterRestore
 
     private IEnumerable<string> PlannedWarnings() =>
         [
+            .. source.TimeDoubt is { } doubt ? [doubt] : Array.Empty<string>(),
             .. RestoreWarnings.OfPoint(source, options),
             .. RestoreWarnings.OfSecrets(saved, secrets),
             .. RestoreWarnings.Of(state, image, topics),
@@ -219,6 +220,7 @@ internal sealed class ClusterRestore
         {
             Point = source.Point,
             IsConsistent = source.IsConsistent,
+            HasTimes = source.TimeDoubt is null,
             Newer = [.. source.Newer],
             Secrets = secrets.Own.Count + secrets.Inherited.Count,
             Damage = found,
@@ -410,7 +412,7 @@ internal sealed class ClusterRestore
             logs.Sum(static log => log.Bytes),
             restored.Logs.SelectMany(static log => log.Remote).Sum(static each => (long)each.Segment.SizeBytes),
             logs.Sum(static log => log.Aborted),
-            restored.Logs.Min(static log => log.Log.SavedAtMs)
+            source.TimeDoubt is null ? restored.Logs.Min(static log => log.Log.SavedAtMs) : 0
         );
     }
 

@@ -16,6 +16,9 @@ internal sealed record RestoreReport(string ClusterId, string OriginClusterId, C
     /// <summary>Gets whether each transaction is whole or absent.</summary>
     public bool IsConsistent { get; init; }
 
+    /// <summary>Gets whether the times of <see cref="Coverage"/> are plausible. If not, a warning says why.</summary>
+    public bool HasTimes { get; init; } = true;
+
     /// <summary>Gets the offsets that the backup has beyond the restore point.</summary>
     public IReadOnlyList<NewerRecords> Newer { get; init; } = [];
 

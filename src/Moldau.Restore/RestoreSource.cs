@@ -33,6 +33,9 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
     /// <summary>Gets the notes on the distance between the restore point and that time, or on a point that cannot be read.</summary>
     public IReadOnlyList<string> Notes { get; private init; } = [];
 
+    /// <summary>Gets why the times of the state say nothing; null if they are plausible.</summary>
+    public string? TimeDoubt { get; private init; }
+
     /// <summary>Gets the time of the restore point as which a take-over keeps the newest state. Needs <see cref="Points"/>.</summary>
     public long EndMs => Math.Max(Newest.Cover()?.NewestAtMs ?? 0, Points[^1].TimeMs + 1);
 
@@ -64,9 +67,7 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
             : NoBackup(options.Store);
         }
 
-        source = options.AtMs is { } timeMs
-            ? await source.EarlierAsync(reader, timeMs, options.AllowsInconsistent, nowMs, cancellation)
-            : await source.LatestAsync(reader, options, nowMs, cancellation);
+        source = await source.ChooseAsync(reader, options, nowMs, cancellation);
         // The names become folders.
         return source.State.Metadata!.Topics.Any(static topic => TopicNames.Reject(topic.Name) is not null || topic.Partitions < 1)
             ? throw new BackupException(
@@ -106,6 +107,20 @@ internal sealed record RestoreSource(BackupState Newest, List<PointName> Points,
                 topics.Contains(log.Partition.TopicId)
                 && (state.Find(log.Partition.TopicId, log.Partition.Partition) is not { } found || log.Version.IsAfter(found.Log.Version))
             );
+    }
+
+    private async Task<RestoreSource> ChooseAsync(BackupReader reader, RestoreOptions options, long nowMs, CancellationToken cancellation)
+    {
+        var times = new BackupTimes(reader, nowMs);
+        // A take-over has to know all points, also those that are not chosen.
+        RestoreSource ordered = this with { Points = await times.InOrderAsync(Points, Newest, options.AtMs, cancellation) };
+        RestoreSource chosen = options.AtMs is { } timeMs
+            ? await ordered.EarlierAsync(reader, timeMs, options.AllowsInconsistent, nowMs, cancellation)
+            : await ordered.LatestAsync(reader, options, nowMs, cancellation);
+        Task<string?> doubt = chosen.Point is { } point
+            ? times.FindDoubtAsync(point, cancellation)
+            : times.FindDoubtAsync(Newest, cancellation);
+        return chosen with { Points = Points, TimeDoubt = await doubt };
     }
 
     private async Task<RestoreSource> EarlierAsync(

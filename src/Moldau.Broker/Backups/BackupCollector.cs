@@ -15,22 +15,23 @@ internal sealed class BackupCollector(BackupServices services)
     private const int ListedMax = 1_000_000;
 
     private HashSet<string> unneededRounds = [];
-    private long nextSweepMs;
+    private long nextSweepMs,
+        nextCheckMs = long.MinValue;
     private volatile SavedLog[] damaged = [];
     private volatile PointName[] damagedPoints = [];
 
     /// <summary>Gets what delays a change of the window.</summary>
     public WindowGuard Window { get; } = new(services);
 
-    /// <summary>Gets the descriptions whose catalogs the last sweep could not read.</summary>
+    /// <summary>Gets the descriptions whose catalogs the last check could not read.</summary>
     public IReadOnlyList<SavedLog> Damaged => damaged;
 
-    /// <summary>Gets the number of restore points that lacked an object at the last sweep, and are still kept.</summary>
+    /// <summary>Gets the number of restore points that lacked an object at the last check, and are still kept.</summary>
     public int DamagedPoints => damagedPoints.Length;
 
     /// <summary>
     /// Deletes the rounds that were not needed at the last call either, and the restore points that are not kept. Sweeps if that is due.
-    /// Called once in a round.
+    /// Otherwise checks the objects of the points as often as those of the newest state are verified. Called once in a round.
     /// </summary>
     public async Task RunAsync(BackupState state, CancellationToken cancellation)
     {
@@ -39,9 +40,15 @@ internal sealed class BackupCollector(BackupServices services)
         await services.DeleteAsync(rounds.Where(unneededRounds.Contains), cancellation);
         unneededRounds = [.. rounds];
         await ThinAsync(cancellation);
+        if (services.NowMs >= nextSweepMs)
+            await SweepIfDueAsync(state, garbage, cancellation);
+        if (services.MonotonicMs >= nextCheckMs)
+            await KeepAsync(state, garbage, cancellation);
+    }
+
+    private async Task SweepIfDueAsync(BackupState state, BackupGarbage garbage, CancellationToken cancellation)
+    {
         long nowMs = services.NowMs;
-        if (nowMs < nextSweepMs)
-            return;
         List<string> lists = await services.Reader.ListAsync(BackupKeys.GarbageLists, cancellation);
         long dueMs = lists.Max(BackupKeys.TimeOf) + services.Options.DeleteDelayMs ?? nowMs;
         if (nowMs >= dueMs)
@@ -125,6 +132,7 @@ internal sealed class BackupCollector(BackupServices services)
     {
         var kept = new KeptObjects(services, state, await FindLatestAsync(BackupKeys.State, cancellation), garbage);
         await kept.FindAsync(cancellation);
+        nextCheckMs = services.MonotonicMs + services.Options.VerifyIntervalMs;
         (damaged, damagedPoints) = ([.. kept.Unreadable], [.. kept.DamagedPoints]);
         if (kept.DamagedPoints is [var newest, ..] all)
             services.FoundDamage(
@@ -148,7 +156,7 @@ internal sealed class BackupCollector(BackupServices services)
                 if (await services.Reader.GetAsync(list, cancellation) is { } content)
                     listed.UnionWith(BackupCodec.DecodeGarbage(list, content));
             }
-            catch (BackupException failure)
+            catch (Exception failure) when (BackupReader.IsUnreadable(failure))
             {
                 // This sweep lists its objects again.
                 services.Failed("Reading the garbage of the backup", failure);

@@ -22,6 +22,10 @@ internal sealed class BackupReader(IObjectStore store)
     // A collector may delete an object between the listing and its read, but only if a newer one has replaced it.
     private const int Listings = 3;
 
+    /// <summary>Returns whether a failure is that of one object, which is missing, damaged or archived, and not that of the store.</summary>
+    public static bool IsUnreadable(Exception failure) =>
+        failure is BackupException or ObjectStoreException { Failure: ObjectStoreFailure.Archived };
+
     /// <summary>Returns the state in the store. Reads only the objects that a known state does not have.</summary>
     public Task<BackupState> RefreshAsync(BackupState known, CancellationToken cancellation) =>
         RefreshAsync(

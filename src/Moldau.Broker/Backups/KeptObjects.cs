@@ -58,19 +58,20 @@ internal sealed class KeptObjects(BackupServices services, BackupState state, Da
 
     private async Task<RestorePoint?> ReadAsync(ObjectInfo listed, CancellationToken cancellation)
     {
-        // What it needed would count as garbage, also if another collector has only written a new revision.
-        byte[] content = await services.Reader.GetAsync(listed.Key, cancellation)
-            ?? throw new BackupException($"the object {listed.Key} was deleted during the sweep");
         try
         {
-            return BackupCodec.DecodePoint(listed.Key, content);
+            if (await services.Reader.TryReadPointAsync(listed.Key, cancellation) is { } point)
+                return point;
         }
-        catch (BackupException failure)
+        catch (Exception failure) when (BackupReader.IsUnreadable(failure))
         {
             services.Failed("Reading a restore point", failure);
             UnknownUntil = UnknownUntil > listed.Modified ? UnknownUntil : listed.Modified;
             return null;
         }
+
+        // What it needed would count as garbage, also if another collector has only written a new revision.
+        throw new BackupException($"the object {listed.Key} was deleted during the sweep");
     }
 
     // Returns whether the store has all objects of the point.
@@ -153,7 +154,7 @@ internal sealed class KeptObjects(BackupServices services, BackupState state, Da
         {
             return await services.Reader.ReadCatalogWithBaseAsync(log, cancellation);
         }
-        catch (BackupException failure)
+        catch (Exception failure) when (BackupReader.IsUnreadable(failure))
         {
             services.Failed($"Reading the segments of {log.Partition} in the backup", failure);
             return null;

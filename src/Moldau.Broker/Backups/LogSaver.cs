@@ -193,7 +193,7 @@ internal sealed class LogSaver(HostedPartition hosted, BackupServices services)
             (ImmutableArray<SavedSegment> catalog, string? baseKey) = await services.Reader.ReadCatalogWithBaseAsync(stored, cancellation);
             return new SaveResult(stored, catalog, stored.Version, null) { HasChangedCatalog = baseKey is not null };
         }
-        catch (BackupException damaged)
+        catch (Exception damaged) when (BackupReader.IsUnreadable(damaged))
         {
             // The log is saved again from its start.
             services.Failed($"Continuing the backup of {name}", damaged);

@@ -40,7 +40,7 @@ public sealed record BackupReport
     /// <summary>Gets or sets the partitions of whose newest state this broker has found an object missing or damaged.</summary>
     public IReadOnlyList<string> Damaged { get; set; } = [];
 
-    /// <summary>Gets or sets how many restore points lacked an object at this broker's last sweep.</summary>
+    /// <summary>Gets or sets how many restore points lacked an object at this broker's last check.</summary>
     public int DamagedPoints { get; set; }
 
     /// <summary>Gets or sets the time since the broker has verified its partitions; null if it has not since its start.</summary>

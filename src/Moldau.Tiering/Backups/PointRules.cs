@@ -45,9 +45,12 @@ public static class PointRules
         return lack is null ? found : null;
     }
 
+    /// <summary>Returns whether a time is further ahead of another than clocks differ.</summary>
+    public static bool IsFuture(long timeMs, long nowMs) => timeMs - nowMs > FutureMsMax;
+
     /// <summary>Returns the refusal of a time in the future; null for other times.</summary>
     public static string? ExplainFuture(long timeMs, long nowMs) =>
-        timeMs - nowMs > FutureMsMax
+        IsFuture(timeMs, nowMs)
             ? $"that time is {(timeMs - nowMs) / 60_000} min in the future: it is now {PointName.Format(nowMs)}. "
                 + "A time without a zone is UTC"
             : null;

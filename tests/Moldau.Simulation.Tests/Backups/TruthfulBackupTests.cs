@@ -1,9 +1,11 @@
 using Moldau.Broker.Backups;
 using Moldau.Broker.Backups.Restoring;
 using Moldau.Broker.Tiering;
+using Moldau.Client.Producing;
 using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.ObjectStores;
+using Moldau.Protocol;
 using Moldau.Restore;
 using Moldau.Tiering.Backups;
 using Moldau.Tiering.Objects;
@@ -24,11 +26,7 @@ public sealed class TruthfulBackupTests
             static async (world, store) =>
             {
                 SavedCluster cluster = await SavedLinesAsync(world, store, 5);
-                foreach (int hours in (int[])[2, -2])
-                {
-                    cluster.Nodes[0].Host.MoveClock(TimeSpan.FromHours(hours));
-                    await cluster.PauseAsync(2 * SavedCluster.Age);
-                }
+                await LeapAsync(cluster);
 
                 Assert.False(cluster.Backup.Report().IsBehind);
                 store.IsDown = true;
@@ -38,6 +36,109 @@ public sealed class TruthfulBackupTests
                 store.IsDown = false;
                 await cluster.PauseAsync(2 * SavedCluster.Age);
                 Assert.False(cluster.Backup.Report().IsBehind);
+            }
+        );
+
+    /// <summary>The restore is made while the wrong time is still in the future, or when it has passed.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public void After_a_clock_was_ahead_a_restore_claims_no_time_that_the_backup_has_not_reached(int hoursLater) =>
+        Play(
+            async (world, store) =>
+            {
+                SavedCluster cluster = await SavedLinesAsync(world, store, 5);
+                await LeapAsync(cluster);
+                store.IsDown = true;
+                await cluster.ProduceAsync("lines", 5, 45);
+                await cluster.LoseAsync();
+                store.IsDown = false;
+                world.Driver.Host.MoveClock(TimeSpan.FromHours(hoursLater));
+
+                RestorePlan plan = await PlanAsync(world, store);
+                RestoreReport report = (await SavedCluster.RestoreAsync(world, store, "new", 1)).Report;
+
+                Assert.Equal((0, false, 0), (plan.CompleteAtMs, report.HasTimes, Assert.Single(report.Topics).SavedAtMs));
+                Assert.Contains((await AuditAsync(world, store)).TimeDoubt, plan.Notes);
+            }
+        );
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    public void After_a_clock_was_ahead_a_restore_takes_the_last_point_and_not_the_one_with_the_latest_time(
+        int hoursLater,
+        bool isAtTime
+    ) =>
+        Play(
+            async (world, store) =>
+            {
+                SavedCluster cluster = await SavedCluster.StartAsync(world, store, 1, LongWindow);
+                await cluster.CreateAsync("lines", 1);
+                await using (Producer producer = cluster.NewProducer("job"))
+                {
+                    Transaction transaction = await producer.BeginTransactionAsync();
+                    await transaction.ProduceAsync(SavedCluster.RecordOf("lines", 0, "0", "0"));
+                    await transaction.CommitAsync();
+                }
+
+                await LeapAsync(cluster);
+                await cluster.ProduceAsync("lines", 1, 9);
+                await cluster.PauseAsync(2 * SavedCluster.Age);
+                await cluster.LoseAsync();
+                world.Driver.Host.MoveClock(TimeSpan.FromHours(hoursLater));
+                long? atMs = isAtTime ? cluster.NowMs : null;
+
+                SavedCluster restored = await SavedCluster.RestoreAsync(
+                    world,
+                    store,
+                    "new",
+                    1,
+                    each => each with { AtMs = atMs },
+                    acceptsLoss: isAtTime
+                );
+
+                Assert.Equal(Enumerable.Range(0, 10), await NumbersAsync(restored));
+            }
+        );
+
+    /// <summary>The leader replaces what the newest state needs, but nobody has the records of the restore point any more.</summary>
+    [Theory]
+    [InlineData(SegmentKey.LogSuffix)]
+    [InlineData("catalog")]
+    [InlineData(BackupKeys.Points)]
+    public void An_archived_object_of_a_restore_point_is_reported_before_the_next_sweep_and_after_a_restart(string kind) =>
+        Play(
+            async (world, store) =>
+            {
+                var archive = new ArchivingStore(store.Inner);
+                string[] settings = [LongWindow, "moldau.backup.delete.delay.ms=21600000", "moldau.backup.verify.interval.ms=5000"];
+                SavedCluster cluster = await SavedCluster.StartAsync(
+                    world,
+                    new SimulatedObjectStore(world.Driver.Scheduler, inner: archive),
+                    1,
+                    settings
+                );
+                await cluster.CreateAsync("lines", 1);
+                await cluster.ProduceAsync("lines", 0, 45);
+                await cluster.PointAsync();
+                string[] old = [.. store.Memory.Keys.Where(key => key.Contains(kind, StringComparison.Ordinal))];
+                await cluster.Client.Admin.Partitions.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("lines", 0)] = 45 });
+                await cluster.PointAsync();
+                Assert.Equal(0, cluster.Backup.Report().DamagedPoints);
+
+                archive.Archived.UnionWith(old);
+
+                await cluster.PauseAsync(4 * SavedCluster.Age);
+                Assert.NotEqual(0, cluster.Backup.Report().DamagedPoints);
+                await cluster.Nodes[0].RestartAsync();
+                await cluster.Nodes[0].ServingAsync();
+                await cluster.PauseAsync(SavedCluster.Age);
+                Assert.NotEqual(0, cluster.Backup.Report().DamagedPoints);
+                archive.Archived.Clear();
+                await cluster.PauseAsync(4 * SavedCluster.Age);
+                Assert.Equal(0, cluster.Backup.Report().DamagedPoints);
             }
         );
 
@@ -440,6 +541,16 @@ public sealed class TruthfulBackupTests
         RestoreOptions Change(RestoreOptions options) => options with { TakesOver = true, AtMs = timeMs };
         SavedCluster mistake = await SavedCluster.RestoreAsync(world, store, "mistake", 1, Change, more: LongWindow);
         return (mistake.Report.OriginClusterId, mistake);
+    }
+
+    // The clock of the first broker is two hours ahead for some rounds.
+    private static async Task LeapAsync(SavedCluster cluster)
+    {
+        foreach (int hours in (int[])[2, -2])
+        {
+            cluster.Nodes[0].Host.MoveClock(TimeSpan.FromHours(hours));
+            await cluster.PauseAsync(2 * SavedCluster.Age);
+        }
     }
 
     // Lists and refuses some objects as S3 does those in Glacier.

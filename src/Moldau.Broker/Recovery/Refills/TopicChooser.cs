@@ -72,11 +72,25 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
     private static long CompleteAtMs(SavedTopic topic, ImmutableArray<SavedLog> logs) =>
         logs.Length < topic.Partitions ? 0 : logs.Min(static log => log.SavedAtMs);
 
+    private static Shortfall OfOtherCluster(RestorePoint point) =>
+        new(
+            ShortfallKind.NoPoint,
+            "",
+            $"The restore point is that of the cluster {point.Metadata.ClusterId}, which had the object store then. "
+                + "It lacks what was written to this cluster since that take-over."
+        );
+
     private async Task<(TopicChoice?, ApiError)> ChooseEarlierAsync(string name, TopicAtTime wanted, CancellationToken cancellation)
     {
         if (metadata.Image.Topics.Find(name) is not null)
             return Refuse(ErrorCode.TopicAlreadyExists, $"Topic '{name}' exists. Restore under another name, with --as.");
-        List<PointName> points = await services.Reader.ListPointsAsync(cancellation);
+        var times = new BackupTimes(services.Reader, services.NowMs);
+        List<PointName> points = await times.InOrderAsync(
+            await services.Reader.ListPointsAsync(cancellation),
+            backup.State,
+            wanted.TimeMs,
+            cancellation
+        );
         if (PointRules.Choose(points, wanted.TimeMs, wanted.AllowsInconsistent, services.NowMs, out string? lack) is not { } chosen)
             return Refuse(ErrorCode.InvalidRequest, $"No restore point: {lack}.");
         RestorePoint point = await services.Reader.ReadPointAsync(chosen, cancellation);
@@ -96,16 +110,11 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
         };
         (List<Shortfall> shortfalls, List<string> notes) = await choice.CompareAsync(cancellation);
         if (PointRules.Interrupts(chosen, clusterId, points))
-        {
-            string foreign =
-                $"The restore point is that of the cluster {point.Metadata.ClusterId}, which had the object store then. "
-                + "It lacks what was written to this cluster since that take-over.";
-            shortfalls.Add(new Shortfall(ShortfallKind.NoPoint, "", foreign));
-        }
-
+            shortfalls.Add(OfOtherCluster(point));
+        string? doubt = await times.FindDoubtAsync(chosen, cancellation);
         shortfalls.AddRange(await FindDamageAsync(logs, CheckedBytes, cancellation));
         string text = $"the topic '{found.Name}' with the id {found.Id}, in the restore point {chosen}";
-        var plan = new RestorePlan(clusterId, text, "", CompleteAtMs(found, logs))
+        var plan = new RestorePlan(clusterId, text, "", doubt is null ? CompleteAtMs(found, logs) : 0)
         {
             PointMs = chosen.TimeMs,
             Shortfalls = shortfalls.ConvertAll(each =>
@@ -114,7 +123,7 @@ internal sealed class TopicChooser(BackupServices services, NodeBackup backup, M
                     IsAccepted = wanted.AllowsInconsistent && each.Kind != ShortfallKind.NoPoint,
                 }
             ),
-            Notes = notes,
+            Notes = doubt is null ? notes : [doubt, .. notes],
         };
         return Place(name, new TopicChoice(plan, found, point.Metadata, logs, IsCopy: true));
     }

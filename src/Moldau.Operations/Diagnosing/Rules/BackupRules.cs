@@ -197,12 +197,12 @@ internal static class BackupRules
                 RuleNames.BackupDamaged,
                 Severity.Warning,
                 Subject.Cluster,
-                $"The last sweep of the backup has found an object of {Numbers.Of(found.DamagedPoints, "restore point")} missing, "
+                $"The last check of the backup has found an object of {Numbers.Of(found.DamagedPoints, "restore point")} missing, "
                     + "damaged or archived.",
                 [
                     new Remedy(
                         "This names the times and offsets; add --config if the file of a broker has the credentials. "
-                            + "Put the objects back if the bucket keeps versions.",
+                            + "Put the objects back if the bucket keeps versions, or restore them from the archive.",
                         ShellCommand.Of("backup verify").With("--from", store).With("--quick")
                     ),
                 ]

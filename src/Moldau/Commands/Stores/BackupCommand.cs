@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Moldau.Commands.Storage;
 using Moldau.Operations.Formats;
 using Moldau.Tiering.Backups;
 
@@ -18,17 +17,12 @@ internal static class BackupCommand
             BackupVerifyCommand.Create(),
         }.WithExamples("moldau backup list --from s3://bucket/prod", "moldau backup verify --from s3://bucket/prod");
 
-    /// <summary>Returns a sentence that tells how far the newest state reaches.</summary>
+    /// <summary>Returns a sentence that tells how far the newest state reaches, if its times are plausible.</summary>
     public static string Describe(Coverage newest) =>
         $"The newest state has everything up to {PointName.Format(newest.CompleteAtMs)}"
         + (
             newest.UnsavedPartitions > 0
                 ? $", except in {Numbers.Of(newest.UnsavedPartitions, "partition")} with which the backup has never caught up."
                 : "."
-        )
-        + (
-            newest.CompleteAtMs > OfflineNode.Scheduler.Time.GetUtcNow().AddMinutes(1).ToUnixTimeMilliseconds()
-                ? " That time is in the future: the clock of a broker is or was ahead, and the state may be of any age."
-                : ""
         );
 }

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Moldau.Broker.Backups;
+using Moldau.Broker.Backups.Restoring;
+using Moldau.Commands.Storage;
 using Moldau.ObjectStores;
 using Moldau.Operations.Formats;
 using Moldau.Output;
@@ -58,8 +60,12 @@ internal static class BackupListCommand
         if (points.Count == 0)
             Terminal.Warning(PointRules.ExplainLack(points, 0));
         string reach = points.Count > 0 ? "Each point stands for the time up to the next, or to an outage. " : "";
-        if (state.Cover() is { } newest && !parsed.GetValue(BackupStores.Json))
-            Console.Error.WriteLine(reach + BackupCommand.Describe(newest));
+        if (state.Cover() is not null && !parsed.GetValue(BackupStores.Json))
+            Console.Error.WriteLine(reach + await DescribeAsync(reader, state, signals.Token));
         return ExitCode.Success;
     }
+
+    private static async Task<string> DescribeAsync(BackupReader reader, BackupState newest, CancellationToken cancellation) =>
+        await new BackupTimes(reader, OfflineNode.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds()).FindDoubtAsync(newest, cancellation)
+        ?? BackupCommand.Describe(newest.Cover()!);
 }

@@ -90,7 +90,7 @@ internal static class BackupVerifyCommand
         );
         // A backup that has ended long ago is intact too.
         if (report.Newest is { } newest)
-            Console.Error.WriteLine(BackupCommand.Describe(newest));
+            Console.Error.WriteLine(report.TimeDoubt ?? BackupCommand.Describe(newest));
     }
 
     private static JsonObject ToJson(AuditReport report) =>

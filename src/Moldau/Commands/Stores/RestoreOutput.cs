@@ -36,8 +36,8 @@ internal static class RestoreOutput
         {
             ["clusterId"] = report.ClusterId,
             ["originClusterId"] = report.OriginClusterId,
-            ["completeUpTo"] = report.Coverage.UnsavedPartitions == 0 ? Time(report.Coverage.CompleteAtMs) : null,
-            ["metadataUpTo"] = Time(report.Coverage.NewestAtMs),
+            ["completeUpTo"] = report is { HasTimes: true, Coverage.UnsavedPartitions: 0 } ? Time(report.Coverage.CompleteAtMs) : null,
+            ["metadataUpTo"] = report.HasTimes ? Time(report.Coverage.NewestAtMs) : null,
             ["restorePoint"] = report.Point?.ToString(),
             ["consistent"] = report.IsConsistent,
             ["tookOver"] = options.TakesOver,
@@ -103,8 +103,10 @@ internal static class RestoreOutput
             yield return $"Resumed an interrupted restore, which had downloaded {ByteSize.Text(report.ResumedBytes)}.";
         yield return $"Restored the cluster {report.OriginClusterId} as "
             + $"{report.ClusterId}{(report.Point is null ? "" : $", from its restore point {report.Point}")}.";
-        yield return $"It has everything up to {Time(report.Coverage.CompleteAtMs)}{others}. "
-            + $"Topics, users, permissions and settings are those of {Time(report.Coverage.NewestAtMs)}.";
+        yield return report.HasTimes
+            ? $"It has everything up to {Time(report.Coverage.CompleteAtMs)}{others}. "
+                + $"Topics, users, permissions and settings are those of {Time(report.Coverage.NewestAtMs)}."
+            : "It is not known up to when it is complete, because a clock was wrong. See the note in the plan.";
         yield return $"Open transactions aborted: {report.Topics.Sum(static topic => topic.AbortedTransactions)}. Committed offsets "
             + $"moved back to the end of their partition: {report.ClampedOffsets}. Secrets restored: {report.Secrets}.";
         yield return report.IsConsistent

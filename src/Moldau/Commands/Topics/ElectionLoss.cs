@@ -1,4 +1,5 @@
 using Moldau.Broker.Recovery.Refills;
+using Moldau.Commands.Storage;
 using Moldau.Protocol;
 using Moldau.Tiering.Backups;
 
@@ -28,7 +29,9 @@ internal static class ElectionLoss
 
     private static string Outcome(long endOffset, LeaderlessReplica saved)
     {
-        string time = saved.SavedAtMs > 0 ? $", which has everything up to {PointName.Format(saved.SavedAtMs)}" : "";
+        long nowMs = OfflineNode.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        bool hasTime = saved.SavedAtMs > 0 && !PointRules.IsFuture(saved.SavedAtMs, nowMs);
+        string time = hasTime ? $", which has everything up to {PointName.Format(saved.SavedAtMs)}" : "";
         return endOffset == 0 && saved.SavedFrom < saved.SavedTo
                 ? $"any records from offset {saved.SavedTo} on are lost: it is empty, and gets the offsets {saved.SavedFrom} to {saved.SavedTo - 1} from the backup{time}"
             : endOffset > 0 && endOffset < saved.SavedTo
