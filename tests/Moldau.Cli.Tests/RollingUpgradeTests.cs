@@ -25,9 +25,20 @@ public sealed class RollingUpgradeTests(MoldauCli cli)
     [InlineData("8fcaf312")]
     [InlineData("61ca94c8")]
     [Trait("category", "long")]
-    public async Task A_cluster_of_the_released_program_is_upgraded_under_load(string release)
+    public async Task A_cluster_of_the_released_program_is_upgraded_under_load(string release) =>
+        await UpgradeAsync(new MoldauProgram(await BuildAsync(release)));
+
+    [Fact]
+    [Trait("category", "long")]
+    public async Task A_cluster_of_the_previous_release_is_upgraded_under_load()
     {
-        var released = new MoldauProgram(await BuildAsync(release));
+        string? path = Environment.GetEnvironmentVariable("MOLDAU_EARLIER");
+        Assert.SkipWhen(path is null, "an earlier release is not on this machine: set MOLDAU_EARLIER");
+        await UpgradeAsync(new MoldauProgram(path));
+    }
+
+    private async Task UpgradeAsync(MoldauProgram released)
+    {
         NodeProcess[] nodes =
         [
             .. NodeSetup.OfCluster(cli.PathOf(MoldauCli.NewName("upgrade")), 3).Select(setup => new NodeProcess(released, setup)),
