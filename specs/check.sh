@@ -73,6 +73,7 @@ bugs() {
   finds replication BUG_FETCH_AHEAD=1 MIN_ISR=1 LOST_TAIL=0
   finds replication BUG_NO_BROKER_EPOCH=1
   finds replication BUG_NO_COMPARISON=1
+  finds replication BUG_NO_LATE_COMPARISON=1
   finds replication BUG_ONLY_COMMITTED=1
   finds replication BUG_LOSS_STAYS_ELIGIBLE=1 CRASHES=2
   finds replication BUG_NO_HOLD=1 MIN_ISR=1 CRASHES=2

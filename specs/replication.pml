@@ -13,12 +13,13 @@
 
 #include "logs.h"
 
-mtype = { Running, Down, Starting, Compared, Held }
+mtype = { Running, Down, Starting, Compared, Registered, Held }
 
 typedef Broker {
     mtype phase = Running;
     byte log, flushed;
     bit admitsLoss;     /* it will register without its previous broker epoch */
+    bit wasSkipped;     /* it was not eligible when it would have compared its log */
 
     /* A held replica neither leads nor follows. It keeps the ISR and ELR from before its registration, to rank its sources. */
     bit isHeld;
@@ -52,6 +53,7 @@ byte i, rank, lowest, answering, holders, target, isDone;
 #define IS_OLD(l, at) (at < END(l) && RECORD(b[l].log, at) < b[l].knownEpoch)
 #define EPOCH_START(l) (IS_OLD(l, 0) + IS_OLD(l, 1) + IS_OLD(l, 2))
 #define HAS_MIN_ISR(l) (SIZE(b[l].knownIsr) >= MIN_ISR)
+#define IS_CANDIDATE(r) (IN(r, isr | elr) || lastLeader == r)
 #define MAXIMAL_ISR(l) (b[l].knownIsr | b[l].proposal)
 
 /* ---- The controller ---- */
@@ -96,8 +98,6 @@ inline elect(r) {
 /* AlterPartitionControl. The request may outlive its sender. */
 inline acceptProposal(l) {
     b[l].proposal && !b[l].isOutdated && (!b[l].hasRestartedMember || BUG_NO_BROKER_EPOCH) ->
-    /* Exception 3: a replica with an unnoticed loss joins after it has skipped the comparison, and before it registers. */
-    isExcused = IN(damaged, b[l].proposal & ~(isr | elr)) && b[damaged].phase == Compared && !b[damaged].admitsLoss;
     setIsr(b[l].proposal)
 }
 
@@ -117,8 +117,10 @@ inline register(r) {
     b[r].admitsLoss = 0;
     if
     :: b[r].isHeld -> b[r].phase = Held
+    :: b[r].wasSkipped && IS_CANDIDATE(r) && !BUG_NO_LATE_COMPARISON -> b[r].phase = Registered
     :: else -> b[r].phase = Running; apply(r)
-    fi
+    fi;
+    b[r].wasSkipped = 0
 }
 
 /* ---- Running brokers. One with a stalled volume takes no `flush` and no `learn` step for a while. ---- */
@@ -197,6 +199,7 @@ inline crash(r) {
     b[r].phase != Down && crashes < CRASHES ->
     crashes++;
     b[r].phase = Down; b[r].log = PREFIX(b[r].log, b[r].flushed); b[r].knownEpoch = 0; b[r].knownIsr = 0;
+    b[r].wasSkipped = 0;
     b[r].knownLeader = NONE; b[r].proposal = (b[r].isOutdated -> 0 : b[r].proposal); b[r].isOutdated = 0;
     forgetFollowers(r)
 }
@@ -223,7 +226,6 @@ inline start(r) {
 
 #define UP ((b[0].phase != Down) | (b[1].phase != Down) << 1 | (b[2].phase != Down) << 2)
 #define RANK(r, s) (s == leader -> 0 : (IN(s, b[r].eligibleBefore) -> 1 : 2))
-#define IS_CANDIDATE(r) (IN(r, isr | elr) || lastLeader == r)
 
 /* Prospect.LastPresent: no other replica is sure to be elected first. */
 #define IS_LAST(r) (IS_CANDIDATE(r) && !WITHOUT(elr | (isr & UP), r))
@@ -250,18 +252,30 @@ inline askAll(r, first) {
     }
 }
 
-/* StartRecovery and ReplicaHolding */
-inline compare(r, first) {
-    b[r].phase == Starting ->
+inline completeTail(r, first) {
     b[r].eligibleBefore = isr | elr;
     isDone = !IS_CANDIDATE(r) || BUG_NO_COMPARISON;
     askAll(r, first);
-    b[r].phase = Compared;
-    b[r].isHeld = (b[r].admitsLoss || b[r].isHeld) && IS_LAST(r) && UP != ALL && !BUG_NO_HOLD;
-    b[r].eligibleBefore = (b[r].isHeld -> b[r].eligibleBefore : 0);
     findHolders(r);
     /* Exception 2: the loss was not noticed, and every intact replica is down. */
     isExcused = damaged == r && !wasNoticed && IS_CANDIDATE(r) && !IS_PREFIX(committed, b[r].log) && !(holders & UP)
+}
+
+/* StartRecovery and ReplicaHolding */
+inline compare(r, first) {
+    b[r].phase == Starting ->
+    completeTail(r, first);
+    b[r].phase = Compared; b[r].wasSkipped = !IS_CANDIDATE(r);
+    b[r].isHeld = (b[r].admitsLoss || b[r].isHeld) && IS_LAST(r) && UP != ALL && !BUG_NO_HOLD;
+    b[r].eligibleBefore = (b[r].isHeld -> b[r].eligibleBefore : 0)
+}
+
+/* StartRecovery.CompareLateAsync: a proposal from before the crash has added the replica between its comparison and its registration. */
+inline compareLate(r, first) {
+    b[r].phase == Registered ->
+    completeTail(r, first);
+    b[r].eligibleBefore = 0; b[r].phase = Running;
+    apply(r)
 }
 
 /* HeldReplicas: the hold ends when another replica leads first, or after a comparison with all of them. */
@@ -284,7 +298,9 @@ inline release(r, first) {
 
 #define CLEAR i = 0; rank = 0; lowest = 0; answering = 0; holders = 0; target = 0; isDone = 0
 #define STEP(action) :: d_step { action; printf(#action); printf("\n"); CLEAR }
-#define PAIR(r, s) STEP(copy(r, s)) STEP(fetch(r, s)) STEP(proposeWithout(r, s)) STEP(compare(r, s)) STEP(release(r, s))
+#define PAIR(r, s) \
+    STEP(copy(r, s)) STEP(fetch(r, s)) STEP(proposeWithout(r, s)) \
+    STEP(compare(r, s)) STEP(compareLate(r, s)) STEP(release(r, s))
 #define REPLICA(r) \
     :: LACKS_COMMITTED(r) -> assert(acknowledgedRecordIsKept) \
     :: IS_CONFIRMED(r) && b[r].knownEpoch < servedEpoch -> assert(replacedLeaderIsNotConfirmed) \

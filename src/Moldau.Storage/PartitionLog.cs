@@ -121,6 +121,13 @@ public sealed class PartitionLog
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>Gets or sets whether a crash may have taken the end of the log, and no other replica has been asked (docs/adr/0011).</summary>
+    public bool AwaitsComparison
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Gets or sets whether another replica decides where the log starts, so that retention does not raise the start.</summary>
     public bool IsFollower
     {

@@ -12,6 +12,7 @@ public sealed class ReplicaHoldingTests
         from marked in Enum.GetValues<Hold>()
         from prospect in Enum.GetValues<Prospect>()
         from hasGoneBack in Both
+        from isBehindBackup in Both
         from isEndUnknown in Both
         from isAway in Both
         from isAccepted in Both
@@ -22,6 +23,7 @@ public sealed class ReplicaHoldingTests
             Marked = marked,
             Prospect = prospect,
             HasGoneBack = hasGoneBack,
+            IsBehindBackup = isBehindBackup,
             IsEndUnknown = isEndUnknown,
             IsReplicaAway = isAway,
             IsLossAccepted = isAccepted,
@@ -33,14 +35,17 @@ public sealed class ReplicaHoldingTests
     public void No_doubtful_replica_leads_unasked_and_no_other_is_held()
     {
         Assert.All(AllFacts, static facts => Assert.Null(FindBreach(facts, ReplicaHolding.Decide(facts).Hold)));
-        Assert.Equal(6, AllFacts.Select(static facts => ReplicaHolding.Decide(facts)).Distinct().Count());
+        Assert.Equal(7, AllFacts.Select(static facts => ReplicaHolding.Decide(facts)).Distinct().Count());
     }
 
     [Fact]
     public void A_hold_outlasts_a_restart_that_has_only_its_mark() => Assert.All(AllFacts, static facts =>
         {
             Hold hold = ReplicaHolding.Decide(facts).Hold;
-            Assert.Equal(hold, ReplicaHolding.Decide(facts with { Marked = hold, HasGoneBack = false, IsEndUnknown = false }).Hold);
+            Assert.Equal(
+                hold,
+                ReplicaHolding.Decide(facts with { Marked = hold, HasGoneBack = false, IsBehindBackup = false, IsEndUnknown = false }).Hold
+            );
         });
 
     [Theory]
@@ -62,6 +67,9 @@ public sealed class ReplicaHoldingTests
         {
             ({ IsLossAccepted: true } or { TopicAllowsLoss: true }, _) => hold == Hold.None ? null : "an accepted loss is refused",
             ({ Prospect: Prospect.Follows }, not Hold.None) => "a follower cannot catch up",
+            ({ IsBehindBackup: true, BrokerAllowsLoss: false, Prospect: > Prospect.Follows }, _) => hold == Hold.ForOperator
+                ? null
+                : "a replica that is behind the backup leads",
             ({ Marked: Hold.None, HasGoneBack: false, IsEndUnknown: false }, not Hold.None) => "an intact replica is held",
             ({ Marked: not Hold.ForOperator, HasGoneBack: false }, Hold.ForOperator) => "damage needs an operator",
             ({ IsReplicaAway: false }, Hold.ForReplicas) => "a replica waits for nobody",

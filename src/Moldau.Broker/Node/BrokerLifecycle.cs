@@ -128,6 +128,8 @@ internal sealed class BrokerLifecycle(
         Begin(epoch);
         // The broker epoch is the offset of the registration in the metadata log.
         await WaitForMetadataAsync(epoch).WaitAsync(cancellation);
+        if (Recovery is not null)
+            await Recovery.CompareLateAsync(cancellation);
         if (BeforeFirstHeartbeat is not null)
             await BeforeFirstHeartbeat(cancellation);
         isBeating = true;

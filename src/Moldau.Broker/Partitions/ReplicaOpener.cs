@@ -37,6 +37,8 @@ internal sealed class ReplicaOpener(LogStore store, IReplicaBackup? backup, int 
             TopicImage? topic = topics.Find(log.Partition.Topic);
             if (topic is not null)
                 log.CorrectTopicId(topic.Id);
+            // Any other replica has to catch up with a leader before it can be elected.
+            log.AwaitsComparison &= topics.Partition(log.TopicId, log.Partition.Partition)?.IsCandidate(nodeId) == true;
             if (
                 IsAssigned(log.Partition)
                 && log.MayDisplaceLogOf(topic!.Id)

@@ -29,7 +29,7 @@ internal sealed class ReplicaSurvey(LogStore store, IReplicaBackup? backup, int 
             Log = local,
             IsDirectoryGone = IsDirectoryGone(known) && (log is null || !IsSuspended(known, log)),
             HasReturned = hasReturned,
-            IsHeld = store.Held.Find(change.TopicId, change.Partition) is not null,
+            IsHeld = store.Held.Find(change.TopicId, change.Partition) is not null || log is { AwaitsComparison: true },
             IsEndUnknown = local == LocalLog.Vanished && store.Vanished.FollowsCrash(NameOf(change)),
             Candidacy = CandidacyOf(known),
             Leads = known.Leader == nodeId,

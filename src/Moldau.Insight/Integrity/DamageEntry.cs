@@ -24,6 +24,9 @@ public sealed record DamageEntry(string Path, string State, string Problem)
     /// <summary>Gets or sets whether the node reports the end of this damage in a file by itself, and does not forget it on request.</summary>
     public bool IsTracked { get; set; }
 
+    /// <summary>Gets or sets the partition that the broker holds back, if <see cref="Path"/> is its folder; otherwise null.</summary>
+    public string? HeldPartition { get; set; }
+
     /// <summary>Gets or sets why the repair waits or has failed, or how the damage has ended, as a phrase. May be empty.</summary>
     public string Reason { get; set; } = "";
 

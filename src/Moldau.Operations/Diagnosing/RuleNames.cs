@@ -404,6 +404,13 @@ internal static class RuleNames
     /// <remarks>Moldau only. Alert: <c>MoldauDamageNotRepaired</c>.</remarks>
     public const string ReplicaDamaged = "replica-damaged";
 
+    /// <summary>
+    /// A broker holds back a partition whose replica may lack acknowledged records. Clients of that partition wait until another replica
+    /// returns or leads, or until you accept the loss.
+    /// </summary>
+    /// <remarks>Moldau only. Alert: <c>MoldauDamageNotRepaired</c>.</remarks>
+    public const string PartitionHeld = "partition-held";
+
     /// <summary>Another file, such as the journal, was damaged and is not repaired.</summary>
     /// <remarks>Moldau only. Alert: <c>MoldauDamageNotRepaired</c>.</remarks>
     public const string FileDamaged = "file-damaged";

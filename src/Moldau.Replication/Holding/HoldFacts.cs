@@ -41,10 +41,13 @@ public readonly record struct HoldFacts
     /// <summary>Gets whether its directory is an older copy, or it lacks committed records of another replica and cannot copy them.</summary>
     public bool HasGoneBack { get; init; }
 
+    /// <summary>Gets whether the backup has later records. The other eligible replicas may then be older copies too.</summary>
+    public bool IsBehindBackup { get; init; }
+
     /// <summary>Gets whether damage may have taken records from the end of the log, whose offsets are not known.</summary>
     public bool IsEndUnknown { get; init; }
 
-    /// <summary>Gets whether a registered broker with another replica has not been asked.</summary>
+    /// <summary>Gets whether a registered broker with another replica has not told what that replica has.</summary>
     public bool IsReplicaAway { get; init; }
 
     /// <summary>Gets whether a <see cref="LossAcceptance"/> names the partition and this incident.</summary>

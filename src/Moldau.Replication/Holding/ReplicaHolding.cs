@@ -16,6 +16,9 @@ public sealed record HoldVerdict(Hold Hold, string Reason)
     public static HoldVerdict GoneBack { get; } =
         new(Hold.ForOperator, "the replica has gone back in time: it may lack acknowledged records, and no other replica is eligible");
 
+    public static HoldVerdict BehindBackup { get; } =
+        new(Hold.ForOperator, "the replica has gone back in time: the backup has later records, and there may have been unsaved ones");
+
     public static HoldVerdict EndUnknown { get; } =
         new(Hold.ForReplicas, "the replica may have lost its last records, and another replica that may have them is away");
 }
@@ -41,10 +44,13 @@ public static class ReplicaHolding
         };
 
     private static HoldVerdict DoubtOf(in HoldFacts facts) =>
-        facts is { Marked: Hold.ForOperator, Prospect: > Prospect.Follows } or { HasGoneBack: true, Prospect: Prospect.OnlyCandidate }
-            ? HoldVerdict.GoneBack
-        : AwaitsReplicas(facts) ? HoldVerdict.EndUnknown
-        : HoldVerdict.NoDoubt;
+        facts switch
+        {
+            { IsBehindBackup: true, Prospect: > Prospect.Follows } => HoldVerdict.BehindBackup,
+            { Marked: Hold.ForOperator, Prospect: > Prospect.Follows } => HoldVerdict.GoneBack,
+            { HasGoneBack: true, Prospect: Prospect.OnlyCandidate } => HoldVerdict.GoneBack,
+            _ => AwaitsReplicas(facts) ? HoldVerdict.EndUnknown : HoldVerdict.NoDoubt,
+        };
 
     private static bool AwaitsReplicas(in HoldFacts facts) =>
         facts is { IsReplicaAway: true, Prospect: >= Prospect.LastPresent } and ({ IsEndUnknown: true } or { Marked: Hold.ForReplicas });

@@ -106,7 +106,7 @@ public readonly record struct ReplicaFacts
     /// </summary>
     public bool HasReturned { get; init; }
 
-    /// <summary>Gets whether a mark on the disk records a verdict of <see cref="Holding.ReplicaHolding"/>.</summary>
+    /// <summary>Gets whether a mark on the disk records a verdict of <see cref="Holding.ReplicaHolding"/>, or the log is being compared.</summary>
     public bool IsHeld { get; init; }
 
     /// <summary>Gets whether the log has vanished after a crash, so that it may have had later records than its checkpoint tells.</summary>

@@ -10,6 +10,9 @@ public sealed record DamagedFile(string Path, string Problem, bool IsRepaired, s
     /// <summary>Gets whether the damage is a state whose end will be reported. No scrub would find it again, so it is never forgotten.</summary>
     public bool IsTracked { get; init; }
 
+    /// <summary>Gets the partition that is held back, if <see cref="Path"/> is its folder; otherwise null.</summary>
+    public string? HeldPartition { get; init; }
+
     /// <summary>Gets whether <see cref="Path"/> is the key of an object in tiered storage.</summary>
     public bool IsInTier { get; init; }
 }

@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Json;
+using Microsoft.Extensions.Logging.Abstractions;
+using Moldau.Broker.Recovery.Starting;
 using Moldau.Cli.Fixtures.Consoles;
 using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Cli.Fixtures.Tiering;
@@ -11,6 +13,7 @@ using Moldau.Operations.Health;
 using Moldau.Operations.Insight;
 using Moldau.Operations.Integrity;
 using Moldau.Processes;
+using Moldau.Replication.Holding;
 using Moldau.Web.Markup;
 using Moldau.Web.Pages;
 using Moldau.Web.Visitors;
@@ -147,6 +150,21 @@ public sealed class ScrubCommandTests(MoldauCli cli)
             "moldau-cli",
             Assert.Single(insight.Events, static each => each.Is(EventCatalog.GapRequested)).Text(EventField.Client)
         );
+    }
+
+    [Fact]
+    public async Task Held_partitions_are_one_critical_finding_with_their_remedy()
+    {
+        await using Ward ward = await Ward.StartAsync(1);
+        var report = new HoldReport(ward.Nodes.Find(1)!.Context.Damage, NullLogger.Instance);
+        HeldPartition Held(int number) =>
+            new(new("orders", number), "/data", new(Hold.ForOperator, "1a"), "it is old", [], HasOthers: false);
+        report.Add([Held(0), Held(1)]);
+
+        (Finding finding, _) = await Visit.ExpectAsync(ward.Bootstrap, RuleNames.PartitionHeld, ["orders-0 and orders-1", "it is old"]);
+
+        Assert.Equal(Severity.Critical, finding.Severity);
+        Assert.Contains("moldau.recovery.accept.loss=orders-0@1a", Assert.Single(finding.Remedies).Text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -51,12 +51,14 @@ internal static class FaultModel
         {
             Tests = typeof(Clusters.RackConsumerTests),
         },
-        new(
-            Tolerated,
-            "Nodes swap their addresses, or DNS is down",
-            "Connections check which node answers, and fall back to its last address."
-        )
+        new(Tolerated, "Nodes return with each other's addresses, and DNS follows later", "Each connection between nodes checks which node has answered. A client that does not check (KIP-1242), such as the .NET client, has to reconnect.")
         {
+            Play = static run => run.Machines.SwapAddressesAsync(),
+            Tests = typeof(Outages.AddressTests),
+        },
+        new(Tolerated, "DNS is down", "A running node connects to the last address of a name.")
+        {
+            Play = static run => run.Machines.StopDnsAsync(),
             Tests = typeof(Outages.AddressTests),
         },
         new(Tolerated, "A write or a flush fails", "The log directory is offline until the node restarts, and other replicas lead.")
@@ -116,7 +118,7 @@ internal static class FaultModel
         },
         new(
             Detected,
-            "The last in-sync replica loses the end of its log while another replica is away",
+            "The last in-sync replica loses the end of its log while another replica is away or unreadable",
             "The partition is [held back](../runbooks/held-partitions.md) until that replica returns."
         )
         {
@@ -157,7 +159,7 @@ internal static class FaultModel
         new(
             Detected,
             "A node is rolled back, and only its backup has anything later",
-            "The node [does not start](recovery.md#a-node-does-not-start), because it would replace the later state of the backup."
+            "Partitions with later records are [held back](../runbooks/held-partitions.md). If the backup has later metadata, the node [does not start](recovery.md#a-node-does-not-start)."
         )
         {
             Tests = typeof(Recovery.OtherHistoryRemedyTests),
@@ -171,11 +173,6 @@ internal static class FaultModel
             Outside,
             "The quorum elects a leader between staggered snapshots",
             "A node with a later epoch may find no leader. Follow [the runbook](../runbooks/volume-snapshots.md#if-a-node-stops)."
-        ),
-        new(
-            Outside,
-            "A follower silently loses its last writes while its return to the ISR is on its way to the controller",
-            "Its start compares nothing, and it may become eligible with a short log."
         ),
         new(
             Outside,

@@ -27,6 +27,7 @@ internal sealed class FaultScenario
         string[][] layouts = [Remedies.Three, Remedies.Three, [Controller, .. Brokers], [Controller, Controller, Controller, .. Brokers]];
         Cluster = new OperatedCluster(world, roles ?? Random.Pick(layouts), isDynamic: Random.Chance(500), properties);
         Business = new Business(world, Cluster);
+        SeededVolumes.Limit(world, Random.Chance(500) ? Cluster.Cluster.Nodes : []);
     }
 
     public SimulatedWorld World { get; }

@@ -8,8 +8,7 @@ internal sealed class MachineFaults(FaultScenario run)
     // Longer than the sessions of brokers.
     private const int SecondsMax = 20;
 
-    public Task KillAsync() =>
-        KillAsync([.. run.Cluster.Ids.OrderBy(_ => run.Random.Next()).Take(1 + run.Random.Below(run.Cluster.Ids.Length))]);
+    public Task KillAsync() => KillAsync(SomeNodes(atLeast: 1));
 
     public Task StopControllersAsync() => KillAsync(run.Cluster.Cluster.ControllerIds);
 
@@ -53,6 +52,33 @@ internal sealed class MachineFaults(FaultScenario run)
         await run.PauseAsync(SecondsMax);
         host.MoveClock(-jump);
     }
+
+    public async Task SwapAddressesAsync()
+    {
+        await run.UnderLoadAsync();
+        int[] moved = SomeNodes(atLeast: 2);
+        await (run.Random.Chance(500) ? run.Cluster.KillAsync(moved) : run.Cluster.StopAsync(moved));
+        foreach ((int index, int id) in moved.Index())
+            run.World.Network.StaleNames[run.Cluster[id].Host.Name] = run.Cluster[moved[(index + 1) % moved.Length]].Host;
+        run.Cluster.Launch(moved);
+        await run.PauseAsync(SecondsMax);
+        run.World.Network.StaleNames.Clear();
+        // The .NET client checks only the cluster of a new connection, and would stay with the wrong broker.
+        while (run.World.Network.CutOne(run.World.Driver.Host)) { }
+    }
+
+    public async Task StopDnsAsync()
+    {
+        run.World.Network.DnsFailsAfter = TimeSpan.FromSeconds(run.Random.Pick([0, 10]));
+        await run.UnderLoadAsync();
+        for (int cuts = run.Random.Below(20); cuts > 0; cuts--)
+            run.World.Network.CutOne();
+        await run.PauseAsync(SecondsMax);
+        run.World.Network.DnsFailsAfter = null;
+    }
+
+    private int[] SomeNodes(int atLeast) =>
+        [.. run.Cluster.Ids.OrderBy(_ => run.Random.Next()).Take(atLeast + run.Random.Below(run.Cluster.Ids.Length - atLeast + 1))];
 
     private async Task KillAsync(IReadOnlyList<int> ids)
     {

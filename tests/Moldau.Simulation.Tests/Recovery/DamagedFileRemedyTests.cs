@@ -65,7 +65,7 @@ public sealed class DamagedFileRemedyTests
         });
 
     [Fact]
-    public void A_node_that_could_not_checkpoint_saved_records_refuses_to_go_on_without_them() =>
+    public void A_node_that_could_not_checkpoint_saved_records_does_not_lead_without_them() =>
         Play(static async incident =>
         {
             await incident.BeginAsync(1, [1], hasBackup: true, "log.initial.task.delay.ms=3600000", "moldau.journal.bytes=0");
@@ -80,9 +80,11 @@ public sealed class DamagedFileRemedyTests
             node.Host.Disk.Faults.Clear();
             node.Host.Disk.Damage.Shorten($"{Folder}/{0:D20}.log", saved);
 
-            _ = incident.StartAsync(1);
+            await incident.StartAsync(1);
 
-            await incident.UntilLoggedAsync("has later records of lines-0");
+            Assert.Equal("lines-0", Assert.Single(incident.HeldBy(1)).HeldPartition);
+            await incident.AcceptLossAsync(1);
+            await incident.AssertGoesOnAndIsSavedAsync(35);
         });
 
     [Theory]

@@ -1,8 +1,12 @@
 using Moldau.Broker.Node.Parts;
+using Moldau.Broker.Replication;
 using Moldau.Client.Admin;
 using Moldau.Client.Producing;
 using Moldau.Metadata;
+using Moldau.Protocol;
+using Moldau.Protocol.Messages;
 using Moldau.Simulation.Tests.Backups;
+using Moldau.Simulation.Tests.Lies;
 using Moldau.Simulation.Tests.Nodes;
 using Moldau.Simulation.Tests.Rewinds;
 using static Moldau.Simulation.Tests.Recovery.Incident;
@@ -137,6 +141,38 @@ public sealed class EmptyReplicaRemedyTests
             }
 
             await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+        });
+
+    [Fact]
+    public void A_replica_that_answers_with_a_storage_error_does_not_end_a_hold() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(5, [4, 5]);
+            await incident.StopAsync(5);
+            incident.Kill(4);
+            incident[4].MayBeDamaged = true;
+            incident.Write(4, $"{SavedCluster.Data}/moldau.lost-journal", "");
+            await incident.StartAsync(4);
+            incident.World.Network.Seam = static transport => new LyingTransport(
+                transport,
+                new MessageLie(ApiKey.Fetch) { Answered = FailRead }
+            );
+            incident[4].Host.Kill();
+
+            await incident.StartAsync(5);
+
+            await incident.UntilLoggedAsync("broker 5: KAFKA_STORAGE_ERROR for lines-0");
+            await incident.Cluster.PauseAsync(SavedCluster.Age);
+            Assert.Single(incident.HeldBy(4));
+            incident.World.Network.Seam = static transport => transport;
+            incident[4].Host.Kill();
+            await incident.AssertGoesOnAsync(Numbers(0, 30), 30);
+
+            static void FailRead(IRequest request, IResponse response)
+            {
+                foreach (var topic in ReplicaReader.IsRead((FetchRequest)request) ? ((FetchResponse)response).Responses : [])
+                    topic.Partitions[0].ErrorCode = (short)ErrorCode.KafkaStorageError;
+            }
         });
 
     [Fact]

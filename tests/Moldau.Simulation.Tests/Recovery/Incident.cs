@@ -81,6 +81,28 @@ internal sealed class Incident(SimulatedWorld world, SimulatedObjectStore store)
             this[id].Properties[OperatedCluster.Unclean] = "true";
     }
 
+    /// <summary>Returns what a node reports to the doctor about the partitions that it holds back; nothing while it is down.</summary>
+    public DamageEntry[] HeldBy(int id) =>
+        this[id] is { IsServing: true, Running: { } node }
+            ?
+            [
+                .. node.Part<IntegrityPart>()
+                    .Reporter.Report()
+                    .Damage.Where(static each => each is { IsOpen: true, HeldPartition: not null }),
+            ]
+            : [];
+
+    /// <summary>Restarts a node with the values that it names for the partitions that it holds back.</summary>
+    public async Task AcceptLossAsync(int id)
+    {
+        this[id].Properties[OperatedCluster.AcceptLoss] = string.Join(
+            ',',
+            HeldBy(id).Select(static each => OperatedCluster.AcceptanceIn(each.Reason))
+        );
+        await StopAsync(id);
+        await StartAsync(id);
+    }
+
     public Task UntilLoggedAsync(string text) => Cluster.UntilAsync(() => HasLogged(text));
 
     public Task UntilInSyncAsync() => Cluster.UntilAsync(() => Partition.Isr.Length == Partition.Replicas.Length && Partition.HasLeader);

@@ -1,4 +1,6 @@
 using Moldau.Protocol;
+using Moldau.Simulation.Disk;
+using Moldau.Simulation.Network;
 using Moldau.Simulation.Tests.Clusters;
 using Moldau.Simulation.Tests.Demoting;
 using Moldau.Simulation.Tests.Nodes;
@@ -54,4 +56,59 @@ public sealed class ModelCounterexampleTests
             await plain.PassAsync(1);
             Assert.Equal(["0", "1"], await plain.ReadAsync());
         });
+
+    // BUG_NO_LATE_COMPARISON. The controller gets the leader's AlterPartition between the follower's comparison and its registration.
+    [Fact]
+    public void A_follower_regains_a_lost_record_if_it_joins_the_ISR_by_the_fetch_before_the_crash() =>
+        PlainCluster.Run(1, PlainCluster.WithOwnController, Settings, static async plain =>
+        {
+            SimulatedNetwork network = plain.World.Network;
+            long before = plain[2].Host.Disk.FileLength(Segment);
+            await LeaveOnlyLeaderInSyncAsync(plain);
+            network.Block(plain[1].Host, plain[4].Host);
+            network.Unblock(plain[2].Host, plain[1].Host);
+            await plain.UntilAsync(3, () => plain[2].Host.Disk.FileLength(Segment) > before);
+            await plain.PassAsync(0.2);
+            plain[2].Host.Kill();
+            plain[2].Host.Disk.Damage.Shorten(Segment, before);
+
+            bool isRegistering = false;
+            plain[2].Host.Disk.Faults.Rule = each =>
+            {
+                isRegistering |=
+                    each.Kind == DiskOperationKind.Write && each.Path.Contains("moldau.broker-epoch", StringComparison.Ordinal);
+                if (isRegistering && !plain.Partition.Isr.Contains(2))
+                    network.Block(plain[2].Host, plain[4].Host);
+                return null;
+            };
+            await plain.UntilAsync(5, () => isRegistering);
+            network.Unblock(plain[1].Host, plain[4].Host);
+            await plain.UntilAsync(1, () => plain.Partition.Isr.Contains(2));
+            plain[2].Host.Disk.Faults.Clear();
+            plain[1].IsSupervised = false;
+            plain[1].Host.Kill();
+            network.Heal();
+
+            await plain.UntilAsync(60, () => plain.Partition is { Leader: 2, Isr.Length: 2 });
+            await plain.PassAsync(1);
+            Assert.Equal(["0", "1"], await plain.ReadAsync());
+        });
+
+    // Broker 2 lacks the record 1. Both followers run, and cannot reach the leader.
+    private static async Task LeaveOnlyLeaderInSyncAsync(PlainCluster plain)
+    {
+        await plain[2].StopForGoodAsync();
+        Assert.Equal(ErrorCode.None, await plain.ProduceAsync(1, acks: -1, 1));
+        await plain[3].StopForGoodAsync();
+        await plain.PassAsync(3);
+        foreach (SimulatedNode follower in (SimulatedNode[])[plain[2], plain[3]])
+        {
+            plain.World.Network.Block(follower.Host, plain[1].Host);
+            follower.IsSupervised = true;
+            _ = follower.SuperviseAsync();
+            await follower.ServingAsync();
+        }
+
+        await plain.PassAsync(1);
+    }
 }

@@ -112,18 +112,56 @@ public sealed class OtherHistoryRemedyTests
         });
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void The_only_replica_that_is_put_back_refuses_until_the_loss_is_accepted(bool isByName) =>
+    [InlineData(1)]
+    [InlineData(3)]
+    public void An_only_replica_that_is_behind_its_backup_is_held_and_gets_the_saved_records_when_the_loss_is_accepted(int nodes) =>
         Play(async incident =>
+        {
+            await incident.BeginAsync(nodes, [1], hasBackup: true);
+            await incident.Cluster.CreateOnAsync("other", [1]);
+            await PutBackAsync(incident, 1);
+
+            await incident.StartAsync(1);
+
+            await incident.Cluster.RestartClientAsync();
+            Assert.Contains("the backup has later records", Assert.Single(incident.HeldBy(1)).Problem, StringComparison.Ordinal);
+            await incident.Cluster.ProduceAsync("other", 0, 5);
+            await incident.Cluster.PauseAsync(BackupChecks.TwoSweeps);
+            await incident.StopAsync(1);
+            await incident.StartAsync(1);
+            Assert.Equal("lines-0", Assert.Single(incident.HeldBy(1)).HeldPartition);
+            await incident.AcceptLossAsync(1);
+            await incident.AssertGoesOnAndIsSavedAsync(50);
+        });
+
+    [Fact]
+    public void An_acceptance_does_not_cover_a_second_return_to_the_same_copy() =>
+        Play(static async incident =>
+        {
+            await incident.BeginAsync(3, [1], hasBackup: true);
+            var copy = new DiskCopy(incident[1].Host.Disk);
+            await PutBackAsync(incident, 1);
+            await incident.StartAsync(1);
+            await incident.AcceptLossAsync(1);
+            await incident.AssertGoesOnAndIsSavedAsync(50);
+            incident.Kill(1);
+            incident.Delete(1);
+            copy.PutBack(SavedCluster.Data);
+
+            await incident.StartAsync(1);
+
+            Assert.Single(incident.HeldBy(1));
+        });
+
+    [Fact]
+    public void A_broker_that_allows_unclean_elections_gives_up_the_later_records_of_its_backup() =>
+        Play(static async incident =>
         {
             await incident.BeginAsync(3, [1], hasBackup: true);
             await PutBackAsync(incident, 1);
-            Task starting = incident.StartAsync(1);
-            await incident.UntilLoggedAsync("has later records of lines-0");
+            incident.GiveUpRecords(1, isByName: false);
 
-            incident.GiveUpRecords(1, isByName);
-            await starting;
+            await incident.StartAsync(1);
 
             await incident.UntilLoggedAsync("The backup of lines-0 gives up records");
             await incident.AssertGoesOnAndIsSavedAsync(30);
@@ -135,22 +173,23 @@ public sealed class OtherHistoryRemedyTests
         {
             await incident.BeginAsync(3, [1], hasBackup: true);
             await PutBackAsync(incident, 1);
-            Task starting = incident.StartAsync(1);
-            await incident.UntilLoggedAsync("has later records of lines-0");
-            await incident.Cluster.UntilAsync(() => incident[1].Running is null);
+            await incident.StartAsync(1);
+            Assert.Single(incident.HeldBy(1));
+            await incident.StopAsync(1);
 
             incident.Delete(1);
-            await starting;
+            await incident.StartAsync(1);
 
             await incident.AssertGoesOnAndIsSavedAsync(50);
         });
 
     [Fact]
-    public void A_copy_that_is_older_than_the_backup_refuses_until_the_latest_directory_is_back() =>
+    public void A_copy_with_older_metadata_than_the_backup_refuses_until_the_latest_directory_is_back() =>
         Play(static async incident =>
         {
             await incident.BeginAsync(1, [1], hasBackup: true);
             var older = new DiskCopy(incident[1].Host.Disk);
+            await incident.Cluster.CreateAsync("later", 1);
             await incident.Cluster.ProduceAsync(Lines.Topic, 30, 20);
             await incident.Cluster.SavedAsync();
             await incident.StopAsync(1);
@@ -173,8 +212,8 @@ public sealed class OtherHistoryRemedyTests
         {
             await incident.BeginAsync(1, [1], hasBackup: true);
             await PutBackAsync(incident, 1);
-            _ = incident.StartAsync(1);
-            await incident.UntilLoggedAsync("Or restore the cluster with");
+            await incident.StartAsync(1);
+            await incident.Cluster.PauseAsync(BackupChecks.TwoSweeps);
             await incident.Cluster.LoseAsync();
 
             incident.Cluster = await SavedCluster.RestoreAsync(incident.World, incident.Store, "new", 1, static options =>

@@ -11,7 +11,8 @@ namespace Moldau.Simulation.Tests.Rewinds;
 
 /// <summary>
 /// One node or three with a backup, whose disks all go back to an earlier time, so that the backup is the only witness. If it has nothing
-/// later they go on. Otherwise they refuse again and again, and the operator takes one of the remedies.
+/// later they go on. If only records are later they hold back the partition, and otherwise they refuse again and again. The operator takes
+/// one of the remedies.
 /// </summary>
 internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom random, Lie lie, bool putsBackLate)
 {
@@ -76,12 +77,20 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
         await incident.Cluster.RestartClientAsync();
         bool hasRefused = await RefusesAsync();
         // A start takes producer ids. A stop may raise the leader epochs, which a start may catch up with.
-        bool isLater = later > 0 || hasLaterTopic || hasLaterSetting || isCold;
-        if (hasRefused != isLater && (isLater || !stops))
-            throw new BrokenPromiseException(isLater ? "the nodes go on with copies from before their backup" : "the nodes refuse in vain");
-        if (!hasRefused)
-            await incident.AssertGoesOnAndIsSavedAsync(Copied);
-        return $"all disks with a backup on {ids.Length}: {(hasRefused ? await RemedyAsync(latest) : "whole")}";
+        bool hasLaterMetadata = hasLaterTopic || hasLaterSetting || isCold,
+            isHeld = !hasRefused && await HoldsAsync();
+        if (!hasRefused && (hasLaterMetadata || (later > 0 && !isHeld)))
+            throw new BrokenPromiseException("the nodes go on with copies from before their backup");
+        if ((hasRefused && !hasLaterMetadata && !stops) || (isHeld && later == 0))
+            throw new BrokenPromiseException("the nodes refuse in vain");
+        string outcome = hasRefused || isHeld ? await RemedyAsync(latest, isHeld) : await GoOnAsync(Copied, "whole");
+        return $"all disks with a backup on {ids.Length}: {outcome}";
+    }
+
+    private async Task<bool> HoldsAsync()
+    {
+        await incident.Cluster.UntilAsync(() => Array.TrueForAll(ids, id => incident[id].IsServing) && HasLeader(incident.Image));
+        return incident.HeldBy(incident.Partition.Leader).Length > 0;
     }
 
     private async Task<bool> RefusesAsync()
@@ -94,8 +103,14 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
         return !starting.IsCompleted && (saved == Copied || !incident.Cluster.Images.Any(HasLeader));
     }
 
-    private async Task<string> RemedyAsync(DiskCopy[] latest)
+    private async Task<string> RemedyAsync(DiskCopy[] latest, bool isHeld)
     {
+        if (isHeld && !putsBackLate && random.Chance(500))
+        {
+            await incident.AcceptLossAsync(incident.Partition.Leader);
+            return await GoOnAsync(saved, "loss accepted");
+        }
+
         if (putsBackLate)
             await incident.Cluster.PauseAsync(SavedCluster.Age);
         bool hasRun = Array.Exists(ids, id => incident[id].IsServing);
@@ -107,9 +122,11 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
                 return await GoOnAfterRunAsync();
             case 0:
                 PutBack(latest);
+                await incident.StartAsync(ids);
                 return await GoOnAsync(saved, "latest put back");
-            case 1:
+            case 1 when !isHeld:
                 await incident.DeleteObjectsAsync(BackupKeys.Root);
+                await incident.StartAsync(ids);
                 return await GoOnAsync(Copied, "given up");
             default:
                 incident.Cluster = await SavedCluster.RestoreAsync(incident.World, incident.Store, "new", ids.Length, static options =>
@@ -123,18 +140,18 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
         }
     }
 
-    // A broker that could not be elected has run on its copy. The backup may have the producer ids that it took, which are later in turn.
+    // A broker that could not be elected, or has held the partition, has run on its copy. The backup may have the producer ids that it took, which are later in turn.
     private async Task<string> GoOnAfterRunAsync()
     {
         if (await RefusesAsync())
         {
             await KillAsync();
             await incident.DeleteObjectsAsync(BackupKeys.Root);
+            await incident.StartAsync(ids);
             return await GoOnAsync(saved, "latest put back, and the backup given up");
         }
 
-        await incident.AssertGoesOnAndIsSavedAsync(saved);
-        return "latest put back";
+        return await GoOnAsync(saved, "latest put back");
     }
 
     private bool HasLeader(MetadataImage image) =>
@@ -142,7 +159,6 @@ internal sealed class BackedUpRewindScenario(Incident incident, SeededRandom ran
 
     private async Task<string> GoOnAsync(int records, string outcome)
     {
-        await incident.StartAsync(ids);
         await incident.AssertGoesOnAndIsSavedAsync(records);
         return outcome;
     }

@@ -58,7 +58,7 @@ public sealed class RewindTests
         HashSet<string> unplayed =
         [
             .. from nodes in (int[])[1, 3]
-            from remedy in (string[])["whole", "latest put back", "given up", "restored"]
+            from remedy in (string[])["whole", "latest put back", "loss accepted", "given up", "restored"]
             select $"all disks with a backup on {nodes}: {remedy}",
         ];
         foreach (int seed in Enumerable.Range(1, 400).Select(static each => 8 * each).TakeWhile(_ => unplayed.Count > 0))

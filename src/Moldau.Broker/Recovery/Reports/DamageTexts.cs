@@ -24,6 +24,7 @@ internal static class DamageTexts
         {
             IsInTier = file.IsInTier,
             IsTracked = file.IsTracked,
+            HeldPartition = file.HeldPartition,
             Reason = file.Remedy,
             FoundMs = foundMs,
         };

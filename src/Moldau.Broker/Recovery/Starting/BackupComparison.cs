@@ -1,9 +1,7 @@
 using Moldau.Broker.Backups;
 using Moldau.Broker.Publishing;
-using Moldau.Broker.Quorum;
 using Moldau.Broker.Tiering;
 using Moldau.Metadata.Image;
-using Moldau.Protocol;
 using Moldau.Replication.Holding;
 using Moldau.Storage;
 using Moldau.Tiering.Backups;
@@ -11,10 +9,13 @@ using Moldau.Tiering.Backups;
 namespace Moldau.Broker.Recovery.Starting;
 
 /// <summary>Describes what a backup has that the directories of a broker lack.</summary>
-/// <param name="Partitions">The metadata log, and the partitions with later records.</param>
+/// <param name="Logs">The logs of which it has later records.</param>
 /// <param name="Code">The code of the incident. It changes with the next registration or round of this broker.</param>
-/// <param name="Refusal">The message, up to the setting that gives the records up.</param>
-internal sealed record LaterBackup(TopicPartition[] Partitions, string Code, string Refusal);
+/// <param name="Refusal">
+/// Why the node does not start, up to the setting that gives up what is later; null if the metadata is not in doubt, so that it suffices to
+/// hold back the logs.
+/// </param>
+internal sealed record LaterBackup(PartitionLog[] Logs, string Code, string? Refusal);
 
 /// <summary>
 /// Keeps a broker from going on with an older copy of its directories when only the backup knows better (docs/adr/0042). The broker notes
@@ -24,6 +25,8 @@ internal sealed record LaterBackup(TopicPartition[] Partitions, string Code, str
 internal sealed class BackupComparison(BackupServices services, RoundNote note, LogStore store, MetadataCache metadata, MetadataSaver saver)
 {
     private string? lastOwnRound;
+
+    private string Code => LossAcceptance.CodeOf($"{metadata.Image.Cluster.Broker(services.NodeId)?.IncarnationId} {lastOwnRound}");
 
     /// <summary>Checks a broker that has caught up with the metadata, unless the store does not answer in time.</summary>
     /// <param name="logs">Returns the logs with which it could lead now.</param>
@@ -46,9 +49,14 @@ internal sealed class BackupComparison(BackupServices services, RoundNote note, 
         // The metadata may not show yet that the other replicas have gone on without a log.
         if (Behind().Length > 0)
             await services.Scheduler.Delay(HistoryGuard.LagTime, cancellation);
-        return Behind() is [var first, ..] behind
-            ? Later($"records of {first.Partition}", state, behind)
-            : await FindLaterMetadataAsync(state, noted.Settings, isCopy);
+        string? later = await FindLaterMetadataAsync(state, noted.Settings, isCopy);
+        return (later, Behind()) switch
+        {
+            (null, []) => null,
+            (null, var behind) => new LaterBackup(behind, Code, Refusal: null),
+            (_, []) => Later(later, state, []),
+            var (_, behind) => Later($"records of {behind[0].Partition}, and later {later}", state, behind),
+        };
     }
 
     /// <summary>Marks the logs that lack the end of what is saved, so that none leads before it has got that.</summary>
@@ -57,6 +65,21 @@ internal sealed class BackupComparison(BackupServices services, RoundNote note, 
     {
         if (await services.ReadAtStartAsync() is { } state && !services.IsForeign(state))
             await MarkShortenedAsync(logs, state);
+    }
+
+    /// <summary>Marks logs so that none leads before it has been compared with the backup.</summary>
+    /// <exception cref="NodeStartException">A mark cannot be written.</exception>
+    public async Task MarkAsync(IEnumerable<PartitionLog> logs)
+    {
+        foreach (PartitionLog log in logs)
+        {
+            Task WriteAsync() => store.Returned.MarkAsync(log);
+            if (!await services.TryAsync($"Marking {log.Partition}", WriteAsync, CancellationToken.None) && !log.Directory.IsOffline)
+                throw new NodeStartException(
+                    $"the backup in {services.Store.Address} has later records of {log.Partition}. {services.LastFailure!.Message}. "
+                        + $"Free some space in {log.Directory.Path}, and start the node again"
+                );
+        }
     }
 
     private async Task<BackupState?> TryReadAsync(bool isCopy, CancellationToken cancellation)
@@ -75,11 +98,12 @@ internal sealed class BackupComparison(BackupServices services, RoundNote note, 
         return await services.TryAsync("Comparing the directories with the backup", ReadAsync, CancellationToken.None) ? state : null;
     }
 
-    private async Task<LaterBackup?> FindLaterMetadataAsync(BackupState state, string settings, bool isCopy)
+    // Returns what is later, as words of the refusal; null if nothing is.
+    private async Task<string?> FindLaterMetadataAsync(BackupState state, string settings, bool isCopy)
     {
         SavedMetadata? saved = state.LostMetadataOffset is null ? state.Metadata : null;
         if (saved is null && isCopy && !state.LastRounds.IsEmpty)
-            return Later("rounds of this broker, whose metadata are lost", state, []);
+            return "rounds of this broker, whose metadata are lost";
         if (saved is null)
             return null;
         // Offsets do not tell: a new metadata log overtakes the lost one. Settings that are still as noted must equal the saved ones.
@@ -92,7 +116,7 @@ internal sealed class BackupComparison(BackupServices services, RoundNote note, 
                 image.Topics.Partition(each.Key.TopicId, each.Key.Partition)?.LeaderEpoch < each.Value.Log.Version.LeaderEpoch
             );
         bool HasAll(MetadataImage image) => (!isCopy || HasTopics(image)) && HasSettings(saver.DescribePoint(state, image));
-        return await metadata.HoldsWithinAsync(HasAll, HistoryGuard.LagTime, services.Scheduler) ? null : Later("metadata", null, []);
+        return await metadata.HoldsWithinAsync(HasAll, HistoryGuard.LagTime, services.Scheduler) ? null : "metadata";
     }
 
     // Nothing tells whether the directories are a copy. Missing records can be brought back either way, and producer ids never fall.
@@ -120,16 +144,7 @@ internal sealed class BackupComparison(BackupServices services, RoundNote note, 
     private async Task<bool> MarkShortenedAsync(IEnumerable<PartitionLog> logs, BackupState state)
     {
         PartitionLog[] shortened = [.. logs.Where(log => IsShortened(log, state))];
-        foreach (PartitionLog log in shortened)
-        {
-            Task MarkAsync() => store.Returned.MarkAsync(log);
-            if (!await services.TryAsync($"Marking {log.Partition}", MarkAsync, CancellationToken.None) && !log.Directory.IsOffline)
-                throw new NodeStartException(
-                    $"the backup in {services.Store.Address} has later records of {log.Partition}. {services.LastFailure!.Message}. "
-                        + $"Free some space in {log.Directory.Path}, and start the node again"
-                );
-        }
-
+        await MarkAsync(shortened);
         return shortened.Length > 0;
     }
 
@@ -155,8 +170,8 @@ internal sealed class BackupComparison(BackupServices services, RoundNote note, 
 
     private LaterBackup Later(string what, BackupState? state, IEnumerable<PartitionLog> behind) =>
         new(
-            [RaftNode.Partition, .. behind.Select(static log => log.Partition)],
-            LossAcceptance.CodeOf($"{metadata.Image.Cluster.Broker(services.NodeId)?.IncarnationId} {lastOwnRound}"),
+            [.. behind],
+            Code,
             $"{note.Directory} has gone back in time: the backup in {services.Store.Address} has later {what}. Put the latest directories back. "
                 + "Or empty them if the other nodes are no copies, so that the replicas and the backup fill them. "
                 + $"Or restore the cluster with {services.RestoreCommandFor(state)}. To give up what is later, delete the objects below "

@@ -43,21 +43,22 @@ internal sealed class HeldReplicas(TailServices node, LogStore store, TailRecove
             {
                 OlderCopy = outdated.FirstOrDefault(directory => directory.Id == each.Value.DirectoryOf(Self)),
             };
-        try
-        {
-            await JudgeAsync(all, compared, image);
-        }
-        catch (IOException failure)
-        {
-            throw new NodeStartException(
-                $"a replica may lack acknowledged records, and the file that holds it back cannot be written: {failure.Message}. "
-                    + "Free some space or repair the disk, and start the node again",
-                failure
-            );
-        }
-
+        await JudgeOrRefuseAsync(all, compared, image);
         foreach (ComparedReplica each in compared.Where(each => store.Held.Find(each.TopicId, each.Name.Partition) is not null))
             beforeStart[(each.TopicId, each.Name.Partition)] = each.Registration;
+    }
+
+    /// <summary>Judges the logs of which the backup has later records, after <see cref="JudgeAtStartAsync"/>.</summary>
+    /// <exception cref="NodeStartException">A mark cannot be written.</exception>
+    public Task JudgeBehindAsync(LaterBackup later)
+    {
+        MetadataImage image = node.Metadata.Image;
+        IEnumerable<Replica> behind =
+            from log in later.Logs
+            let partition = TailRecovery.RegistrationOf(image, log)
+            where partition is not null
+            select new Replica(log.Partition, log.TopicId, partition) { OlderCopy = log.Directory, BackupCode = later.Code };
+        return JudgeOrRefuseAsync(behind, [], image);
     }
 
     protected override async Task<NextTurn> TurnAsync(CancellationToken stopped)
@@ -74,6 +75,7 @@ internal sealed class HeldReplicas(TailServices node, LogStore store, TailRecove
         {
             ComparedReplica[] due = [.. held.Select(each => TailToCompare(each, image)).OfType<LogTail>()];
             await JudgeAsync(held, await tails.CompareAsync(due, new TailLimits(node, isDamaged: true), stopped), image);
+            report.Retain(held.Where(each => MarkOf(each) is { Directory.IsOffline: false }).Select(static each => each.Name));
         }
         catch (IOException)
         {
@@ -93,6 +95,22 @@ internal sealed class HeldReplicas(TailServices node, LogStore store, TailRecove
             ? tails.TailOf(log, beforeStart.GetValueOrDefault((replica.TopicId, replica.Name.Partition), replica.Known))
             : null;
 
+    private async Task JudgeOrRefuseAsync(IEnumerable<Replica> replicas, ComparedReplica[] compared, MetadataImage image)
+    {
+        try
+        {
+            await JudgeAsync(replicas, compared, image);
+        }
+        catch (IOException failure)
+        {
+            throw new NodeStartException(
+                $"a replica may lack acknowledged records, and the file that holds it back cannot be written: {failure.Message}. "
+                    + "Free some space or repair the disk, and start the node again",
+                failure
+            );
+        }
+    }
+
     private async Task JudgeAsync(IEnumerable<Replica> replicas, ComparedReplica[] compared, MetadataImage image)
     {
         ILookup<TopicPartition, ComparedReplica> findings = compared.ToLookup(static each => each.Name);
@@ -103,7 +121,7 @@ internal sealed class HeldReplicas(TailServices node, LogStore store, TailRecove
             if ((mark?.Directory ?? replica.OlderCopy ?? replica.Compared?.Directory) is not { IsOffline: false } directory)
                 continue;
             // An older copy may have brought back the mark of an earlier incident.
-            string code = mark is not null && replica.OlderCopy is null ? HoldNote.Of(mark).Code : NewCode(image);
+            string code = mark is not null && replica.OlderCopy is null ? HoldNote.Of(mark).Code : replica.BackupCode ?? NewCode(image);
             HoldVerdict verdict = ReplicaHolding.Decide(FactsOf(replica, code, image));
             var note = new HoldNote(verdict.Hold, code);
             await RecordAsync(replica, directory, note);
@@ -119,7 +137,7 @@ internal sealed class HeldReplicas(TailServices node, LogStore store, TailRecove
                 report.End(replica.Name, verdict.Reason);
         }
 
-        report.Update(held);
+        report.Add(held);
     }
 
     private async Task RecordAsync(Replica replica, LogDirectory directory, HoldNote note)
@@ -145,6 +163,7 @@ internal sealed class HeldReplicas(TailServices node, LogStore store, TailRecove
             Marked = MarkOf(replica) is { } mark ? HoldNote.Of(mark).Hold : Hold.None,
             Prospect = ProspectOf(replica.Known, away),
             HasGoneBack = replica.OlderCopy is not null || (replica.Compared is { } compared && node.HasGoneBack(compared)),
+            IsBehindBackup = replica.BackupCode is not null,
             IsEndUnknown = node.IsDurable && replica.Compared is LogTail { WasEndUnknown: true },
             IsReplicaAway = away.Length > 0,
             IsLossAccepted = Overrides.Covers(replica.Name, code),
@@ -163,7 +182,7 @@ internal sealed class HeldReplicas(TailServices node, LogStore store, TailRecove
     private int[] AwayOf(Replica replica, MetadataImage image) =>
         [
             .. replica.Known.Replicas.Where(id =>
-                id != Self && image.Cluster.Broker(id) is { } broker && (replica.Compared?.Silent.Contains(id) ?? broker.Fenced)
+                id != Self && image.Cluster.Broker(id) is { } broker && (replica.Compared?.LeftOut.Contains(id) ?? broker.Fenced)
             ),
         ];
 
@@ -179,6 +198,9 @@ internal sealed class HeldReplicas(TailServices node, LogStore store, TailRecove
     {
         /// <summary>Gets the directory of the replica, if this start has found it to be an older copy.</summary>
         public LogDirectory? OlderCopy { get; init; }
+
+        /// <summary>Gets <see cref="LaterBackup.Code"/>, if this start has found later records in the backup.</summary>
+        public string? BackupCode { get; init; }
 
         /// <summary>Gets what the other replicas have just answered; null if they were not asked.</summary>
         public ComparedReplica? Compared { get; init; }

@@ -10,7 +10,7 @@ namespace Moldau.Broker.Recovery.Starting;
 /// <param name="Directory">The path of its log directory.</param>
 /// <param name="Note">What it waits for.</param>
 /// <param name="Reason">Why.</param>
-/// <param name="Away">The brokers of other replicas that have not been asked.</param>
+/// <param name="Away">The brokers that have not told what their replicas have.</param>
 /// <param name="HasOthers">Whether the partition has other replicas.</param>
 internal sealed record HeldPartition(TopicPartition Name, string Directory, HoldNote Note, string Reason, int[] Away, bool HasOthers);
 
@@ -23,13 +23,20 @@ internal sealed partial class HoldReport(DamageTable damage, ILogger logger)
     /// <summary>Maximum number of partitions in a message. Its setting must fit into a command's argument, 128 KiB on Linux.</summary>
     private const int NamesPerMessage = 200;
 
+    private const string GoOn = "To go on with the records that are here or in a backup,";
+
     private readonly OrderedDictionary<TopicPartition, HeldPartition> reported = [];
 
-    /// <summary>Reports the holds that are new, and the end of those that are no longer listed.</summary>
-    public void Update(List<HeldPartition> held)
+    /// <summary>Reports the end of all holds but the given ones.</summary>
+    public void Retain(IEnumerable<TopicPartition> held)
     {
-        foreach (TopicPartition gone in reported.Keys.Except(held.Select(static each => each.Name)).ToList())
+        foreach (TopicPartition gone in reported.Keys.Except(held).ToList())
             End(gone, "the replica is no longer on this broker, or its directory is offline");
+    }
+
+    /// <summary>Reports the holds that are new.</summary>
+    public void Add(List<HeldPartition> held)
+    {
         List<HeldPartition> added = held.FindAll(each => reported.GetValueOrDefault(each.Name)?.Note != each.Note);
         foreach (HeldPartition[] same in added.GroupBy(static each => each.Note).SelectMany(static all => all.Chunk(NamesPerMessage)))
             Held(logger, same.Length, same[0].Name.ToString(), same[0].Directory, same[0].Reason, RemedyFor(same));
@@ -48,12 +55,13 @@ internal sealed partial class HoldReport(DamageTable damage, ILogger logger)
     {
         string away = string.Join(", ", held.SelectMany(static each => each.Away).Distinct().Order());
         string first =
-            held[0].Note.Hold == Hold.ForReplicas ? $"bring these brokers back: {away}. To give up what only they have, unregister them, or"
+            held[0].Note.Hold == Hold.ForReplicas
+                ? $"bring these brokers and their disks back: {away}. To give up what only they have, unregister them, or"
             : Array.Find(held, static each => each.HasOthers) is { Name: var name }
                 ? "put the latest directory back if you have it. Or stop this broker, let another replica lead each held partition, as "
                     + $"with 'moldau topic elect {name.Topic} --partition {name.Partition} --unclean', and start the broker again. "
-                    + "To go on with the records that are here,"
-            : "put the latest directory back if you have it. To go on with the records that are here,";
+                    + GoOn
+            : $"put the latest directory back if you have it. {GoOn}";
         return $"{first} restart this broker with {LossOverrides.SettingFor(held.Select(static each => each.Name), held[0].Note.Code)}";
     }
 
@@ -75,6 +83,7 @@ internal sealed partial class HoldReport(DamageTable damage, ILogger logger)
             )
             {
                 IsTracked = true,
+                HeldPartition = held.Name.ToString(),
             }
         );
 }

@@ -60,21 +60,14 @@ internal sealed class StartRecovery(
     }
 
     /// <summary>Runs the comparisons. If a log lacks records afterwards, the broker will register as one that may have lost some.</summary>
-    /// <exception cref="NodeStartException">The backup is later than the node, or a replica cannot be marked.</exception>
+    /// <exception cref="NodeStartException">The backup has later metadata than the node, or a replica cannot be marked.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
         var outdated = new OutdatedDirectories(node, store);
         if (outdated.MayIncludeMetadata)
             await raft.RolledBackAsync().WaitAsync(cancellation);
         AdmitDisplacedLogs();
-        ComparedReplica[] compared = await CompareAsync(cancellation);
-        // The pause ends the last session, so that other replicas can lead meanwhile. Such a leader answers for all of them.
-        while (node.IsStrict && Array.Exists(compared, static each => each.IsUncompared))
-        {
-            await node.Scheduler.Delay(TimeSpan.FromMilliseconds(node.Options.Values.Get(NodeKeys.BrokerSessionTimeoutMs)), cancellation);
-            compared = await CompareAsync(cancellation);
-        }
-
+        ComparedReplica[] compared = await RepeatIfStrictAsync(() => CompareAsync(cancellation), cancellation);
         try
         {
             await held.JudgeAtStartAsync(compared, outdated.All);
@@ -90,6 +83,39 @@ internal sealed class StartRecovery(
         held.Overrides.ReportUnused();
         if (store.Claim is { Basis: ClaimBasis.None } claim)
             node.Logger.LossAdmitted(store.FirstLoss is { } loss ? $"{claim.Reason} ({loss.Subject})" : claim.Reason);
+    }
+
+    /// <summary>
+    /// Compares the logs that have become eligible since <see cref="RunAsync"/>, by an ISR change that was on its way when the last run
+    /// ended. Called when the registration is published: the controller refuses such changes from then on, and the logs are not served yet.
+    /// </summary>
+    public async Task CompareLateAsync(CancellationToken cancellation)
+    {
+        PartitionLog[] late = [.. store.LogsWhere(static log => log.AwaitsComparison)];
+        if (late.Length == 0)
+            return;
+        ServeOthers();
+        await RepeatIfStrictAsync(
+            () => tails.CompareAsync(TailsOf(late), new TailLimits(node, isDamaged: false), cancellation),
+            cancellation
+        );
+        Array.ForEach(late, static log => log.AwaitsComparison = false);
+    }
+
+    private ComparedReplica[] TailsOf(PartitionLog[] logs) =>
+        [.. logs.Select(log => tails.TailOf(log, TailRecovery.RegistrationOf(node.Metadata.Image, log))).OfType<LogTail>()];
+
+    private async Task<ComparedReplica[]> RepeatIfStrictAsync(Func<Task<ComparedReplica[]>> compare, CancellationToken cancellation)
+    {
+        ComparedReplica[] compared = await compare();
+        // The pause ends the last session, so that other replicas can lead meanwhile. Such a leader answers for all of them.
+        while (node.IsStrict && Array.Exists(compared, static each => each.IsUncompared))
+        {
+            await node.Scheduler.Delay(TimeSpan.FromMilliseconds(node.Options.Values.Get(NodeKeys.BrokerSessionTimeoutMs)), cancellation);
+            compared = await compare();
+        }
+
+        return compared;
     }
 
     // The folder of an earlier topic may have been put in the place of a log, and a stray or deleted one may seem to explain its absence.
@@ -119,6 +145,8 @@ internal sealed class StartRecovery(
         bool isComplete = store.WasClosedComplete && TopicSettings.RewindOf(image) is null;
         if (isComplete && !store.Held.All.Any())
             return [];
+        foreach (PartitionLog log in isComplete ? [] : store.Logs)
+            log.AwaitsComparison = TailRecovery.RegistrationOf(image, log)?.IsCandidate(node.Options.NodeId) == false;
         ComparedReplica[] replicas = Array.FindAll(await tails.FindAllAsync(), each => !isComplete || IsHeld(each.TopicId, each.Name));
         if (replicas.Length > 0 || store.Logs.Any(log => TailRecovery.RegistrationOf(image, log) is { Replicas.Length: > 1 }))
             ServeOthers();
@@ -157,15 +185,14 @@ internal sealed class StartRecovery(
             Electable().Where(log => !lacking.Contains(log.Partition) && !log.Directory.IsOutdated && !IsHeld(log.TopicId, log.Partition));
 
         bool isWhole = store.PreviousBrokerEpoch >= 0;
-        HashSet<TopicPartition> givenUp = [];
         if (held.Overrides.AllowsAll)
             held.Overrides.UsedAll("the comparison with the backup is skipped");
-        else if (await saved.FindLaterAsync(Trusted, isWhole, cancellation) is { } later)
+        LaterBackup? later = held.Overrides.AllowsAll ? null : await saved.FindLaterAsync(Trusted, isWhole, cancellation);
+        HashSet<TopicPartition> givenUp = later is { Refusal: not null } ? GiveUpOrRefuse(later) : [];
+        if (later is { Refusal: null })
         {
-            if (!later.Partitions.All(partition => held.Overrides.Covers(partition, later.Code)))
-                throw new NodeStartException($"{later.Refusal} {LossOverrides.SettingFor(later.Partitions, later.Code)}");
-            Array.ForEach(later.Partitions, held.Overrides.Used);
-            givenUp.UnionWith(later.Partitions);
+            await held.JudgeBehindAsync(later);
+            await saved.MarkAsync(later.Logs);
         }
 
         // A strict broker must not learn that the store is down when it leads already.
@@ -173,6 +200,16 @@ internal sealed class StartRecovery(
             await saved.MarkShortenedAsync(Electable());
         else if (!isWhole && !held.Overrides.AllowsAll)
             await saved.MarkShortenedAsync(Electable().Where(log => !givenUp.Contains(log.Partition)));
+    }
+
+    // With older metadata the node would replace the newest state of the backup, and hand out producer ids again.
+    private HashSet<TopicPartition> GiveUpOrRefuse(LaterBackup later)
+    {
+        TopicPartition[] all = [RaftNode.Partition, .. later.Logs.Select(static log => log.Partition)];
+        if (!all.All(partition => held.Overrides.Covers(partition, later.Code)))
+            throw new NodeStartException($"{later.Refusal} {LossOverrides.SettingFor(all, later.Code)}");
+        Array.ForEach(all, held.Overrides.Used);
+        return [.. all];
     }
 
     // Returns the logs with which the broker could be elected, and which are not marked for a comparison with the backup.

@@ -51,8 +51,8 @@ internal abstract class ComparedReplica
     /// <summary>Gets or sets whether the limits have ended the comparison with a replica that may have more.</summary>
     public bool IsUncompared { get; set; }
 
-    /// <summary>Gets the brokers that were left out without having answered any request.</summary>
-    public List<int> Silent { get; } = [];
+    /// <summary>Gets the brokers that were left out, because they were silent or could not read their replica.</summary>
+    public List<int> LeftOut { get; } = [];
 
     /// <summary>Returns whether a broker could lead the partition.</summary>
     public bool IsEligible(int broker) => Witnesses.Contains(broker) && Registration.IsCandidate(broker);

@@ -115,8 +115,7 @@ internal sealed class TailComparison(TailServices node, IReadOnlyList<TailSource
             return;
         leftOut.Enqueue((tail, problem));
         tail.IsUncompared = true;
-        if (!HasAnswered(problem.Broker))
-            tail.Silent.Add(problem.Broker);
+        tail.LeftOut.Add(problem.Broker);
         tail.Close(problem.Broker);
     }
 

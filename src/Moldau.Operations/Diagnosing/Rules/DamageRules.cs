@@ -26,8 +26,13 @@ internal static class DamageRules
             .. ranges[false]
                 .GroupBy(static each => (each.Broker, each.Partition, each.Entry.IsInTier))
                 .Select(same => Damaged(evidence, [.. same])),
-            .. all.Where(static each => each.Entry is { IsOpen: true, Topic: null }).Select(each => DamagedFile(evidence, each)),
-            .. all.Where(each => each.Entry.State == DamageStates.Repaired && evidence.Insight.NowMs - each.Entry.EndedMs <= RememberedMs)
+            .. all.Where(static each => each.Entry is { IsOpen: true, HeldPartition: not null })
+                .GroupBy(static each => (each.Broker, each.Entry.Problem))
+                .Select(static same => Held([.. same])),
+            .. all.Where(static each => each.Entry is { IsOpen: true, Topic: null, HeldPartition: null })
+                .Select(each => DamagedFile(evidence, each)),
+            .. all.Where(static each => each.Entry is { State: DamageStates.Repaired, HeldPartition: null })
+                .Where(each => evidence.Insight.NowMs - each.Entry.EndedMs <= RememberedMs)
                 .GroupBy(static each => each.Broker)
                 .Select(same => Repaired(evidence, [.. same])),
         ];
@@ -150,6 +155,20 @@ internal static class DamageRules
             )
             + (groups.Length > 0 ? $" Groups that wait there: {Phrases.List(groups)}." : "")
             + Harm.Describe(harmed);
+    }
+
+    private static Finding Held(BrokerDamage[] held)
+    {
+        (int broker, DamageEntry first) = (held[0].Broker, held[0].Entry);
+        string others = held.Length > 1 ? " Event 804 in the broker's log has the value for all these partitions." : "";
+        return new Finding(
+            RuleNames.PartitionHeld,
+            Severity.Critical,
+            Subject.Broker(broker),
+            $"Broker {broker} does not serve {Phrases.List(held.Select(static each => each.Entry.HeldPartition!))}: "
+                + TierRules.Sentence(first.Problem),
+            [new Remedy($"For {first.HeldPartition}, {first.Reason}.{others}")]
+        );
     }
 
     private static Finding DamagedFile(Evidence evidence, BrokerDamage damage) =>
