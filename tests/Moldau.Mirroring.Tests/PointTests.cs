@@ -139,6 +139,38 @@ public sealed class PointTests
         });
 
     [Fact]
+    public void A_gap_at_the_end_of_a_log_ends_no_wait_starves_no_partition_and_is_kept_from_the_oldest_clients() =>
+        TwoSites.Run(static async sites =>
+        {
+            await StartAsync(sites);
+            await sites.OrderAsync(new MirrorOrder(MirrorAction.FailOver, []) { OffsetGap = 100 });
+            await using var connection = await sites.Here.OpenAsync();
+            TimeProvider time = sites.World.Driver.Scheduler.Time;
+
+            Assert.Equal(("", true), await FetchAsync(4, ("in", 3)));
+            Assert.Equal(("3", true), await FetchAsync(11, ("in", 3)));
+            Assert.Equal(("3 0", false), await FetchAsync(11, ("in", 3), ("out", 0)));
+            Task<(string, bool)> waiting = FetchAsync(4, ("in", 3));
+            await sites.Here.WriteAsync("in", 0, "new");
+            Assert.Equal(("103", false), await waiting);
+
+            // Returns the base offsets of the first batches, and whether the request has waited to its end.
+            async Task<(string, bool)> FetchAsync(short version, params (string Topic, long Offset)[] positions)
+            {
+                var request = new FetchRequest { MaxWaitMs = 5000, MinBytes = 1 };
+                foreach ((string topic, long offset) in positions)
+                    request.Topics.Add(new() { Topic = topic, Partitions = [new() { FetchOffset = offset, PartitionMaxBytes = 1 }] });
+                long began = time.GetTimestamp();
+                IEnumerable<long> offsets =
+                    from topic in (await connection.SendAsync(request, version: version)).Responses
+                    let records = topic.Partitions[0].Records.ToMemory()
+                    where !records.IsEmpty
+                    select new RecordBatchHeader(records.Span).BaseOffset.Value;
+                return (string.Join(' ', offsets), time.GetElapsedTime(began).TotalSeconds > 4);
+            }
+        });
+
+    [Fact]
     [Trait("category", "long")]
     public void Offsets_of_600_groups_follow_within_seconds_of_simulated_time_over_a_slow_link() =>
         TwoSites.Run(static async sites =>

@@ -42,7 +42,10 @@ internal static class LocalReads
         bool hasMoved = found.Error == ErrorCode.OffsetOutOfRange && log.IsOnlyInTier(range.From);
         read = hasMoved
             ? PartitionRead.Failed(ErrorCode.OffsetMovedToTieredStorage, found.LogStartOffset)
-            : new PartitionRead(found.Error, found.Records, found.LogStartOffset);
+            : new PartitionRead(found.Error, found.Records, found.LogStartOffset)
+            {
+                IsLastGap = range.SkipsGaps && found.GapEnd >= range.End && found.SizeInBytes > 0,
+            };
         if (found.NeedsDisk || found.Error != ErrorCode.None || range.Aborted == AbortedLookup.None)
             return !found.NeedsDisk;
         if (range.Aborted == AbortedLookup.OnDemand)

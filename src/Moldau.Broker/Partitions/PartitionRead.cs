@@ -59,6 +59,9 @@ internal readonly record struct PartitionRead(ErrorCode Error, RecordBytes Recor
     /// <summary>Gets the search for aborted transactions, with <see cref="AbortedLookup.OnDemand"/>.</summary>
     public AbortedSearch? FindAborted { get; init; }
 
+    /// <summary>Gets whether the result is a gap batch that reaches the end of the range, with <see cref="ReadRange.SkipsGaps"/>.</summary>
+    public bool IsLastGap { get; init; }
+
     /// <summary>Returns a result without records.</summary>
     public static PartitionRead Failed(ErrorCode error, long logStart) => new(error, RecordBytes.Empty, logStart);
 

@@ -39,6 +39,9 @@ internal sealed class FetchHandler(
     private const short FirstVersionWithRack = 11,
         FirstVersionWithTopicIds = 13;
 
+    // kafka-python 2.0, which fails on a lone gap batch, uses this version. Newer clients need that batch to reach the end offset.
+    private const short LastVersionNeedingRecords = 4;
+
     private const int UnleasedWaitBytes = 64 * 1024;
 
     private readonly IClientQuota quota = quota ?? UnlimitedQuota.Instance;
@@ -163,7 +166,10 @@ internal sealed class FetchHandler(
             request.ReplicaState.ReplicaEpoch,
             Access: AccessOf(access, isFollower),
             ById: version >= FirstVersionWithTopicIds
-        );
+        )
+        {
+            NeedsRecords = version <= LastVersionNeedingRecords,
+        };
     }
 
     // Followers may read everything or nothing.
@@ -243,7 +249,7 @@ internal sealed class FetchHandler(
                 ColdTargets.Take(target, Left(maxBytes, bytes), atLeastOneBatch: bytes == 0);
             }
 
-            bytes += target.Result.Available = target.Result.Records.Length;
+            bytes += target.Result.Available = target.Result.IsLastGap ? 0 : target.Result.Records.Length;
             isUrgent |= target.Result.IsUrgent;
             plan.HasBeyondEnd |= target.Result.IsBeyondEnd;
         }

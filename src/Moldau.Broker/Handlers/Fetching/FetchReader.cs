@@ -48,6 +48,9 @@ internal readonly record struct FetchOrigin(
 {
     /// <summary>Gets whether the sender is a broker that replicates the partition.</summary>
     public bool IsFollower => ReplicaId >= 0;
+
+    /// <summary>Gets whether the sender may fail on a response that has a batch and no record. It waits for the next record instead.</summary>
+    public bool NeedsRecords { get; init; }
 }
 
 /// <summary>
@@ -186,6 +189,9 @@ internal sealed class FetchReader(PartitionFinder partitions, ReplicationThrottl
         // wait for more, as in Kafka.
         if (read.Records.Length == 0)
             target.Result.CountedTo = target.FetchOffset;
+        target.Result.IsLastGap = read.IsLastGap;
+        if (read.IsLastGap && origin.NeedsRecords)
+            target.DropRecords();
         if (!origin.IsFollower)
             return;
         if (!origin.IsRepeated)

@@ -105,6 +105,12 @@ internal struct FetchResult
     public bool IsCold;
 
     /// <summary>
+    /// Whether the records are only the gap batch at the end of the log. It ends no wait, because kafkajs does not move past it and would
+    /// fetch in a tight loop. Nor does it count as the first batch of the response, which would starve partitions with large batches.
+    /// </summary>
+    public bool IsLastGap;
+
+    /// <summary>
     /// Whether the result tells a consumer that this log does not have its position. That is true only if <see cref="EndEpoch"/> is the
     /// current leader epoch.
     /// </summary>
