@@ -47,6 +47,9 @@ internal static class Limits
     /// <summary>The schemas of a source, which the coordinator keeps in memory.</summary>
     public const int SchemaBytes = 128 << 20;
 
+    /// <summary>The schema ids that a worker reports for a response, and that wait at the coordinator.</summary>
+    public const int UsedIds = 4096;
+
     /// <summary>How often a worker reads the definitions, and follows trims.</summary>
     public static readonly TimeSpan WorkerTurn = TimeSpan.FromSeconds(1);
 

@@ -23,13 +23,10 @@ namespace Moldau.Mirroring.Hosting;
 /// </summary>
 internal sealed class MirrorService : IAsyncDisposable
 {
-    private static readonly TimeSpan ReservationInterval = TimeSpan.FromSeconds(20);
-
     private readonly MirrorHost host;
     private readonly MirrorWorker worker;
     private readonly ReservedNames reserved;
     private readonly BackgroundLoop watch;
-    private BackgroundLoop? reserving;
     private volatile MirrorCoordinator? coordinator;
 
     /// <summary>Starts the service.</summary>
@@ -61,7 +58,7 @@ internal sealed class MirrorService : IAsyncDisposable
             if (!caller.IsNode)
                 throw new MirrorException(ErrorCode.ClusterAuthorizationFailed, "only the brokers of the cluster send this request");
             if (asked.SchemasOf is { } mirror)
-                return UserRequests.Loaded(coordinator).HurrySchemas(mirror);
+                return UserRequests.Loaded(coordinator).HurrySchemas(mirror, asked.SchemaIds ?? []);
             if (asked.Updates is not null)
                 return await UserRequests.Loaded(coordinator).SyncAsync(asked.Updates);
             if (asked.Wakes)
@@ -73,8 +70,6 @@ internal sealed class MirrorService : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await watch.StopAsync();
-        if (reserving is not null)
-            await reserving.StopAsync();
         await worker.StopAsync();
         if (coordinator is { } last)
             await last.StopAsync();
@@ -111,8 +106,6 @@ internal sealed class MirrorService : IAsyncDisposable
         {
             MetadataImage image = host.Image;
             reserved.Update(host.TopicsIn(image));
-            if (reserving is null && reserved.HasDeleted)
-                reserving = BackgroundLoop.Run(host.Node.Scheduler, "mirror names", KeepNamesAsync, host.Node.Memory);
             bool isWaiting = await ReplaceCoordinatorAsync(image);
             worker.Wake();
             coordinator?.Wake();
@@ -124,25 +117,6 @@ internal sealed class MirrorService : IAsyncDisposable
                         next.Topics != image.Topics || !ReferenceEquals(next.Configs, image.Configs)
                     )
                     .OrCancelled(stopped);
-        }
-    }
-
-    private async Task KeepNamesAsync(CancellationToken stopped)
-    {
-        while (true)
-        {
-            await host.Scheduler.Delay(ReservationInterval, stopped);
-            if (!reserved.HasDeleted)
-                continue;
-            try
-            {
-                NodeAnswer answer = await new NodeRequest([]).SendAsync(host, host.StatePartition?.Leader ?? -1, stopped);
-                reserved.KeepFor(answer.Mirrors);
-            }
-            catch (KafkaException)
-            {
-                // The coordinator is changing. Its last answer holds until the next turn.
-            }
         }
     }
 
@@ -160,7 +134,7 @@ internal sealed class MirrorService : IAsyncDisposable
         }
 
         if (partition is not null)
-            coordinator ??= new MirrorCoordinator(host, partition, epoch);
+            coordinator ??= new MirrorCoordinator(host, partition, epoch, reserved);
         return leads && partition is null;
     }
 }

@@ -45,6 +45,9 @@ internal sealed record NodeRequest(IReadOnlyList<PositionUpdate>? Updates, strin
     /// <summary>Gets the mirror whose schemas the sender waits for. The coordinator copies them, and answers without waiting.</summary>
     public string? SchemasOf { get; init; }
 
+    /// <summary>Gets the schema ids in the waiting records, if the mirror reads its registry by URL.</summary>
+    public IReadOnlyList<int>? SchemaIds { get; init; }
+
     /// <summary>Sends the request to a broker, once.</summary>
     public async Task<NodeAnswer> SendAsync(MirrorHost host, int broker, CancellationToken cancellation)
     {
@@ -82,10 +85,17 @@ internal sealed record NodeAnswer(
 
     /// <summary>Gets, from the coordinator, the endings of the topics that are still read-only, by topic id; null from 2dbd0536.</summary>
     public IReadOnlyDictionary<string, Ending>? Endings { get; init; }
+
+    /// <summary>Gets whether records with the <see cref="NodeRequest.SchemaIds"/> must wait for a reading that begins after this answer.</summary>
+    public bool? HasUnknownIds { get; init; }
 }
 
 /// <summary>Tells how old the copied schemas and offsets are; null if there are none yet. Ages need no common clock.</summary>
-internal readonly record struct FollowerAges(long? SchemasMs, long? OffsetsMs);
+internal readonly record struct FollowerAges(long? SchemasMs, long? OffsetsMs)
+{
+    /// <summary>Gets the time since the copied sweep of a registry with a URL began; null if there is none.</summary>
+    public long? SweptMs { get; init; }
+}
 
 /// <summary>Writes and reads the messages between brokers, and the records of the coordinator.</summary>
 [JsonSourceGenerationOptions(

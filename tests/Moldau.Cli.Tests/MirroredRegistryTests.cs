@@ -7,6 +7,7 @@ using System.Text;
 using Moldau.Cli.Fixtures.Diagnosing;
 using Moldau.Client;
 using Moldau.Client.Admin;
+using Moldau.Client.Producing;
 using Moldau.Fixtures.Certificates;
 using Moldau.Mirroring;
 using Moldau.Processes;
@@ -61,6 +62,51 @@ public sealed class MirroredRegistryTests
         Assert.True(plan.IsComplete, string.Join('\n', plan.Waits));
         using var http = new HttpClient();
         Assert.Equal(hosted.Handle("GET", "/schemas").Body, await http.GetStringAsync($"{served}/schemas", Cancellation));
+    }
+
+    [Fact]
+    public async Task A_record_waits_for_a_schema_whose_id_is_not_the_next_one()
+    {
+        string theirs = $"http://127.0.0.1:{FreePorts.NextPair()}",
+            ours = $"http://127.0.0.1:{FreePorts.NextPair()}";
+        await using TemporaryNode source = new(),
+            here = new();
+        await Task.WhenAll(
+            source.LaunchAsync(new Dictionary<string, string> { ["moldau.registry.listener"] = theirs }),
+            here.LaunchAsync(new Dictionary<string, string> { ["moldau.registry.listener"] = ours })
+        );
+        await using KafkaClient old = KafkaClient.Create(source.Node.Setup.Bootstrap),
+            client = KafkaClient.Create(here.Node.Setup.Bootstrap);
+        using var http = new HttpClient();
+        await old.Admin.Topics.CreateAsync([new NewTopic("orders")], cancellation: Cancellation);
+        await SendAsync(HttpMethod.Put, "mode", """{"mode":"IMPORT"}""");
+        var mirrors = new MirrorAdmin(client);
+        var definition = new MirrorDefinition("prod", source.Node.Setup.Bootstrap, ["orders"]) { Schemas = new SchemaSource(theirs) };
+        await mirrors.CreateAsync(definition, isDryRun: false, Cancellation);
+
+        foreach ((int index, byte id) in ((byte[])[1, 2, 50]).Index())
+        {
+            await SendAsync(
+                HttpMethod.Post,
+                $"subjects/s{id}/versions",
+                $$"""{"id":{{id}},"version":1,"schema":"{\"type\":\"fixed\",\"name\":\"f\",\"size\":{{id}}}"}"""
+            );
+            await Application.WriteAsync(old, 1, _ => new ProducerRecord("orders", new byte[] { 0, 0, 0, 0, id }));
+            await Visit.UntilAsync(async () =>
+                (await mirrors.DescribeAsync("prod", Cancellation)).Topics is [{ Partitions: [var copy] }] && copy.CopiedEnd > index
+            );
+            Assert.Contains("fixed", await http.GetStringAsync($"{ours}/schemas/ids/{id}", Cancellation), StringComparison.Ordinal);
+        }
+
+        async Task SendAsync(HttpMethod method, string path, string body)
+        {
+            using var request = new HttpRequestMessage(method, $"{theirs}/{path}")
+            {
+                Content = new StringContent(body, null, "application/json"),
+            };
+            using HttpResponseMessage response = await http.SendAsync(request, Cancellation);
+            Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync(Cancellation));
+        }
     }
 
     // Has one subject, wants the password "secret", and throttles its first request with that.

@@ -6,33 +6,47 @@ namespace Moldau.Mirroring.Tests;
 public sealed class LaterTopicTests
 {
     [Fact]
-    [Trait("category", "long")]
-    public void The_name_of_a_deleted_copy_stays_reserved_while_the_source_is_away() =>
+    public void The_name_of_a_deleted_copy_stays_reserved_through_a_restart_until_the_source_is_known_to_lack_it() =>
         TwoSites.Run(
             static async sites =>
             {
                 await sites.Source.CreateAsync("t");
                 await sites.CreateAsync();
                 await sites.CopiedAsync("t");
+                await sites.Source.Admin.Topics.DeleteAsync(["t"]);
                 sites.Source.Hosts[0].Kill();
-                await sites.WaitAsync(5);
+                await sites.UntilAsync(static status => status.Problem is not null);
                 await sites.Here.Admin.Topics.DeleteAsync(["t"]);
-                await sites.WaitAsync(90);
+                await sites.WaitAsync(1);
+                sites.Here.Hosts[0].Kill();
+                await sites.Here.StartAsync();
 
-                var request = new MetadataRequest
-                {
-                    AllowAutoTopicCreation = true,
-                    Topics = [new() { Name = "t" }, new() { Name = "free" }],
-                };
-                await using var connection = await sites.Here.OpenAsync();
-                await connection.SendAsync(request, version: 12);
-                await sites.WaitAsync(2);
-
-                Assert.NotEmpty((await sites.Here.Admin.Topics.DescribeAsync(["free"]))[0].Partitions);
-                Assert.Empty((await sites.Here.Admin.Topics.DescribeAsync(["t"]))[0].Partitions);
+                Assert.Equal((false, true), (await IsAutoCreatedAsync(sites, "t"), await IsAutoCreatedAsync(sites, "free")));
+                await sites.Source.StartAsync();
+                await sites.WaitAsync(10);
+                Assert.True(await IsAutoCreatedAsync(sites, "t"));
             },
             here: [("auto.create.topics.enable", "true")]
         );
+
+    [Fact]
+    public void The_plan_of_a_paused_mirror_names_the_topics_and_partitions_that_the_source_has_got() =>
+        TwoSites.Run(static async sites =>
+        {
+            await sites.Source.CreateAsync("grown");
+            await sites.CreateAsync();
+            await sites.CopiedAsync("grown");
+            await sites.PauseAsync();
+            await sites.Source.Admin.Topics.AddPartitionsAsync("grown", 2);
+            await sites.Source.CreateAsync("new");
+            await sites.WaitAsync(3);
+
+            MirrorPlan plan = await sites.PlanAsync(new MirrorOrder(MirrorAction.FailOver, []));
+
+            Assert.Equal(["grown", "new"], plan.NotCopied.Where(static each => each.IsPending).Select(static each => each.Name).Order());
+            await sites.PauseAsync(false);
+            await sites.UntilAsync(static status => status is { NotCopied: [], Topics.Count: 2 });
+        });
 
     [Fact]
     public void Partitions_that_the_source_adds_or_recreates_after_a_promotion_are_listed() =>
@@ -73,4 +87,12 @@ public sealed class LaterTopicTests
             await sites.Here.WriteAsync("second", 0, "a");
             Assert.Equal(["0:a"], await sites.Here.ReadAsync("second"));
         });
+
+    private static async Task<bool> IsAutoCreatedAsync(TwoSites sites, string topic)
+    {
+        await using var connection = await sites.Here.OpenAsync();
+        await connection.SendAsync(new MetadataRequest { AllowAutoTopicCreation = true, Topics = [new() { Name = topic }] }, version: 12);
+        await sites.WaitAsync(1);
+        return (await sites.Here.Admin.Topics.DescribeAsync([topic]))[0].Partitions.Count > 0;
+    }
 }

@@ -170,6 +170,8 @@ public sealed class SchemaRuleTests
         source.Register("t-value", "t", 0, "z");
         source.Register("t-value", "t", 1, "z");
         await using RegistryReader reader = Reader(source, "t-*");
+        // A sweep that has met new ids is repeated.
+        await ReadAsync(reader);
         SchemaRegistry first = await ReadAsync(reader);
         source.Asked.Clear();
 
@@ -182,6 +184,61 @@ public sealed class SchemaRuleTests
         source.Send("DELETE", "/subjects/t-value?permanent=true");
         source.Register("t-value", "other");
         Assert.Contains("has the id 5 at the source", Assert.Single(Import(await ReadAsync(reader, end: 0), here).Problems).Reason);
+    }
+
+    [Fact]
+    public async Task Records_wait_for_an_id_that_is_not_the_next_one_also_among_binary_data()
+    {
+        (MemoryRegistry source, UsedIds used) = (new(), new());
+        await using RegistryReader reader = await SettledAsync(source, used);
+        Add(source, "t-key", 100_001);
+
+        Assert.True(used.Add([.. Enumerable.Range(1, 500).Select(static each => each << 20), 1, 100_001]));
+
+        Assert.Contains(100_001, (await AwaitAsync(reader)).Ids);
+        Assert.InRange(source.Asked.Count(static each => each.StartsWith("schemas/ids/", StringComparison.Ordinal)), 1, 10);
+    }
+
+    [Fact]
+    public async Task Known_ids_and_binary_data_cost_no_sweep()
+    {
+        (MemoryRegistry source, UsedIds used) = (new(), new());
+        await using RegistryReader reader = await SettledAsync(source, used);
+
+        Assert.Equal((false, true), (used.Add([1]), used.Add([77])));
+
+        Assert.Same(reader.Swept, await AwaitAsync(reader));
+        Assert.Equal(["schemas/ids/2", "schemas/ids/77"], source.Asked.Distinct().Order());
+    }
+
+    [Fact]
+    public async Task An_id_of_a_subject_that_is_not_selected_is_named_and_costs_one_sweep()
+    {
+        (MemoryRegistry source, UsedIds used) = (new(), new());
+        await using RegistryReader reader = await SettledAsync(source, used);
+        Add(source, "other", 9);
+        used.Add([9]);
+
+        used.Copied(await AwaitAsync(reader));
+
+        Assert.Equal([9], reader.Swept!.Unselected);
+        Assert.False(used.Add([9]));
+    }
+
+    [Fact]
+    public async Task Records_wait_for_the_next_id_of_another_context()
+    {
+        (MemoryRegistry source, UsedIds used) = (new(), new());
+        source.Register("t-key", "key");
+        source.Register(":.lab:t-value", "t");
+        await using RegistryReader reader = await SettledAsync(source, used);
+        var here = new MemoryRegistry();
+
+        // The default context has that id too.
+        Assert.False(used.Add([source.Register(":.lab:t-value", "t", 1)]));
+
+        Import((await AwaitAsync(reader)).Registry, here);
+        Assert.Equal(source.Dump(), here.Dump());
     }
 
     [Theory]
@@ -234,8 +291,35 @@ public sealed class SchemaRuleTests
 
     private static RegistryRecord Record(string key, string value) => new(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value));
 
-    private static RegistryReader Reader(MemoryRegistry source, string subjects = "*") =>
-        new(source, MirrorDefinition.SelectingSubjects([subjects]), new StoppedClock());
+    private static RegistryReader Reader(MemoryRegistry source, string subjects = "*", UsedIds? used = null) =>
+        new(source, MirrorDefinition.SelectingSubjects([subjects]), used ?? new(), new StoppedClock());
+
+    // Makes passes until records that were fetched now may go on, and returns the sweep that is copied by then.
+    private static async Task<RegistrySweep> AwaitAsync(RegistryReader reader)
+    {
+        long fetchedMs = new StoppedClock().GetUtcNow().ToUnixTimeMilliseconds();
+        for (int passes = 0; reader.AsOfMs <= fetchedMs; passes++)
+        {
+            Assert.InRange(passes, 0, 3);
+            await ReadAsync(reader);
+            await reader.ConfirmAsync(TestContext.Current.CancellationToken);
+        }
+
+        return reader.Swept!;
+    }
+
+    private static async Task<RegistryReader> SettledAsync(MemoryRegistry source, UsedIds used)
+    {
+        source.Register("t-value", "t");
+        RegistryReader reader = Reader(source, "*t-*", used);
+        await AwaitAsync(reader);
+        used.Copied(await AwaitAsync(reader));
+        source.Asked.Clear();
+        return reader;
+    }
+
+    private static void Add(MemoryRegistry source, string subject, int id) =>
+        source.Replay([Record($$"""{"keytype":"SCHEMA","subject":"{{subject}}","version":1}""", $$"""{"id":{{id}},"schema":"\"int\""}""")]);
 
     private static ImportStep Import(SchemaRegistry source, MemoryRegistry here, ImportScope? scope = null)
     {
@@ -251,7 +335,12 @@ public sealed class SchemaRuleTests
 
     private sealed class StoppedClock : TimeProvider
     {
+        private static long readings;
+
         public override long GetTimestamp() => 1;
+
+        // No interval passes, and yet each reading is later than the one before.
+        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(Interlocked.Increment(ref readings));
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
             base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);

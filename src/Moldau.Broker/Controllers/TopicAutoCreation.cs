@@ -5,6 +5,7 @@ using Moldau.Broker.Scheduling;
 using Moldau.Insight;
 using Moldau.Metadata;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Control;
 using Moldau.Protocol;
 using Moldau.Protocol.Messages;
 using Moldau.Protocol.Transport;
@@ -51,7 +52,9 @@ internal sealed class TopicAutoCreation(
     /// </summary>
     public ErrorCode Begin(string topic, Access access)
     {
-        if (!options.Values.Get(TopicDefaultKeys.AutoCreateTopicsEnable) || topic == TopicNames.Mirrors || IsReserved(topic))
+        if (!options.Values.Get(TopicDefaultKeys.AutoCreateTopicsEnable) || topic == TopicNames.Mirrors)
+            return ErrorCode.UnknownTopicOrPartition;
+        if (IsReserved(topic) || MirrorRules.ReservedIn(metadata.Image).Contains(topic))
             return ErrorCode.UnknownTopicOrPartition;
         // Quietly: the controller checks and records the permission when it creates the topic. A refusal ends here, and is recorded by the
         // second check.

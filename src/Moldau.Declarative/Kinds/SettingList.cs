@@ -134,9 +134,7 @@ internal sealed record SettingList(Place Place, ConfigCatalog Catalog, IReadOnly
     private static bool IsManaged(string key) =>
         key == MoldauKeys.Demoted.Name
         || key == MoldauKeys.MetadataRewound.Name
-        || key == TopicKeys.WriteMode.Name
-        || key == TopicKeys.MirrorSource.Name
-        || key == TopicKeys.MirrorRetention.Name
+        || Metadata.Control.MirrorRules.IsKey(key)
         || key == "moldau.auto.balance.claim"
         || key.Contains(".replication.throttled.", StringComparison.Ordinal);
 

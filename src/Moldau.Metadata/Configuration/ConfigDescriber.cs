@@ -17,7 +17,7 @@ public sealed class ConfigDescriber(ConfigLayers layers)
         {
             IReadOnlyList<ConfigSynonym> fallback =
                 key.BrokerKeys.Count == 0 ? [] : Synonyms(SynonymLookup.Of(key.BrokerKeys[0]), key.BrokerKeys[0]);
-            bool isReadOnly = key == TopicKeys.WriteMode || key == TopicKeys.MirrorSource;
+            bool isReadOnly = Control.MirrorRules.IsKey(key.Name);
             yield return Describe(key, Stored(key, own) ?? values.Text(key), WithOwn(key, own, ConfigSource.Topic, fallback), isReadOnly);
         }
 

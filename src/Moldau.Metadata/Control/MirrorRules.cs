@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Moldau.Metadata.Configuration;
 using Moldau.Metadata.Image;
 using Moldau.Protocol;
@@ -12,10 +13,16 @@ public static class MirrorRules
         Sealed = "sealed";
 
     private static readonly string ModeKey = TopicKeys.WriteMode.Name,
-        SourceKey = TopicKeys.MirrorSource.Name;
+        SourceKey = TopicKeys.MirrorSource.Name,
+        RetentionKey = TopicKeys.MirrorRetention.Name,
+        ReservedKey = TopicKeys.MirrorReserved.Name;
 
     /// <summary>Returns whether a key of topics is one that mirrors set.</summary>
-    public static bool IsKey(string name) => name == ModeKey || name == SourceKey || name == TopicKeys.MirrorRetention.Name;
+    public static bool IsKey(string name) => name == ModeKey || name == SourceKey || name == RetentionKey || name == ReservedKey;
+
+    /// <summary>Returns the names of the deleted copies that a mirror will create again. Clients do not auto-create them.</summary>
+    public static string[] ReservedIn(MetadataImage image) =>
+        image.Configs.Of(ConfigResource.Topic(TopicNames.Mirrors)).GetValueOrDefault(ReservedKey)?.Split(',') ?? [];
 
     /// <summary>Returns whether clients cannot write to a topic.</summary>
     public static bool IsReadOnly(MetadataImage image, string topic) => HasMode(image.Configs.Of(ConfigResource.Topic(topic)));
@@ -65,7 +72,7 @@ public static class MirrorRules
     /// <summary>Returns whether a value is the default of the mode, which is not stored: other releases do not know the key.</summary>
     internal static bool IsDefault(string name, string? value) => name == ModeKey && value == Clients;
 
-    /// <summary>Checks the two keys of a new topic.</summary>
+    /// <summary>Checks the keys of a new topic.</summary>
     /// <param name="topic">The name.</param>
     /// <param name="configs">The configs.</param>
     /// <param name="isByNode">Whether a node asks.</param>
@@ -73,6 +80,9 @@ public static class MirrorRules
     internal static ApiError CheckCreation(string topic, IReadOnlyDictionary<string, string> configs, bool isByNode, bool isRestored)
     {
         (string? mode, string? source) = KeysOf(configs);
+        bool isByMirror = isByNode || (isRestored && topic == TopicNames.Mirrors);
+        if (CheckDetails(ImmutableDictionary<string, string>.Empty, configs, isByMirror) is { IsFailure: true } refusal)
+            return refusal;
         if (topic == TopicNames.Mirrors)
             return (isByNode || isRestored) && (mode, source) is (Mirror, null)
                 ? ApiError.None
@@ -95,7 +105,7 @@ public static class MirrorRules
     {
         ((string? Mode, string? Source) from, (string? Mode, string? Source) to) = (KeysOf(current), KeysOf(proposed));
         if (from == to)
-            return ApiError.None;
+            return CheckDetails(current, proposed, isByNode);
         if (!isByNode)
             return OnlyNodes;
         bool isNext = from is (Mirror, not null) ? to == (Sealed, from.Source) : from.Mode == Sealed && to is (null, null);
@@ -106,6 +116,30 @@ public static class MirrorRules
 
     /// <summary>Returns whether a topic with these configs has another writer than the clients.</summary>
     internal static bool HasMode(IReadOnlyDictionary<string, string> configs) => configs.GetValueOrDefault(ModeKey) is Mirror or Sealed;
+
+    // A node's change may arrive after a promotion, and would leave a key that no user can remove.
+    private static ApiError CheckDetails(
+        IReadOnlyDictionary<string, string> current,
+        IReadOnlyDictionary<string, string> proposed,
+        bool isByNode
+    )
+    {
+        foreach (string key in (ReadOnlySpan<string>)[RetentionKey, ReservedKey])
+        {
+            string? value = proposed.GetValueOrDefault(key);
+            if (value != current.GetValueOrDefault(key) && !(isByNode && (value is null || HasMode(proposed))))
+                return Invalid(
+                    $"Only a mirror changes {key}."
+                        + (
+                            key == RetentionKey
+                                ? " To give its topics a retention, use 'moldau mirror alter --config retention.ms=...'."
+                                : ""
+                        )
+                );
+        }
+
+        return ApiError.None;
+    }
 
     private static ApiError OnlyNodes =>
         Invalid(

@@ -4,6 +4,7 @@ using Moldau.Client;
 using Moldau.Client.Admin;
 using Moldau.Insight;
 using Moldau.Metadata.Configuration;
+using Moldau.Metadata.Control;
 using Moldau.Metadata.Image;
 using Moldau.Mirroring.Hosting.Copying;
 using Moldau.Protocol;
@@ -18,7 +19,7 @@ namespace Moldau.Mirroring.Hosting.Coordinating;
 /// Manages all mirrors, on the broker that leads <c>_moldau_mirrors</c> and for one epoch of it. Each turn brings the cluster in line with
 /// the <see cref="StateLog"/>, so that a later coordinator completes whatever was decided. It never waits for a source.
 /// </summary>
-internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, LeaderEpoch epoch)
+internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, LeaderEpoch epoch, ReservedNames reserved)
     : BackgroundLoop(host.Scheduler, "mirror coordinator", host.Node.Memory)
 {
     private const int ChangesAtOnce = 64;
@@ -68,12 +69,17 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
         };
     }
 
-    /// <summary>Has the schemas of a mirror copied now, and tells how old the copied ones are.</summary>
-    public NodeAnswer HurrySchemas(string mirror)
+    /// <summary>Has the schemas of a mirror copied now, with those that some ids may stand for, and tells how old the copied ones are.</summary>
+    public NodeAnswer HurrySchemas(string mirror, IReadOnlyList<int> ids)
     {
         MirrorUpkeep? upkeep = upkeeps.GetValueOrDefault(mirror);
+        bool hasUnknownIds = upkeep?.SchemaFollower?.Used.Add(ids) ?? true;
         upkeep?.Schemas?.Wake();
-        return new NodeAnswer([], [], []) { Ages = new Dictionary<string, FollowerAges> { [mirror] = upkeep?.Ages ?? default } };
+        return new NodeAnswer([], [], [])
+        {
+            Ages = new Dictionary<string, FollowerAges> { [mirror] = upkeep?.Ages ?? default },
+            HasUnknownIds = ids.Count == 0 ? null : hasUnknownIds,
+        };
     }
 
     /// <summary>Reads the ends of a paused mirror's source, which no worker fetches from.</summary>
@@ -99,8 +105,9 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
             await StartUpkeepsAsync();
             unavailable = null;
             bool isEnding = await EndAsync(stopped);
+            bool isReserving = await ReserveAsync(stopped);
             lastFailure = null;
-            return isEnding ? NextTurn.Within(Limits.WorkerTurn) : NextTurn.WhenWoken;
+            return isEnding || isReserving ? NextTurn.Within(Limits.WorkerTurn) : NextTurn.WhenWoken;
         }
         catch (KafkaException failure)
         {
@@ -217,7 +224,7 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
                     changes.Add(
                         host.AlterTopicAsync(
                             topic.Name,
-                            [.. host.ConfigsOf(topic.Name).Keys.Where(Metadata.Control.MirrorRules.IsKey).Select(Without)],
+                            [.. host.ConfigsOf(topic.Name).Keys.Where(MirrorRules.IsKey).Select(Without)],
                             stopped
                         )
                     );
@@ -228,9 +235,32 @@ internal sealed class MirrorCoordinator(MirrorHost host, IPartition partition, L
         }
 
         return ending.Length > 0;
-
-        static ConfigChange Without(string key) => new(key, ConfigOperation.Delete, null);
     }
+
+    // The metadata has the names, so that a broker knows them before it serves its first request. Returns whether there are any.
+    private async Task<bool> ReserveAsync(CancellationToken stopped)
+    {
+        MetadataImage image = host.Image;
+        string[] recorded = MirrorRules.ReservedIn(image);
+        int length = 0;
+        string[] awaited =
+        [
+            .. recorded
+                .Union(reserved.Deleted)
+                .Where(topic => image.Topics.Find(topic) is null && upkeeps.Values.Any(each => each.MayCopy(topic)))
+                .TakeWhile(topic => (length += topic.Length + 1) <= short.MaxValue),
+        ];
+        if (!awaited.SequenceEqual(recorded))
+        {
+            string key = TopicKeys.MirrorReserved.Name;
+            ConfigChange change = awaited.Length == 0 ? Without(key) : new(key, ConfigOperation.Set, string.Join(',', awaited));
+            await host.AlterTopicAsync(ServiceTopics.Mirrors, [change], stopped);
+        }
+
+        return awaited.Length > 0;
+    }
+
+    private static ConfigChange Without(string key) => new(key, ConfigOperation.Delete, null);
 
     // By its present leader, which after an unclean election may have another log than the one that was sealed.
     private static bool IsSealed(CoordinatorState state, MirrorTopic topic, int number, PartitionRegistration partition) =>

@@ -43,6 +43,7 @@ internal sealed class MirrorUpkeep : BackgroundLoop
     private readonly MirrorHost host;
     private readonly StateLog stateLog;
     private readonly Mirror mirror;
+    private readonly Predicate<string> selects;
     private readonly HashSet<string> reported = [];
     private volatile SourceView view;
     private volatile TopicSurvey? latest;
@@ -51,6 +52,7 @@ internal sealed class MirrorUpkeep : BackgroundLoop
         : base(host.Scheduler, "mirror maintenance", host.Node.Memory)
     {
         (this.host, this.stateLog, this.mirror, view) = (host, stateLog, mirror, earlier);
+        selects = MirrorDefinition.Selecting(mirror.Definition.Topics);
         (Source, Comparisons) = (new SharedSource(host, mirror, Stopping), new SharedSource(host, mirror, Stopping));
         Ends = new EndWatch(host, stateLog, this, earlier.Ends);
         Loops =
@@ -78,6 +80,8 @@ internal sealed class MirrorUpkeep : BackgroundLoop
 
     public FollowerLoop? Schemas => Loops.FirstOrDefault(static each => each.Follower is SchemaFollower);
 
+    public SchemaFollower? SchemaFollower => Schemas?.Follower as SchemaFollower;
+
     /// <summary>Gets the latest survey; null before the first.</summary>
     public TopicSurvey? Survey => latest;
 
@@ -89,7 +93,7 @@ internal sealed class MirrorUpkeep : BackgroundLoop
         {
             Followers = [.. Loops.Select(static each => each.View)],
             Ends = Ends.Ends,
-            HasSchema = id => Schemas?.Follower is SchemaFollower schemas && schemas.Has(id),
+            HasSchema = id => SchemaFollower?.Has(id) == true,
         };
 
     /// <summary>Gets the mirror as it is now. Pausing and ending change no revision.</summary>
@@ -98,7 +102,14 @@ internal sealed class MirrorUpkeep : BackgroundLoop
 
     /// <summary>Gets what the workers wait for. Without groups, no trim waits for offsets.</summary>
     public FollowerAges Ages =>
-        new(host.NowMs - Schemas?.CopiedAtMs, Offsets.View.Result is { Count: 0 } ? 0 : host.NowMs - Offsets.CopiedAtMs);
+        new(host.NowMs - Schemas?.CopiedAtMs, Offsets.View.Result is { Count: 0 } ? 0 : host.NowMs - Offsets.CopiedAtMs)
+        {
+            SweptMs = host.NowMs - SchemaFollower?.Used.SweptAtMs,
+        };
+
+    /// <summary>Returns whether the mirror selects a topic that its source has, or may have while it cannot be asked.</summary>
+    public bool MayCopy(string topic) =>
+        !Current.IsEnded && selects(topic) && (view.Problem is not null || latest?.AtSource.ContainsKey(topic) != false);
 
     /// <summary>Waits for the passes in progress, so that none begun before a pause changes anything after it. Then starts the next.</summary>
     public async Task SettleAsync()
@@ -126,7 +137,7 @@ internal sealed class MirrorUpkeep : BackgroundLoop
         view = view with
         {
             Problem = null,
-            NotCopied = survey.NotCopied,
+            NotCopied = Current.IsPaused ? [.. survey.NotCopied, .. survey.Pending] : survey.NotCopied,
             Lacking = [.. survey.Lacking],
             Recreated = survey.Recreated,
             KeepsMs = survey.Copied.ToDictionary(static each => each.Source.Name, static each => each.KeepsMs),

@@ -8,6 +8,10 @@ namespace Moldau.Mirroring.Hosting.Copying;
 /// <param name="SourceEpoch">The epoch of the leader.</param>
 internal sealed record Continuity(object? Connection, int SourceEpoch)
 {
+    // A high watermark that waits for a sweep of the registry, and the latest one that a sweep has covered.
+    private (long End, long SeenMs)? unswept;
+    private long sweptTo;
+
     /// <summary>Gets or sets whether the question about the epoch of the last copied record is settled.</summary>
     public bool IsValidated { get; set; }
 
@@ -19,6 +23,15 @@ internal sealed record Continuity(object? Connection, int SourceEpoch)
 
     /// <summary>Gets or sets the offset below which the schemas of the source's records are copied.</summary>
     public long SchemasTo { get; set; }
+
+    /// <summary>Notes a high watermark, and returns the offset below which all records are older than a sweep of the registry.</summary>
+    public long SweptTo(long sourceEnd, long nowMs, long sweptAtMs)
+    {
+        if (unswept is var (end, seenMs) && seenMs < sweptAtMs)
+            (sweptTo, unswept) = (end, null);
+        unswept ??= (sourceEnd, nowMs);
+        return sweptTo;
+    }
 
     /// <summary>Returns whether a response is from this leader. That of a replaced one may have records that its successor lacks.</summary>
     public bool Covers(in FetchedPartition fetched) => IsValidated && fetched.SourceEpoch == SourceEpoch;

@@ -168,6 +168,15 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         return fetched.Reaches(from);
     }
 
+    /// <summary>Returns whether an answer has records that may be newer than a sweep of the registry.</summary>
+    public bool IsUnswept(in FetchedPartition fetched, long sweptAtMs)
+    {
+        (long from, long nowMs) = (partition.LogEndOffset, host.NowMs);
+        lock (gate)
+            from = Math.Max(from, continuity.Covers(fetched) ? continuity.SweptTo(fetched.End, nowMs, sweptAtMs) : 0);
+        return fetched.Reaches(from);
+    }
+
     /// <summary>Notes that the schemas were copied after an answer. That covers all records up to its high watermark.</summary>
     public void HasSchemasFor(in FetchedPartition fetched)
     {
@@ -390,7 +399,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     {
         (long stable, long nowMs) = (partition.LastStableOffset, host.NowMs);
         List<ProducerInfo> open = run.HasHoles || logEnd < fetched.FetchOffset ? OpenTransactions() : [];
-        List<int>? schemaIds = fetched.LacksSchemas ? SchemaIds.In(run.Bytes) : null;
+        IReadOnlyList<int>? schemaIds = fetched.LacksSchemas ? SchemaIds.In([run.Bytes], SchemaIds.CountMax) : null;
         CopyFacts facts;
         CopyPosition known;
         lock (gate)

@@ -11,35 +11,41 @@ internal static class SchemaIds
     /// <summary>The ids that are listed for a partition. Binary data can look like any id.</summary>
     public const int CountMax = 32;
 
-    /// <summary>Returns the first distinct ids in batches.</summary>
-    public static List<int> In(ReadOnlyMemory<byte> batches)
+    /// <summary>Returns the first distinct ids in the batches of some responses.</summary>
+    public static int[] In(IEnumerable<ReadOnlyMemory<byte>> responses, int most)
     {
-        List<int> ids = [];
+        HashSet<int> ids = [];
         using DecompressionLimit limit = DecompressionLimit.Enter(DecompressionMemory.UnleasedBytes);
-        for (var walk = new RecordBatchEnumerator(batches.Span); ids.Count < CountMax && walk.MoveNext(); )
+        foreach (ReadOnlyMemory<byte> batches in responses)
         {
-            if (walk.Current.IsControl)
-                continue;
-            try
+            for (var walk = new RecordBatchEnumerator(batches.Span); ids.Count < most && walk.MoveNext(); )
             {
-                foreach (Record record in RecordReader.Open(batches.Slice(walk.Position, walk.CurrentBytes.Length)))
-                {
-                    Add(record.Value.Span);
-                    Add(record.Key.Span);
-                }
-            }
-            catch (Exception unread) when (unread is DecompressionLimitException or RecordFormatException)
-            {
-                // The batch is copied all the same, and the status reports the registry's failure without these ids.
+                if (!walk.Current.IsControl)
+                    AddFrom(batches.Slice(walk.Position, walk.CurrentBytes.Length), ids);
             }
         }
 
-        return ids;
+        return [.. ids.Take(most)];
+    }
+
+    private static void AddFrom(ReadOnlyMemory<byte> batch, HashSet<int> ids)
+    {
+        try
+        {
+            foreach (Record record in RecordReader.Open(batch))
+            {
+                Add(record.Value.Span);
+                Add(record.Key.Span);
+            }
+        }
+        catch (Exception unread) when (unread is DecompressionLimitException or RecordFormatException)
+        {
+            // The ids of such a batch stay unknown. Whether it is copied depends only on its checksum.
+        }
 
         void Add(ReadOnlySpan<byte> data)
         {
-            int id = data is [0, _, _, _, _, ..] ? BinaryPrimitives.ReadInt32BigEndian(data[1..]) : 0;
-            if (id > 0 && ids.Count < CountMax && !ids.Contains(id))
+            if (data is [0, _, _, _, _, ..] && BinaryPrimitives.ReadInt32BigEndian(data[1..]) is > 0 and var id)
                 ids.Add(id);
         }
     }

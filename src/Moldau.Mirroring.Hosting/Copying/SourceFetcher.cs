@@ -167,7 +167,7 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         if (isQuick && bytes >= window / 2)
             window = Math.Min(window * 2, Limits.FetchBytesMax);
         if (link.Schemas is { } schemas)
-            await AwaitSchemasAsync(schemas, answers, stopped);
+            await schemas.PassAsync(answers, stopped);
         List<(PartitionCopy Copy, FetchedPartition Fetched)>? left = await AppendAsync(answers, stopped);
         if (left is { Count: > 0 })
         {
@@ -180,21 +180,6 @@ internal sealed class SourceFetcher(MirrorHost host, SourceLink link, KafkaClien
         if (response.ThrottleTimeMs == 0)
             NoteEmpty(answers, isAllEmpty: bytes == 0, first: request.SessionEpoch <= 0 ? wanted.Keys.First() : null);
         return bytes;
-    }
-
-    private static async Task AwaitSchemasAsync(
-        SchemaGate gate,
-        List<(PartitionCopy Copy, FetchedPartition Fetched)> answers,
-        CancellationToken stopped
-    )
-    {
-        List<int> waiting = [.. Enumerable.Range(0, answers.Count).Where(i => answers[i].Copy.NeedsSchemas(answers[i].Fetched))];
-        if (waiting.Count == 0)
-            return;
-        if (await gate.WaitAsync(() => waiting.ForEach(i => answers[i].Copy.Delayed("its records wait for the schema registry")), stopped))
-            answers.ForEach(static each => each.Copy.HasSchemasFor(each.Fetched));
-        else
-            waiting.ForEach(i => answers[i] = (answers[i].Copy, answers[i].Fetched with { LacksSchemas = true }));
     }
 
     // Some brokers have offsets without a batch at the end of a compacted log. Nothing tells those from a read that has failed. Other

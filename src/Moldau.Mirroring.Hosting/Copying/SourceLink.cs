@@ -30,7 +30,8 @@ internal sealed class SourceLink(MirrorHost host, Mirror mirror) : BackgroundLoo
     public Mirror Mirror => mirror;
 
     /// <summary>Gets what fetched records wait for; null if the mirror copies no schemas.</summary>
-    public SchemaGate? Schemas { get; } = mirror.Definition.Schemas is null ? null : new SchemaGate(host, mirror.Definition.Name);
+    public SchemaGate? Schemas { get; } =
+        mirror.Definition.Schemas is { } schemas ? new SchemaGate(host, mirror.Definition.Name, schemas.Url is not null) : null;
 
     /// <summary>Gets this node's part of the mirror's limit, in bytes per second; null without a limit.</summary>
     public long? BytesPerSecond { get; set; }

@@ -58,6 +58,14 @@ internal sealed class TopicSurvey
     public IEnumerable<NotCopied> Lacking =>
         NotCopied.Where(each => each.IsProblem && AtSource.ContainsKey(each.Name) && !known.Contains(each.Name));
 
+    /// <summary>Gets the topics that lack their copy or partitions of it, for the status of a paused mirror.</summary>
+    public IEnumerable<NotCopied> Pending =>
+        from each in Copied
+        let partitions = each.Here?.Image.Partitions.Count ?? 0
+        where partitions < each.Source.Partitions.Count
+        let lacking = partitions == 0 ? "it has no copy" : $"its copy lacks the partitions from {partitions}"
+        select new NotCopied(CopiedKind.Topic, each.Source.Name, $"{lacking}, because the mirror is paused") { IsPending = true };
+
     /// <summary>Gets the topics that come from this cluster.</summary>
     public List<string> Circular { get; } = [];
 

@@ -66,6 +66,23 @@ public sealed class MirrorRulesTests
         Assert.Contains("moldau mirror promote", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("moldau.mirror.retention", "true")]
+    [InlineData("moldau.mirror.reserved", "t")]
+    public void Only_a_node_sets_the_details_of_a_mirror_and_only_on_a_read_only_topic(string key, string value)
+    {
+        Create("t", Mirrored);
+        Create("plain", "");
+        Assert.Equal(ErrorCode.InvalidConfig, Create("new", $"{key}={value}", isByNode: false).Code);
+        Assert.Contains(key, Alter("t", $"{key}={value}", isByNode: false).Message, StringComparison.Ordinal);
+        Assert.True(Alter("plain", $"{key}={value}", isByNode: true).IsFailure);
+
+        Assert.Equal(ApiError.None, Alter("t", $"{key}={value}", isByNode: true));
+        Assert.True(Alter("t", key, isByNode: false).IsFailure);
+        Assert.Equal(ApiError.None, Alter("t", "retention.ms=5", isByNode: false));
+        Assert.Equal(ApiError.None, Alter("t", key, isByNode: true));
+    }
+
     [Fact]
     public void The_mode_moves_one_way_and_each_step_can_be_repeated()
     {
@@ -108,9 +125,9 @@ public sealed class MirrorRulesTests
     [Fact]
     public void The_keys_are_described_as_read_only() =>
         Assert.Equal(
-            ["moldau.mirror.source", Mode],
+            ["moldau.mirror.retention", "moldau.mirror.source", Mode],
             new ConfigDescriber(new ConfigLayers(new Dictionary<string, string>()))
-                .Topic(Parse(Mirrored).ToDictionary(static each => each.Name, static each => each.Value!))
+                .Topic(Parse($"{Mirrored} moldau.mirror.retention=true").ToDictionary(static each => each.Name, static each => each.Value!))
                 .Where(static each => each.IsReadOnly)
                 .Select(static each => each.Name)
                 .Order(StringComparer.Ordinal)

@@ -136,7 +136,18 @@ public static class TopicKeys
     public static readonly ConfigKey<bool> MirrorRetention = Section.Bool(
         "moldau.mirror.retention",
         false,
-        Topic("Whether retention applies to a mirror topic, which otherwise keeps what its source keeps. Its mirror sets it.").Internal()
+        Topic("Whether retention applies to a mirror topic, which otherwise keeps what its source keeps. Only the nodes change it.")
+            .Internal()
+    );
+
+    public static readonly ConfigKey<string?> MirrorReserved = Section.String(
+        "moldau.mirror.reserved",
+        null,
+        null,
+        Topic(
+                "On `_moldau_mirrors`: the deleted mirror topics that will be copied again, and so are not auto-created. Only the nodes change it."
+            )
+            .Internal()
     );
 
     public static readonly ConfigKey<IReadOnlyList<string>?> LeaderReplicationThrottledReplicas = Section.List(

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -9,16 +11,18 @@ namespace Moldau.Mirroring.Hosting.Following.Schemas;
 
 /// <summary>
 /// Reads a schema registry through the requests that all implementations of Confluent's API have. None of them tells what has changed, so
-/// the subjects are swept: now and then, when the next id appears, and for a promotion. Each schema is downloaded once. A sweep can
-/// take minutes, so it runs beside the passes.
+/// the subjects are swept: now and then, when a new id appears there or in a record, and for a promotion. Each schema is downloaded
+/// once. A sweep can take minutes, so it runs beside the passes.
 /// </summary>
 /// <param name="api">The registry.</param>
 /// <param name="subjects">The subjects to read, besides those that they refer to.</param>
+/// <param name="used">The ids in the records that wait.</param>
 /// <param name="time">The clock.</param>
-internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, TimeProvider time) : ISchemaReader
+internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, UsedIds used, TimeProvider time) : ISchemaReader
 {
     private const int Lanes = 8,
         ProbesPerPass = 50,
+        UsedIdsPerPass = 4,
         IdleFactor = 20;
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(15),
@@ -29,13 +33,14 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
 
     // These three belong to the running refresh. A failed sweep keeps what it has downloaded.
     private readonly SortedDictionary<string, Subject> known = new(StringComparer.Ordinal);
-    private int highestId;
+    private ImmutableSortedDictionary<string, int> highestIds = ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal);
     private long bytes;
 
-    private Task<Sweep>? refresh;
-    private long refreshes;
-    private Sweep? swept,
-        outdated;
+    // The ids in records that the registry has turned out to have.
+    private volatile ImmutableHashSet<int> found = [];
+    private Task<RegistrySweep>? refresh;
+    private long refreshes,
+        firstCurrent;
     private KafkaException? lastFailure;
 
     // A schema is registered before a record uses it. So a promotion needs one sweep that began after its log ends were first seen.
@@ -43,6 +48,9 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
 
     /// <inheritdoc/>
     public long AsOfMs { get; private set; }
+
+    /// <summary>Gets the sweep of the last result; null if there is none.</summary>
+    public RegistrySweep? Swept { get; private set; }
 
     /// <inheritdoc/>
     public async Task<SchemaRegistry?> ReadAsync(FollowerPass pass, CancellationToken cancellation)
@@ -52,19 +60,33 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
         return registry;
     }
 
-    /// <summary>Advances <see cref="AsOfMs"/>. The last sweep is current while the next id is free, so records wait for no routine sweep.</summary>
+    /// <summary>
+    /// Advances <see cref="AsOfMs"/>. The last sweep is current while the registry has neither the next ids nor the unknown ones in
+    /// records, so records wait for no routine sweep.
+    /// </summary>
     public async Task ConfirmAsync(CancellationToken cancellation)
     {
-        if (swept is not { } last)
+        if (Swept is not { } last)
+            return;
+        AsOfMs = Math.Max(AsOfMs, last.BeganMs);
+        if (last.Number < firstCurrent || last.NextIds.Count == 0)
             return;
         long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        // The first id of a registry can be any, and a sweep that has met new ids may have missed others below them.
-        if (last.NextId is not { } next)
-            (AsOfMs, outdated) = (last.BeganMs, last);
-        else
-            AsOfMs = (await api.GetAsync($"schemas/ids/{Text(next)}", cancellation)).Status is 403 or 404
-                ? nowMs
-                : Math.Max(AsOfMs, last.BeganMs);
+        // Binary data can look like any id. Registries count upwards, so a real one is among those nearest to the next ids.
+        ContextId[] unknown =
+        [
+            .. (from id in used.TakeAll() where !last.Knows(id) orderby last.NextIds.Min(next => Math.Abs(id - next.Id)) select id)
+                .Take(UsedIdsPerPass)
+                .SelectMany(id => last.NextIds.Select(next => next with { Id = id })),
+        ];
+        // The ids are taken, so only a sweep makes up for a request that fails.
+        firstCurrent = unknown.Length == 0 ? firstCurrent : refreshes + 1;
+        IReadOnlyDictionary<ContextId, int> taken = await FindTakenAsync([.. unknown.Union(last.NextIds)], cancellation);
+        found = found.Union(unknown.Where(each => taken.GetValueOrDefault(each) == 200).Select(static each => each.Id));
+        if (!Array.Exists(unknown, taken.ContainsKey))
+            firstCurrent = last.Number;
+        if (taken.Count == 0)
+            AsOfMs = nowMs;
     }
 
     /// <inheritdoc cref="ISchemaReader.ReadAsync"/>
@@ -75,17 +97,17 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
             promotion = (finalEnds, refreshes + 1);
         await CollectAsync();
         bool isFresh =
-            swept != outdated
-            && swept?.Number >= promotion.FirstRefresh
-            && time.GetElapsedTime(swept.At) < SweepInterval + (swept.Took * IdleFactor);
-        refresh ??= RefreshAsync(++refreshes, isFresh ? swept : null, cancellation);
+            Swept is { NextIds.Count: > 0 } last
+            && last.Number >= Math.Max(firstCurrent, promotion.FirstRefresh)
+            && time.GetElapsedTime(last.At) < SweepInterval + (last.Took * IdleFactor);
+        refresh ??= RefreshAsync(++refreshes, isFresh ? Swept : null, cancellation);
         if (isFinal)
             await ((Task)refresh)
                 .WaitAsync(FinalWait, time, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await CollectAsync();
         return lastFailure is not null ? throw new MirrorException(lastFailure.Code, lastFailure.Message)
-            : !isFinal || swept?.Number >= promotion.FirstRefresh ? swept?.Registry
+            : !isFinal || Swept?.Number >= promotion.FirstRefresh ? Swept?.Registry
             : null;
     }
 
@@ -98,6 +120,8 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+
+    private static int IdOf(JsonElement version) => version.GetProperty("id").GetInt32();
 
     private static string ContextOf(string subject) => SubjectName.Parse(subject).ContextPrefix;
 
@@ -128,10 +152,10 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
     {
         if (refresh is not { IsCompleted: true } done)
             return;
-        (refresh, swept, lastFailure) = (null, null, null);
+        (refresh, Swept, lastFailure) = (null, null, null);
         try
         {
-            swept = await done;
+            Swept = await done;
         }
         catch (KafkaException failure)
         {
@@ -139,16 +163,22 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
         }
     }
 
-    private async Task<Sweep> RefreshAsync(long number, Sweep? fresh, CancellationToken cancellation)
+    private async Task<RegistrySweep> RefreshAsync(long number, RegistrySweep? fresh, CancellationToken cancellation)
     {
         try
         {
             if (fresh is not null && !await ProbeAsync(cancellation))
                 return fresh;
-            (long began, long beganMs, int before) = (time.GetTimestamp(), time.GetUtcNow().ToUnixTimeMilliseconds(), highestId);
+            (long began, long beganMs) = (time.GetTimestamp(), time.GetUtcNow().ToUnixTimeMilliseconds());
+            (ImmutableSortedDictionary<string, int> before, ImmutableHashSet<int> awaited) = (highestIds, found);
             SchemaRegistry registry = await SweepAsync(cancellation);
-            int? nextId = highestId == before && before is > 0 and < int.MaxValue ? before + 1 : null;
-            return new Sweep(registry, number, time.GetTimestamp(), time.GetElapsedTime(began), beganMs, nextId);
+            HashSet<int> ids = [.. known.Values.SelectMany(static each => each.Versions.Values).Select(IdOf)];
+            return new RegistrySweep(registry, number, time.GetTimestamp(), time.GetElapsedTime(began), beganMs)
+            {
+                Ids = ids,
+                Unselected = awaited.Except(ids),
+                NextIds = before == highestIds ? NextIds() : [],
+            };
         }
         catch (Exception e)
             when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException or ArgumentException)
@@ -157,17 +187,33 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
         }
     }
 
-    // Returns whether there are new ids. They may belong to subjects that are not copied, or that are hidden.
+    private ContextId[] NextIds() =>
+        [.. from each in highestIds where each.Value < int.MaxValue select new ContextId(each.Key, each.Value + 1)];
+
+    // Returns whether there are new ids. They may belong to subjects that are not copied.
     private async Task<bool> ProbeAsync(CancellationToken cancellation)
     {
-        int before = highestId;
-        while (
-            highestId - before < ProbesPerPass
-            && highestId < int.MaxValue
-            && (await api.GetAsync($"schemas/ids/{Text(highestId + 1)}", cancellation)).Status == 200
-        )
-            highestId++;
-        return highestId > before;
+        for (int round = 0; round < ProbesPerPass; round++)
+        {
+            ContextId[] added = [.. from each in await FindTakenAsync(NextIds(), cancellation) where each.Value == 200 select each.Key];
+            if (added.Length == 0)
+                return round > 0;
+            highestIds = highestIds.SetItems(added.Select(static each => KeyValuePair.Create(each.Context, each.Id)));
+        }
+
+        return true;
+    }
+
+    // Returns the HTTP status of the ids that are not known to be free. A hidden id belongs to no subject that can be copied.
+    private async Task<IReadOnlyDictionary<ContextId, int>> FindTakenAsync(ContextId[] ids, CancellationToken cancellation)
+    {
+        ConcurrentDictionary<ContextId, int> taken = [];
+        (KafkaException? failure, _) = await Overlap.RunAsync(ids, Lanes, async id =>
+        {
+            if ((await api.GetAsync(id.Path, cancellation)).Status is not (403 or 404) and var status)
+                taken[id] = status;
+        });
+        return failure is null ? taken : throw failure;
     }
 
     private async Task<SchemaRegistry> SweepAsync(CancellationToken cancellation)
@@ -210,8 +256,8 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
                 JsonObject value = JsonObject.Create(body)!;
                 value["deleted"] = !subject.Live.Contains(version);
                 Replay(registry, "SCHEMA", subject.Name, version, value);
-                if (ContextOf(subject.Name).Length == 0)
-                    highestId = Math.Max(highestId, body.GetProperty("id").GetInt32());
+                if (IdOf(body) > highestIds.GetValueOrDefault(ContextOf(subject.Name)))
+                    highestIds = highestIds.SetItem(ContextOf(subject.Name), IdOf(body));
             }
         }
 
@@ -231,7 +277,7 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
         // A number comes back only after all later ones were deleted permanently, so the last known version vouches for the others.
         if (subject.Versions.Count > 0 && subject.Versions.Last() is var (last, before))
         {
-            if ((await VersionAsync(last))?.GetProperty("id").GetInt32() != before.GetProperty("id").GetInt32())
+            if ((await VersionAsync(last))?.GetProperty("id").GetInt32() != IdOf(before))
                 subject.Versions.Clear();
         }
 
@@ -241,7 +287,7 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
                 ?? throw MirrorException.Invalid($"the source lists version {version} of '{subject.Name}', and does not return it");
             if (Interlocked.Add(ref bytes, body.GetRawText().Length) > Limits.SchemaBytes)
                 throw MirrorException.Invalid($"they have more than {Limits.SchemaBytes >> 20} MiB; select fewer subjects");
-            _ = (body.GetProperty("id").GetInt32(), body.GetProperty("schema").GetString());
+            _ = (IdOf(body), body.GetProperty("schema").GetString());
             subject.Versions[version] = body;
         }
 
@@ -264,8 +310,6 @@ internal sealed class RegistryReader(IRegistryApi api, NamePatterns subjects, Ti
                     + (status is 401 or 403 ? $"; check {SourceKeys.RegistryLogin} or bearer.auth.token, and what that user may read" : "")
             );
     }
-
-    private sealed record Sweep(SchemaRegistry Registry, long Number, long At, TimeSpan Took, long BeganMs, int? NextId);
 
     private sealed class Subject(string name)
     {

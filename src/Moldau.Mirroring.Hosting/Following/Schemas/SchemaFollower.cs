@@ -27,6 +27,9 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
     /// <inheritdoc/>
     public CopiedKind Kind => CopiedKind.Schema;
 
+    /// <summary>Gets the ids in the records that wait, which matter for a registry with a URL.</summary>
+    public UsedIds Used { get; } = new();
+
     /// <inheritdoc/>
     /// <remarks>Records wait for the next pass. Hosted registries limit the rate of requests.</remarks>
     public TimeSpan RestAfter(TimeSpan pass) =>
@@ -42,7 +45,7 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
         MirrorHost host = pass.Host;
         reader ??= source.Url is null
             ? new SchemaTopicReader()
-            : new RegistryReader(new RegistryApi(host, pass.Mirror.Definition), subjects, host.Time);
+            : new RegistryReader(new RegistryApi(host, pass.Mirror.Definition), subjects, Used, host.Time);
         var findings = new Findings(Kind);
         long? asOfMs = null;
         if (await reader.ReadAsync(pass, cancellation) is { } there)
@@ -53,6 +56,8 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
             var scope = new ImportScope(subjects.Includes, subjects.Includes(null), now.Contains, new OwnerAccess(host, pass.Mirror.Owner));
             latest = await ImportAsync(host, there, scope, cancellation);
             asOfMs = reader.AsOfMs;
+            if (reader is RegistryReader { Swept: { } sweep })
+                NoteCopied(sweep, findings);
             findings.SkipUnmatched(subjects, SchemaImport.SubjectsOf(there), MirrorDefinition.SelectingSubjects);
         }
         else if (pass.Final.Count > 0)
@@ -81,6 +86,13 @@ internal sealed class SchemaFollower(SchemaSource source) : IFollower
             await reader.DisposeAsync();
         if (topic is not null)
             await topic.DisposeAsync();
+    }
+
+    private void NoteCopied(RegistrySweep sweep, Findings findings)
+    {
+        Used.Copied(sweep);
+        foreach (int id in sweep.Unselected.Order())
+            findings.Skip(FormattableString.Invariant($"id {id}"), "copied records use it, and --subjects selects none of its subjects");
     }
 
     private async Task<ImportStep> ImportAsync(MirrorHost host, SchemaRegistry there, ImportScope scope, CancellationToken cancellation)

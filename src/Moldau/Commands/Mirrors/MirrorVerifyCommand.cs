@@ -113,7 +113,7 @@ internal static class MirrorVerifyCommand
                 $"{each.Partition}: {Numbers.Of(each.Unchecked, "record")} on one side only, with too many keys to check for compaction"
             ),
             .. MirrorFacts
-                .LeftOut(mirror.NotCopied.Where(static each => each is { Kind: CopiedKind.Topic, IsProblem: true }))
+                .LeftOut(mirror.NotCopied.Where(static each => each is { Kind: CopiedKind.Topic, IsProblem: true } or { IsPending: true }))
                 .Select(static each => ("Not compared", each)),
             .. PointFacts.Unverifiable(mirror.Topics).Select(static each => ("Incomplete", each)),
             .. results.Length == 0 ? [("Not compared", "the mirror has no topics")] : Array.Empty<(string, string)>(),

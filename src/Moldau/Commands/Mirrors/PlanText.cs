@@ -108,7 +108,9 @@ internal sealed record PlanText(string Mirror, MirrorOrder Order)
             .. Torn(plan),
             .. MirrorFacts
                 .LeftOut(
-                    plan.NotCopied.Where(static each => each is { Kind: CopiedKind.Group } or { Kind: CopiedKind.Topic, IsProblem: true })
+                    plan.NotCopied.Where(static each =>
+                        each is { Kind: CopiedKind.Group } or { Kind: CopiedKind.Topic, IsProblem: true } or { IsPending: true }
+                    )
                 )
                 .Select(static each => ("Not copied", each)),
             ("Next", "start the clients against this cluster. Producers must be new processes, not reconnected ones"),
