@@ -17,7 +17,11 @@ internal sealed record Discrepancy(string Text, Func<PartitionStatus, bool>? IsR
 /// <param name="Stable">The last stable offset.</param>
 /// <param name="End">The high watermark, or the offset of the first record of a client.</param>
 /// <param name="Records">The records and markers.</param>
-internal sealed record CopiedLog(string Topic, long Start, long Stable, long End, List<LoggedRecord> Records);
+internal sealed record CopiedLog(string Topic, long Start, long Stable, long End, List<LoggedRecord> Records)
+{
+    /// <summary>Gets the timestamp up to which retention may have deleted records here. It applies only after the ending.</summary>
+    public long ExpiredMs { get; init; } = long.MinValue;
+}
 
 /// <summary>Compares a copy with one history of the source. This is the property of mirrors.</summary>
 internal sealed class CopyAudit(MirrorSetup setup, CopiedLog copy, SourcePartition source, List<LoggedRecord> history)
@@ -84,7 +88,10 @@ internal sealed class CopyAudit(MirrorSetup setup, CopiedLog copy, SourcePartiti
     }
 
     private bool MayBeDeleted(LoggedRecord record) =>
-        (IsCompacted && source.MayBeCleaned(record)) || (record.Offset < copy.Start && !setup.KeepsMore && record.Offset < source.Start);
+        (IsCompacted && source.MayBeCleaned(record))
+        || (
+            record.Offset < copy.Start && !setup.KeepsMore && (record.Offset < source.Start || record.Content.TimestampMs <= copy.ExpiredMs)
+        );
 
     private void FindDeletedKeys()
     {

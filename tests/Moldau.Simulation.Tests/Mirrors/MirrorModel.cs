@@ -24,6 +24,9 @@ internal sealed class MirrorModel(MirrorSetup setup, Site source, Site destinati
     /// <summary>Gets what has occurred in this seed.</summary>
     public SortedSet<string> Seen { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Gets the latest reading of each copy.</summary>
+    public IReadOnlyDictionary<(string TopicId, int Partition), Audit> Audits => audits;
+
     /// <summary>Gets the topics for which the operator has sent a promotion or failover.</summary>
     public HashSet<string> Ordered { get; } = [];
 
@@ -139,18 +142,27 @@ internal sealed class MirrorModel(MirrorSetup setup, Site source, Site destinati
             bool isEnded = topic.State is TopicState.Promoted or TopicState.FailedOver;
             if (isEnded)
                 Seen.Add($"{topic.State}");
-            // A partition with a problem may be described by an older position.
-            if (
-                audits.GetValueOrDefault((topic.Id, each.Partition)) is { } audit
-                && (isEnded || (each.Problem is null && each.Stop?.Kind != StopKind.Recreated && each.Leader == audit.Leader))
-            )
-                Require(partition, audit.Results.Select(static result => result.Found), found => found.IsReported?.Invoke(each) == true);
+            RequireReports(topic, each, audits.GetValueOrDefault((topic.Id, each.Partition)));
             if (
                 topic.State == TopicState.Promoted
                 && IsIntact(partition)
                 && each.CopiedEnd < promised.GetValueOrDefault((topic.Id, each.Partition))
             )
                 throw new BrokenPromiseException($"{partition} was promoted at offset {each.CopiedEnd}, when the source had more");
+        }
+    }
+
+    /// <summary>Checks that a plan accounts for what the copies lacked before it was asked for, as a status does.</summary>
+    public void Check(MirrorPlan plan, IReadOnlyDictionary<(string TopicId, int Partition), Audit> before)
+    {
+        foreach (TopicStatus topic in plan.Topics.Select(static each => each.Status))
+        {
+            foreach (PartitionStatus each in topic.Partitions)
+            {
+                RequireReports(topic, each, before.GetValueOrDefault((topic.Id, each.Partition)));
+                if (each.Gaps.Count > 0)
+                    Seen.Add("gap in a plan");
+            }
         }
     }
 
@@ -188,6 +200,19 @@ internal sealed class MirrorModel(MirrorSetup setup, Site source, Site destinati
     }
 
     private static Partition NameOf(HostedPartition log) => new(log.Name.Topic, log.Name.Partition);
+
+    // A partition with a problem may be described by an older position.
+    private static void RequireReports(TopicStatus topic, PartitionStatus status, Audit? audit)
+    {
+        bool isEnded = topic.State is TopicState.Promoted or TopicState.FailedOver;
+        if (
+            audit is not null
+            && (isEnded || (status.Problem is null && status.Stop?.Kind != StopKind.Recreated && status.Leader == audit.Leader))
+        )
+            Require(new Partition(topic.Name, status.Partition), audit.Results.Select(static result => result.Found), found =>
+                found.IsReported?.Invoke(status) == true
+            );
+    }
 
     // The copy has to agree with one history. The message is about the latest of those that have its records, if there is one.
     private static void Require(Partition partition, IEnumerable<List<Discrepancy>> byHistory, Func<Discrepancy, bool> isExcused)
@@ -312,6 +337,15 @@ internal sealed class MirrorModel(MirrorSetup setup, Site source, Site destinati
         };
     }
 
+    private long ExpiredMsOf(Partition partition, HostedPartition log)
+    {
+        if (partition.Topic != MirrorSetup.Window || log.Config.WriteMode != WriteMode.Clients)
+            return long.MinValue;
+        if (SourcesOf(partition).Exists(each => each.Start < log.LogStartOffset))
+            Seen.Add("expired after the ending");
+        return destination.LeaderOf(partition)!.Running!.Scheduler.Time.GetUtcNow().ToUnixTimeMilliseconds() - MirrorSetup.WindowMs;
+    }
+
     // Checks what the destination's own clients have written, and returns the rest.
     private CopiedLog CheckOwnRecords(Partition partition, HostedPartition log, List<LoggedRecord> records)
     {
@@ -343,12 +377,15 @@ internal sealed class MirrorModel(MirrorSetup setup, Site source, Site destinati
                 throw new BrokenPromiseException($"the transaction of {each} has another outcome for read_committed");
         }
 
-        return new CopiedLog(partition.Topic, log.LogStartOffset, log.LastStableOffset, end, records[..copied]);
+        return new CopiedLog(partition.Topic, log.LogStartOffset, log.LastStableOffset, end, records[..copied])
+        {
+            ExpiredMs = ExpiredMsOf(partition, log),
+        };
 
         bool IsOwn(LoggedRecord record) =>
             record.Content.Key?.StartsWith(MirrorSetup.DestinationPrefix, StringComparison.Ordinal)
             ?? OwnProducers.Contains(record.Producer);
     }
 
-    private sealed record Audit(object State, int Leader, List<(List<LoggedRecord> History, List<Discrepancy> Found)> Results);
+    internal sealed record Audit(object State, int Leader, List<(List<LoggedRecord> History, List<Discrepancy> Found)> Results);
 }

@@ -118,10 +118,12 @@ internal sealed class MirrorOperator(
             each => source.Log(each)?.HighWatermark ?? 0
         );
         Dictionary<string, int> deletions = new(model.Deletions);
+        var audits = model.Audits.ToDictionary();
         if (await TryAsync(() => admin.OrderAsync(Name, order, CancellationToken.None)) is not { } plan)
             return false;
         if (!plan.ExcludedFromPoint.SequenceEqual(excluded))
             throw new BrokenPromiseException("the plan does not name the exclusions");
+        model.Check(plan, audits);
         TopicStatus[] promoted = [.. plan.Topics.Where(static each => each.Step == TopicStep.Promote).Select(static each => each.Status)];
         Array.ForEach(promoted, topic => model.Promise(topic, ends));
         model.Ordered.UnionWith(order.Topics.Count > 0 ? order.Topics : MirrorSetup.AllTopics);

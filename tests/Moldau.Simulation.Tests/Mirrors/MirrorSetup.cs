@@ -19,9 +19,11 @@ internal sealed class MirrorSetup
         Window = "window",
         Fresh = "fresh";
 
+    /// <summary>The retention of <see cref="Window"/>.</summary>
+    public const int WindowMs = 4000;
+
     private const string Unclean = "unclean.leader.election.enable";
-    private const int WindowMs = 4000,
-        DayMs = 86_400_000;
+    private const int DayMs = 86_400_000;
 
     private readonly int deleteRetentionMs;
     private readonly string timestampType,
