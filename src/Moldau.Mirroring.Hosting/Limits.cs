@@ -72,6 +72,9 @@ internal static class Limits
     /// <summary>How long a problem lasts before it is an event.</summary>
     public static readonly TimeSpan ProblemPatience = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long a leader epoch below that of the copy is taken for outdated metadata, if the source has no topic ids.</summary>
+    public static readonly TimeSpan OlderLeaderTime = TimeSpan.FromSeconds(30);
+
     /// <summary>How often the progress of a partition is saved if it has new records, and if it has none.</summary>
     public static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(15),
         IdleProgressInterval = TimeSpan.FromMinutes(5);

@@ -213,7 +213,7 @@ internal sealed record NotCopied(CopiedKind Kind, string Name, string Reason)
     /// <summary>Gets whether it is a topic for which the mirror's owner lacks an ACL.</summary>
     public bool IsDenied { get; init; }
 
-    /// <summary>Gets whether it is a topic whose copy is created or extended when the mirror is resumed.</summary>
+    /// <summary>Gets whether it is a topic whose copy is created or extended once the mirror runs and reaches its source.</summary>
     public bool IsPending { get; init; }
 }
 

@@ -22,6 +22,7 @@ public sealed class LaterTopicTests
                 await sites.Here.StartAsync();
 
                 Assert.Equal((false, true), (await IsAutoCreatedAsync(sites, "t"), await IsAutoCreatedAsync(sites, "free")));
+                await sites.UntilAsync(static status => status.NotCopied is [{ Name: "t", IsPending: true }]);
                 await sites.Source.StartAsync();
                 await sites.WaitAsync(10);
                 Assert.True(await IsAutoCreatedAsync(sites, "t"));

@@ -233,7 +233,7 @@ public sealed class OffsetTests
             async Task<IEnumerable<string>> NotesAsync() =>
                 from record in await sites.Here.ReadAsync("_moldau_mirrors")
                 let parts = record.Split(':', 2)[1].Split('=', 2)
-                where parts[0].StartsWith("note/", StringComparison.Ordinal)
+                where parts[0].StartsWith("note/prod/offsets/", StringComparison.Ordinal)
                 group parts[1] by parts[0] into values
                 where values.Last().Length > 0
                 select values.Key;

@@ -56,6 +56,32 @@ public sealed class OtherSourceTests
         );
 
     [Fact]
+    public void Without_ids_a_topic_that_is_created_again_with_earlier_leader_epochs_stops_and_is_copied_again() =>
+        TwoSites.Run(
+            static async sites =>
+            {
+                await sites.Source.CreateAsync("t");
+                sites.Source.Hosts[0].Kill();
+                await sites.Source.StartAsync();
+                await sites.Source.WriteAsync("t", 0, "a", "b");
+                await sites.CreateAsync();
+                await sites.CopiedAsync("t");
+                await sites.PauseAsync();
+                await sites.Source.Admin.Topics.DeleteAsync(["t"]);
+                await sites.Source.CreateAsync("t");
+                await sites.Source.WriteAsync("t", 0, "other");
+                await sites.PauseAsync(false);
+
+                PartitionStatus stopped = await sites.UntilAsync("t", 0, static each => each.Stop is not null);
+                Assert.Contains("leader epochs have begun again", stopped.Stop!.Reason);
+                await sites.OrderAsync(MirrorAction.Continue);
+                await sites.CopiedAsync("t");
+                Assert.Equal(["0:other"], await sites.Here.ReadAsync("t"));
+            },
+            emulated: Lacks.TopicIds
+        );
+
+    [Fact]
     public void Without_any_evidence_the_copy_goes_on_unconfirmed() =>
         TwoSites.Run(
             static async sites =>

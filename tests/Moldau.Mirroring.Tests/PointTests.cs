@@ -138,6 +138,30 @@ public sealed class PointTests
             Assert.Equal(5L + gap, new RecordBatchHeader(response.Responses[0].Partitions[0].Records.ToMemory().Span).BaseOffset.Value);
         });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_lag_of_a_paused_or_failing_partition_is_known_after_a_restart_without_the_source(bool isPaused) =>
+        TwoSites.Run(
+            async sites =>
+            {
+                await StartAsync(sites);
+                sites.Here.Link!.Failing.Add("in");
+                await sites.PauseAsync(isPaused);
+                await sites.Source.WriteAsync("in", 0, "d", "e");
+                await sites.WaitAsync(isPaused ? 20 : 35);
+                sites.Source.Hosts[0].Kill();
+                sites.Here.Hosts[0].Kill();
+                await sites.Here.StartAsync();
+                await sites.UntilAsync(static status => status.Problem is not null);
+
+                MirrorPlan plan = await sites.PlanAsync(new MirrorOrder(MirrorAction.FailOver, []));
+
+                Assert.Equal(2, plan.Topics[0].Status.Partitions[0].LagRecords);
+            },
+            emulated: Lacks.Nothing
+        );
+
     [Fact]
     public void A_gap_at_the_end_of_a_log_ends_no_wait_starves_no_partition_and_is_kept_from_the_oldest_clients() =>
         TwoSites.Run(static async sites =>

@@ -17,12 +17,14 @@ internal sealed class EndWatch : BackgroundLoop
     private readonly MirrorUpkeep upkeep;
     private readonly HashSet<string> reported = [];
     private volatile IReadOnlyDictionary<PartitionKey, long> ends;
+    private long? savedAt;
     private TaskCompletionSource nextTurn = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public EndWatch(MirrorHost host, StateLog stateLog, MirrorUpkeep upkeep, IReadOnlyDictionary<PartitionKey, long> earlier)
         : base(host.Scheduler, "mirror ends", host.Node.Memory)
     {
-        (this.host, this.stateLog, this.upkeep, ends) = (host, stateLog, upkeep, earlier);
+        (this.host, this.stateLog, this.upkeep) = (host, stateLog, upkeep);
+        ends = earlier.UnionBy(EndNotes.Read(stateLog.State, upkeep.Current.Definition.Name), static each => each.Key).ToDictionary();
         Source = new SharedSource(host, upkeep.Current, Stopping);
     }
 
@@ -67,15 +69,26 @@ internal sealed class EndWatch : BackgroundLoop
         {
             if (upkeep.Survey is { } survey)
                 ends = await Source.UseAsync((client, token) => ReadAsync(client, survey, token));
+            await SaveAsync(stopped);
         }
         catch (KafkaException)
         {
-            // The pass over the topics reports a source that cannot be asked.
+            // The pass over the topics reports a source that cannot be asked, and the coordinator its own topic.
         }
 
         ReportLateWrites();
         turn.SetResult();
         return NextTurn.WhenWoken;
+    }
+
+    private async Task SaveAsync(CancellationToken stopped)
+    {
+        if (savedAt is { } at && host.Time.GetElapsedTime(at) < Limits.ProgressInterval)
+            return;
+        if (EndNotes.Changes(stateLog.State, upkeep.Current, ends, host.NowMs) is not { Count: > 0 } changes)
+            return;
+        await stateLog.ChangeInStepsAsync(changes, stopped);
+        savedAt = host.Time.GetTimestamp();
     }
 
     private void ReportLateWrites()

@@ -62,7 +62,12 @@ internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
             Topics = [.. topics.OrderBy(static each => each.Name, StringComparer.Ordinal)],
             Point = PointOf(mirror, state.PointOf(mirror), topics, view),
             Followers = [.. view.Followers.Select(each => view.Problem is null ? each.Status : each.Status with { Problem = null })],
-            NotCopied = [.. view.NotCopied, .. view.Followers.SelectMany(static each => each.Result?.NotCopied ?? [])],
+            NotCopied =
+            [
+                .. view.NotCopied,
+                .. Deleted(mirror, image, view),
+                .. view.Followers.SelectMany(static each => each.Result?.NotCopied ?? []),
+            ],
         };
     }
 
@@ -113,6 +118,13 @@ internal sealed class StatusView(MirrorHost host, MirrorCoordinator coordinator)
             ),
         ];
     }
+
+    // A survey names these too, but needs the source.
+    private static IEnumerable<NotCopied> Deleted(Mirror mirror, MetadataImage image, SourceView view) =>
+        from topic in Metadata.Control.MirrorRules.ReservedIn(image)
+        where !mirror.IsEnded && image.Topics.Find(topic) is null && MirrorDefinition.Selecting(mirror.Definition.Topics)(topic)
+        where !view.NotCopied.Any(each => each.Kind == CopiedKind.Topic && each.Name == topic)
+        select new NotCopied(CopiedKind.Topic, topic, "its copy was deleted here, and is not made again yet") { IsPending = true };
 
     private static TopicState StateOf(Mirror mirror, MirrorTopic? copy, Ending? ending, PartitionStatus[] partitions) =>
         copy is null ? (ending!.SourceEnds is null ? TopicState.FailedOver : TopicState.Promoted)

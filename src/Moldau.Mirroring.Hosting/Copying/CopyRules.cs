@@ -109,6 +109,15 @@ internal static class CopyRules
     /// <summary>Returns the position after the source has returned another record in place of the last copied one.</summary>
     public static CopyPosition Replaced(CopyPosition position, long logEnd) => position with { Stop = SourceChecks.Replaced(logEnd) };
 
+    /// <summary>Returns the position after the source's leader epochs have stayed below that of the last copied record.</summary>
+    public static CopyPosition Restarted(CopyPosition position, long logEnd) =>
+        Stop(
+            position,
+            StopKind.Truncated,
+            logEnd,
+            "the source's leader epochs have begun again, so its topic was created again or restored"
+        );
+
     /// <summary>Returns the position after the source has told the range of its log.</summary>
     /// <param name="position">The position.</param>
     /// <param name="logEnd">The end of the log here.</param>

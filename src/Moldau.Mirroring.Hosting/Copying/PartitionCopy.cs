@@ -33,6 +33,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
         savedAtMs;
     private int appending;
     private bool isOutOfRange;
+    private long? olderLeaderSinceMs;
 
     private Continuity continuity = new(null, -1);
 
@@ -139,6 +140,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     /// <summary>Takes the answer of the source's leader in an epoch about the end of an earlier one, and its first offset.</summary>
     public void Validated(int sourceEpoch, long logEnd, int answeredEpoch, long epochEnd, long first) => Decide(logEnd, known =>
         {
+            olderLeaderSinceMs = null;
             CopyPosition next = CopyRules.Validated(known, logEnd, answeredEpoch, epochEnd);
             if (ReferenceEquals(next, known) && first >= logEnd && sourceEpoch != answeredEpoch)
                 next = CopyRules.Forgotten(known, logEnd, first);
@@ -147,6 +149,23 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
                 (continuity.IsValidated, continuity.IsConfirmed) = (true, Source.TopicId != Uuid.Zero);
             return next;
         });
+
+    /// <summary>
+    /// Notes that the source's leader is older than the last copied record, and stops the copy if that lasts. Without topic ids, a topic
+    /// that was created again shows in no other way. Returns whether it has lasted.
+    /// </summary>
+    public bool StopsAtOlderLeader(long logEnd)
+    {
+        long nowMs = host.NowMs;
+        lock (gate)
+        {
+            if (nowMs - (olderLeaderSinceMs ??= nowMs) < Limits.OlderLeaderTime.TotalMilliseconds)
+                return false;
+        }
+
+        Decide(logEnd, known => CopyRules.Restarted(known, logEnd));
+        return true;
+    }
 
     /// <summary>Notes that the source does not tell where its epochs end, which leaves the comparison of the last record.</summary>
     public void SkipValidation(int sourceEpoch)
@@ -516,7 +535,7 @@ internal sealed class PartitionCopy(MirrorHost host, MirrorTopic topic, IPartiti
     private void Advance(long sourceEnd, long sentMs)
     {
         lag.Advance(partition.LogEndOffset, sourceEnd, sentMs);
-        problem = null;
+        (problem, olderLeaderSinceMs) = (null, null);
     }
 
     // Returns why an append has failed; null if none has.

@@ -50,7 +50,7 @@ internal sealed class SourceQuestions(KafkaConnection connection, Action<Partiti
                 else if (answer.ErrorCode != 0)
                     refused(copy, (ErrorCode)answer.ErrorCode);
                 else if (answer.EndOffset < 0)
-                    Outdated(copy);
+                    Outdated(copy, question.LogEnd);
                 else if (firsts.TryGetValue(copy.Name, out long first))
                     copy.Validated(sourceEpoch, question.LogEnd, answer.LeaderEpoch, answer.EndOffset, first);
             }
@@ -118,8 +118,10 @@ internal sealed class SourceQuestions(KafkaConnection connection, Action<Partiti
         };
 
     // Usually the leader has been replaced, which passes. A restored source looks the same, so only the operator can tell.
-    private void Outdated(PartitionCopy copy)
+    private void Outdated(PartitionCopy copy, long logEnd)
     {
+        if (copy.Source.TopicId == Uuid.Zero && copy.StopsAtOlderLeader(logEnd))
+            return;
         refused(copy, ErrorCode.FencedLeaderEpoch);
         copy.Failed(
             "the source's leader is older than the copied records. If the source was restored from a backup, "
