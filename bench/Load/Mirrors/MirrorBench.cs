@@ -22,7 +22,8 @@ internal sealed class MirrorBench(MirrorOptions options, MoldauProgram program, 
     private const int Partitions = 6,
         RecordBytes = 500,
         PromotedPartitions = 100,
-        RecordsPerPartition = 10;
+        RecordsPerPartition = 10,
+        Rounds = 3;
 
     private readonly StringBuilder rows = new();
 
@@ -47,23 +48,28 @@ internal sealed class MirrorBench(MirrorOptions options, MoldauProgram program, 
             }
         );
         var bench = new MirrorBench(options, program, peer, kafka.Node, source);
+        await (options.Others.Count > 0 ? bench.CompareAsync() : bench.MeasureAllAsync(kafka.Place));
+    }
+
+    private async Task MeasureAllAsync(string place)
+    {
         // First, because freeing the copies of the backlog stalls the flushes of some disks.
-        await bench.MeasureLagAsync();
-        await bench.MeasureThroughputAsync();
-        await bench.MeasurePromotionAsync();
-        await bench.MeasureMemoryAsync();
+        await MeasureLagAsync();
+        await MeasureThroughputAsync();
+        await MeasurePromotionAsync();
+        await MeasureMemoryAsync();
         string? makerVersion = peer.Distribution.VersionOf("connect-mirror");
         string table = $"""
             ## Mirrors
 
             {Machine.Describe()}; commit {Machine.Commit(RepositoryFolder.Root)}.
             `dotnet run -c Release --project bench/Load -- mirror --peer $KAFKA_HOME`: from Apache Kafka {peer.Version},
-            with its files {kafka.Place}, into one node, beside MirrorMaker 2 of Kafka {makerVersion}.
+            with its files {place}, into one node, beside MirrorMaker 2 of Kafka {makerVersion}.
             [Method](README.md#mirrors).
 
             | | mirror | MirrorMaker 2 |
             |---|---:|---:|
-            {bench.rows}
+            {rows}
             """;
         if (options.Results is { } page)
             ResultsFile.Write(Path.Combine(RepositoryFolder.Root, page), "mirror", table);
@@ -88,24 +94,48 @@ internal sealed class MirrorBench(MirrorOptions options, MoldauProgram program, 
         ];
     }
 
-    private async Task MeasureThroughputAsync()
+    // The programs take turns, so that a drift of the machine or the disk affects all of them.
+    private async Task CompareAsync()
+    {
+        await WriteBacklogAsync();
+        MoldauProgram[] programs = [program, .. options.Others.Select(static each => new MoldauProgram(each))];
+        Console.WriteLine("| program | MB/s | CPU time (s per GB) | of the source |");
+        foreach (MoldauProgram each in Enumerable.Repeat(programs, options.IsQuick ? 1 : Rounds).SelectMany(static round => round))
+        {
+            Disk.Settle();
+            await using var destination = new Destination(each, kafka.Setup.Bootstrap);
+            await destination.StartAsync();
+            Copying copying = await CopyAsync(destination);
+            Add($"{each.Executable} | {copying.Throughput:N0} | {copying.Cpu:0.00} | {copying.SourceCpu:0.00}");
+        }
+    }
+
+    private async Task<Copying> CopyAsync(Destination destination)
+    {
+        Task created = destination.MirrorAsync(Backlog);
+        Copying copying = await WatchAsync(destination, destination.Node.ProcessId);
+        await created;
+        return copying;
+    }
+
+    private async Task WriteBacklogAsync()
     {
         await CreateAsync(Backlog, Partitions);
-        await using (var producer = new Producer(source, new ProducerOptions { Compression = CompressionType.Lz4, BatchBytes = 64 << 10 }))
-        {
-            byte[][] orders = Orders();
-            for (long i = 0; i < BacklogRecords; i++)
-                await producer.EnqueueAsync(new ProducerRecord(Backlog, orders[i % orders.Length]) { Partition = (int)(i % Partitions) });
-            await producer.FlushAsync();
-        }
+        await using var producer = new Producer(source, new ProducerOptions { Compression = CompressionType.Lz4, BatchBytes = 64 << 10 });
+        byte[][] orders = Orders();
+        for (long i = 0; i < BacklogRecords; i++)
+            await producer.EnqueueAsync(new ProducerRecord(Backlog, orders[i % orders.Length]) { Partition = (int)(i % Partitions) });
+        await producer.FlushAsync();
+    }
 
+    private async Task MeasureThroughputAsync()
+    {
+        await WriteBacklogAsync();
         Copying ours,
             theirs;
         await using (Destination destination = await StartAsync())
         {
-            Task created = destination.MirrorAsync(Backlog);
-            ours = await WatchAsync(destination, destination.Node.ProcessId);
-            await created;
+            ours = await CopyAsync(destination);
             await destination.RunAsync("verify");
         }
 

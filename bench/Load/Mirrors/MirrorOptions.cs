@@ -17,6 +17,9 @@ internal sealed record MirrorOptions
     /// <summary>Gets whether this is only to see that it works.</summary>
     public bool IsQuick { get; init; }
 
+    /// <summary>Gets further executables, each of which copies the backlog in turn with the first. Nothing else is measured then.</summary>
+    public IReadOnlyList<string> Others { get; init; } = [];
+
     /// <summary>Gets the uncompressed size of the backlog.</summary>
     public long BacklogBytes => IsQuick ? 30_000_000 : 3_000_000_000;
 
@@ -39,11 +42,14 @@ internal sealed record MirrorOptions
                 "--quick" => options with { IsQuick = true },
                 "--peer" => options with { Peer = Value() },
                 "--node" => options with { Executable = Value() },
+                "--against" => options with { Others = [.. options.Others, Value()] },
                 "--results" => options with { Results = Value() },
                 _ => throw new LoadUsageException($"no option \"{option}\""),
             };
         }
 
-        return options;
+        return options is { Others.Count: > 0, Results: not null }
+            ? throw new LoadUsageException("--against only prints its figures, and takes no --results")
+            : options;
     }
 }
