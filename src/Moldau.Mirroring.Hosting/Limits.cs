@@ -47,6 +47,9 @@ internal static class Limits
     /// <summary>The schemas of a source, which the coordinator keeps in memory.</summary>
     public const int SchemaBytes = 128 << 20;
 
+    /// <summary>The schema ids that a worker reports for a response, and that wait at the coordinator.</summary>
+    public const int UsedIds = 4096;
+
     /// <summary>How often a worker reads the definitions, and follows trims.</summary>
     public static readonly TimeSpan WorkerTurn = TimeSpan.FromSeconds(1);
 
@@ -68,6 +71,9 @@ internal static class Limits
 
     /// <summary>How long a problem lasts before it is an event.</summary>
     public static readonly TimeSpan ProblemPatience = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long a leader epoch below that of the copy is taken for outdated metadata, if the source has no topic ids.</summary>
+    public static readonly TimeSpan OlderLeaderTime = TimeSpan.FromSeconds(30);
 
     /// <summary>How often the progress of a partition is saved if it has new records, and if it has none.</summary>
     public static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(15),
