@@ -19,38 +19,43 @@ internal sealed class Trials(PostgresServer postgres, string brokers) : IAsyncDi
 
     public ValueTask DisposeAsync() => client.DisposeAsync();
 
-    /// <summary>Measures from the first order until the last invoice has committed.</summary>
+    /// <summary>Gets how many of the most expensive SQL statements each trial prints.</summary>
+    public int Statements { get; init; }
+
     public async Task ThroughputAsync(int orders)
     {
-        (string, Func<Place, Task<Shop>>)[] engines =
-        [
-            ("Wolverine", static place => WolverineShop.StartAsync(place, listens: true)),
-            ("Moldau", MoldauShop.StartWithWorkerAsync),
-            ("Moldau, batch handler", MoldauShop.StartWithBatchWorkerAsync),
-        ];
-        foreach ((string name, Func<Place, Task<Shop>> start) in engines)
-        {
-            Place place = await CreateAsync();
-            await using MoldauShop.Db db = Open(place);
-            await using Shop shop = await start(place);
-            await RunAsync(0, orders);
-            var clock = Stopwatch.StartNew();
-            await RunAsync(orders, orders);
-            Console.WriteLine(
-                $"throughput, {name}: {orders / clock.Elapsed.TotalSeconds:0} orders/s, {await db.Invoices.CountAsync() - 2 * orders} duplicates"
-            );
+        await ThroughputAsync("Wolverine", static place => WolverineShop.StartAsync(place, listens: true), orders);
+        await MoldauThroughputAsync(orders);
+        await ThroughputAsync("Moldau, batch handler", MoldauShop.StartWithBatchWorkerAsync, orders);
+    }
 
-            async Task RunAsync(int first, int count)
-            {
-                await Parallel.ForAsync(
-                    first,
-                    first + count,
-                    new ParallelOptions { MaxDegreeOfParallelism = Place.Parallel },
-                    async (number, _) => await shop.PlaceAsync(number)
-                );
-                while (await db.Invoices.CountAsync() < first + count)
-                    await Task.Delay(50);
-            }
+    public Task MoldauThroughputAsync(int orders) => ThroughputAsync("Moldau", MoldauShop.StartWithWorkerAsync, orders);
+
+    /// <summary>Measures from the first order until the last invoice has committed.</summary>
+    private async Task ThroughputAsync(string name, Func<Place, Task<Shop>> start, int orders)
+    {
+        Place place = await CreateAsync();
+        await using MoldauShop.Db db = Open(place);
+        await using Shop shop = await start(place);
+        await RunAsync(0);
+        WorkProfile work = await WorkProfile.BeginAsync(place, Statements);
+        var clock = Stopwatch.StartNew();
+        await RunAsync(orders);
+        Console.WriteLine(
+            $"throughput, {name}: {orders / clock.Elapsed.TotalSeconds:0} orders/s, {await db.Invoices.CountAsync() - 2 * orders} duplicates"
+        );
+        await work.PrintAsync(orders);
+
+        async Task RunAsync(int first)
+        {
+            await Parallel.ForAsync(
+                first,
+                first + orders,
+                new ParallelOptions { MaxDegreeOfParallelism = Place.Parallel },
+                async (number, _) => await shop.PlaceAsync(number)
+            );
+            while (await db.Invoices.CountAsync() < first + orders)
+                await Task.Delay(50);
         }
     }
 
@@ -76,6 +81,7 @@ internal sealed class Trials(PostgresServer postgres, string brokers) : IAsyncDi
     private async Task LatencyAsync(string name, Place place, Shop writer, int orders)
     {
         int warmUp = 2 * orders;
+        WorkProfile work = await WorkProfile.BeginAsync(place, Statements);
         using var profile = new LatencyProfile();
         long[] committed = new long[warmUp + orders],
             received = new long[warmUp + orders];
@@ -96,6 +102,7 @@ internal sealed class Trials(PostgresServer postgres, string brokers) : IAsyncDi
         Console.WriteLine(
             $"latency at {PerSecond}/s, {name}: p50 {ms[orders / 2]:0.0} ms, p99 {ms[orders * 99 / 100]:0.0} ms, max {ms[^1]:0.0} ms"
         );
+        await work.PrintAsync(committed.Length);
 
         async Task WriteAsync(int number)
         {
