@@ -13,7 +13,8 @@ namespace Moldau.Client.EntityFrameworkCore.Tests;
 public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases)
 {
     private const int Paused = 310,
-        WentBack = 524;
+        WentBack = 524,
+        CheckpointFailed = 526;
 
     private Func<IServiceProvider, string, Task> handle = static (services, value) =>
         NoteAsync(services.GetRequiredService<ShopDb>(), value);
@@ -50,26 +51,58 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
     }
 
     [Fact]
-    public async Task A_group_that_began_at_the_end_keeps_its_start_also_for_an_empty_database()
+    public async Task An_empty_database_gets_the_records_since_the_first_checkpoint()
     {
         await Kafka.ProduceAsync("orders", "k", "before the group");
+        await ResetAsync(1);
         foreach (bool isFirst in (bool[])[true, false])
         {
-            await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Sqlite), static options =>
-                options with
-                {
-                    OffsetReset = OffsetReset.Latest,
-                }
-            );
-            await Kafka.WaitUntilIdleAsync("billing");
+            await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Sqlite));
             await HandleAsync(app, isFirst ? 0 : 2, 2);
             Assert.Equal(["0", "1"], await app.NotesAsync());
         }
 
-        Assert.Equal(
-            "moldau.partitions=1 moldau.inbox=3,1",
-            (await Kafka.Client.Admin.Groups.OffsetsAsync("billing", [new("orders", 0)], Cancellation))[0].Metadata
-        );
+        Assert.Equal("moldau.inbox=3,1", await MetadataAsync());
+    }
+
+    [Fact]
+    public async Task A_group_that_began_at_the_end_rewinds_for_a_backup_and_pauses_for_an_empty_database()
+    {
+        await Kafka.ProduceAsync("orders", "k", "before the group");
+        TestDatabase database = await Databases.NewAsync(Engine.Sqlite),
+            empty = await Databases.NewAsync(Engine.Sqlite),
+            backup;
+        await using (TestApp app = await StartAsync(database, AtEnd))
+        {
+            await Kafka.WaitUntilIdleAsync("billing");
+            await HandleAsync(app, 0, 1);
+            backup = await Databases.CopyAsync(database);
+            await HandleAsync(app, 1, 2);
+        }
+
+        Assert.Equal("moldau.partitions=00001", await MetadataAsync());
+        await ExpectAsync(backup, "0", "1");
+        await using (TestApp app = await StartAsync(empty, AtEnd))
+        {
+            await app.UntilLoggedAsync(CheckpointFailed);
+            await Kafka.ProduceAsync("orders", "k", "2");
+            await TestApp.UntilAsync(async () =>
+                (await app.HealthAsync("kafka")).Description?.Contains("reset the group's offsets", StringComparison.Ordinal) == true
+            );
+            Assert.Empty(await app.NotesAsync());
+        }
+
+        await ResetAsync(1);
+        await ExpectAsync(empty, "0", "1", "2");
+
+        static ConsumerOptions AtEnd(ConsumerOptions options) => options with { OffsetReset = OffsetReset.Latest };
+
+        async Task ExpectAsync(TestDatabase restored, params string[] notes)
+        {
+            await using TestApp app = await StartAsync(restored, AtEnd);
+            await HandleAsync(app, notes.Length, notes.Length);
+            Assert.Equal(notes, await app.NotesAsync());
+        }
     }
 
     [Theory, InlineData("unsaved"), InlineData("saved"), InlineData("deleted")]
@@ -233,6 +266,12 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
     }
 
     private static Task NoteAsync(DbContext db, string value) => db.AddRangeAsync(new Note { Text = value });
+
+    private async Task<string?> MetadataAsync() =>
+        (await Kafka.Client.Admin.Groups.OffsetsAsync("billing", [new("orders", 0)], Cancellation))[0].Metadata;
+
+    private async Task ResetAsync(long offset) =>
+        (await Kafka.Client.Admin.Groups.AlterOffsetsAsync("billing", [new(new("orders", 0), offset)], Cancellation))[0].ThrowIfFailed();
 
     private async Task SurviveAsync(TestApp app, Func<Task> remedy)
     {

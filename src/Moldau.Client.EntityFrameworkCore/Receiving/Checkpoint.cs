@@ -1,6 +1,4 @@
-using System.Globalization;
 using Microsoft.EntityFrameworkCore;
-using Moldau.Client.Admin;
 using Moldau.Client.EntityFrameworkCore.Tables;
 using Moldau.Protocol;
 
@@ -8,29 +6,11 @@ namespace Moldau.Client.EntityFrameworkCore.Receiving;
 
 /// <summary>
 /// Represents the row with the offset below which this database lacks no record of a partition. The row is written before the offset is
-/// committed, and the commit says so in its metadata. A database with a lower checkpoint has therefore gone back in time (ADR 0045).
+/// committed, and the commit has an <see cref="OffsetMarker"/>. A database with a lower checkpoint has therefore gone back (ADR 0045).
 /// </summary>
 internal sealed class Checkpoint(string group, TopicPartition partition)
 {
-    private const string Marker = "moldau.inbox";
-
     public long Id { get; } = StableHash.Of($"checkpoint {group} {partition.Topic} {partition.Partition}");
-
-    /// <param name="offset">The offset to commit.</param>
-    /// <param name="origin">The first checkpoint, at which a database without any has to begin.</param>
-    public static CommittedOffset Mark(CommittedOffset offset, long origin) =>
-        offset with
-        {
-            Metadata = FormattableString.Invariant($"{Marker}={offset.Offset},{origin}"),
-        };
-
-    /// <summary>Returns the origin in a marker; null if the offset has none, as after a reset, also by a tool that keeps the metadata.</summary>
-    public static long? OriginOf(CommittedOffset offset) =>
-        offset.Metadata?.Split(' ')[^1].Split('=', ',') is [Marker, var marked, var first, ..]
-        && marked == offset.Offset.ToString(CultureInfo.InvariantCulture)
-        && long.TryParse(first, CultureInfo.InvariantCulture, out long origin)
-            ? origin
-            : null;
 
     /// <summary>Returns the checkpoints of a group by their ids.</summary>
     public static Task<Dictionary<long, long>> ReadAllAsync(DbContext db, string group, CancellationToken cancellation) =>

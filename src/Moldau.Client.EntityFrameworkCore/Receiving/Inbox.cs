@@ -130,7 +130,9 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
     private static void CheckHistories(List<Arrival> arrivals)
     {
         if (arrivals.Find(static each => each.History is { IsLost: true }) is { } lost)
-            throw new InboxException($"the database lacks earlier records of {lost.Record.Partition}, which are handled again first");
+            throw new InboxException(
+                lost.History!.Obstacle ?? $"the database lacks earlier records of {lost.Record.Partition}, which are handled again first"
+            );
         if (arrivals.Find(static each => each.History is { Remembered: > 10 * InboxOffsets.RecordsPerCheckpoint }) is { } ahead)
             throw new InboxException($"the checkpoint of {ahead.Record.Partition} cannot be written: event 526 has the cause");
     }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Moldau.Client.Admin;
+using Moldau.Client.Consuming;
 using Moldau.Client.Hosting.Workers;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
@@ -39,18 +40,15 @@ internal sealed class InboxOffsets(Inbox inbox) : IOffsetGuard
 
     public void Rewound(TopicPartition partition) => HistoryOf(partition)?.Rewound();
 
-    public async Task<List<CommittedOffset>> MarkAsync(List<CommittedOffset> offsets, CancellationToken cancellation)
+    public async Task<List<CommittedOffset>> MarkAsync(List<CommittedOffset> offsets, GroupStart start, CancellationToken cancellation)
     {
         List<CommittedOffset> marked = [];
         try
         {
             foreach (CommittedOffset offset in offsets)
             {
-                if (
-                    HistoryOf(offset.Partition) is { } history
-                    && await CallAsync(token => history.MarkAsync(offset, token), cancellation) is { } next
-                )
-                    marked.Add(next);
+                if (HistoryOf(offset.Partition) is { } history && await CallAsync(token => history.TryMoveAsync(offset.Offset, token), cancellation))
+                    marked.Add(OffsetMarker.Add(offset, history.Origin, start.MetadataOf(offset.Partition.Topic)));
             }
         }
         catch (Exception e)

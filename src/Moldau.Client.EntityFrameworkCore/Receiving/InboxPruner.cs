@@ -78,7 +78,7 @@ internal sealed class InboxPruner(Inbox inbox) : BackgroundService, IHostedLifec
             offset.ThrowIfFailed();
             // An offset that is ahead of the database says nothing about it.
             if (
-                Checkpoint.OriginOf(offset) is null
+                !OffsetMarker.IsOn(offset)
                 || checkpoints.GetValueOrDefault(new Checkpoint(group, offset.Partition).Id) >= offset.Offset
             )
                 committed[offset.Partition] = offset;
@@ -132,9 +132,9 @@ internal sealed class InboxPruner(Inbox inbox) : BackgroundService, IHostedLifec
         (long committed, long floor) = (last + 1, Math.Min(last + 1, firstRetried));
         IQueryable<KafkaInboxPartition> marks = db.Rows<KafkaInboxPartition>().Where(row => row.Id == id);
         // Each statement has its condition, because a pooler can hide a failover.
-        IQueryable<KafkaInboxPartition> evidence = Checkpoint.OriginOf(offset) is null
-            ? marks
-            : new Checkpoint(group, offset.Partition).AtLeast(db, offset.Offset);
+        IQueryable<KafkaInboxPartition> evidence = OffsetMarker.IsOn(offset)
+            ? new Checkpoint(group, offset.Partition).AtLeast(db, offset.Offset)
+            : marks;
         await marks
             .Where(row => (row.Committed < committed || row.Floor < floor) && evidence.Any())
             .ExecuteUpdateAsync(

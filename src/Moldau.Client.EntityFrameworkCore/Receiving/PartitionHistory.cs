@@ -21,7 +21,6 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
     // Middleware may give the contexts in a handler's flow the database of a tenant.
     private readonly ExecutionContext? flowOfWorker = ExecutionContext.Capture();
     private Task? loading;
-    private long origin;
     private long reached = -1;
     private volatile bool isLost;
 
@@ -35,6 +34,12 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
         get => isLost;
         set => isLost = value;
     }
+
+    /// <summary>Gets the group's first checkpoint; null if the marker of its offset has none.</summary>
+    public long? Origin { get; private set; }
+
+    /// <summary>Gets why a partition that has lost records cannot be rewound; null if it can.</summary>
+    public string? Obstacle { get; private set; }
 
     /// <summary>Gets the offset from which the records are read again; null unless the worker was told to rewind.</summary>
     public long? RewindsTo { get; private set; }
@@ -109,16 +114,17 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
         Task<bool> HasCheckpointAsync(DbContext context) => Checkpoint.AtLeast(context, checkpoint).AnyAsync(cancellation);
     }
 
-    /// <summary>Moves the checkpoint to an offset, and returns the offset with its marker; null if the database lacks records.</summary>
-    public async Task<CommittedOffset?> MarkAsync(CommittedOffset next, CancellationToken cancellation)
+    /// <summary>Moves the checkpoint to an offset, unless the database lacks records.</summary>
+    public async Task<bool> TryMoveAsync(long offset, CancellationToken cancellation)
     {
-        await LoadAsync(next.Offset, cancellation);
-        if (!isLost && next.Offset != Reached && !await parts.Database.RunAsync(db => TryMoveAsync(db, next.Offset, cancellation)))
+        await LoadAsync(offset, cancellation);
+        if (!isLost && offset != Reached && !await parts.Database.RunAsync(db => TryMoveAsync(db, offset, cancellation)))
             isLost = true;
-        return isLost ? null : Checkpoint.Mark(next, origin);
+        return !isLost;
     }
 
     /// <summary>Returns the offset from which the database may lack records.</summary>
+    /// <exception cref="InboxException">That offset is unknown.</exception>
     public async Task<long> PrepareRewindAsync(DbContext db, CancellationToken cancellation)
     {
         TopicMetadata topic = (await parts.Client.Admin.Topics.DescribeAsync([name.Topic], cancellation))[0];
@@ -126,7 +132,11 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
         LogRange log = await LogRange.OfAsync(parts.Client, name, cancellation);
         await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync(cancellation);
         Marks marks = await InboxQueries.MarksAsync(db, InboxPosition.IdOf(inbox.Group, name, topic.Id), cancellation);
-        long complete = Math.Max(marks.Committed, await Checkpoint.ReadAsync(db, cancellation) ?? (marks.Committed > 0 ? 0 : origin));
+        long? recorded = await Checkpoint.ReadAsync(db, cancellation) ?? (marks.Committed > 0 ? 0 : Origin);
+        Obstacle = recorded is null
+            ? $"the database has no trace of the records that group '{inbox.Group}' has handled in {name}, and its offset does not tell where the group began. If this database is the right one, stop the workers, and reset the group's offsets to the first records that it needs"
+            : null;
+        long complete = Math.Max(marks.Committed, recorded ?? throw new InboxException(Obstacle!));
         long offset = Math.Max(complete, log.Start);
         await Checkpoint.SetAsync(db, offset, cancellation);
         await transaction.CommitAsync(cancellation);
@@ -160,12 +170,12 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
         CommittedOffset committed = (await parts.Client.Admin.Groups.OffsetsAsync(inbox.Group, [name], cancellation))[0];
         committed.ThrowIfFailed();
         long start = committed.Offset >= 0 ? committed.Offset : position;
-        long? marked = Checkpoint.OriginOf(committed);
-        origin = marked ?? start;
-        if (marked is null)
-            await Checkpoint.SetAsync(db, start, cancellation);
-        else
+        bool isMarked = OffsetMarker.IsOn(committed);
+        Origin = isMarked ? OffsetMarker.OriginOf(committed) : start;
+        if (isMarked)
             isLost = !await Checkpoint.TrySetAsync(db, start, start, cancellation);
+        else
+            await Checkpoint.SetAsync(db, start, cancellation);
         Volatile.Write(ref reached, start);
         return true;
     }

@@ -170,7 +170,7 @@ internal sealed class ConsumerGroupWork<TKey, TValue> : IWorkerGroup<TKey, TValu
             assigned.Contains(partition) ? consumer.Position(partition) : null
         );
         if (guard is not null)
-            offsets = await guard.MarkAsync(offsets, hurry);
+            offsets = await guard.MarkAsync(offsets, consumer.Start!, hurry);
         if (offsets.Count == 0)
             return;
         try

@@ -1,4 +1,5 @@
 using Moldau.Client.Admin;
+using Moldau.Client.Consuming;
 using Moldau.Protocol;
 
 namespace Moldau.Client.Hosting.Workers;
@@ -18,8 +19,8 @@ internal interface IOffsetGuard
 
     void Removed(IEnumerable<TopicPartition> partitions);
 
-    /// <summary>Returns the offsets that may be committed, with their metadata.</summary>
-    Task<List<CommittedOffset>> MarkAsync(List<CommittedOffset> offsets, CancellationToken cancellation);
+    /// <summary>Returns the offsets that may be committed, with metadata that includes that of the group's start.</summary>
+    Task<List<CommittedOffset>> MarkAsync(List<CommittedOffset> offsets, GroupStart start, CancellationToken cancellation);
 
     /// <summary>Calls an action for each partition that has to be read again from an offset.</summary>
     Task RewindLostAsync(Action<TopicPartition, long> rewind, CancellationToken cancellation);

@@ -52,7 +52,7 @@ internal sealed class RebalanceDrain(
         List<CommittedOffset> offsets = dispatcher.Offsets.Uncommitted(removed, consumer.Position);
         if (settings.Guard?.Offsets is { } guard)
         {
-            offsets = await guard.MarkAsync(offsets, cancellation);
+            offsets = await guard.MarkAsync(offsets, consumer.Start!, cancellation);
             guard.Removed(partitions);
         }
 

@@ -109,6 +109,9 @@ public sealed class Consumer : IConsumer, IAsyncDisposable
     /// <summary>Gets the lease of the consumer's partitions; null without a group.</summary>
     internal Lease? Lease => group?.Lease;
 
+    /// <summary>Gets what the group knows of its start; null without a group.</summary>
+    internal GroupStart? Start => group?.Start;
+
     /// <summary>Gets what a transaction needs to commit the offsets of the consumer.</summary>
     /// <exception cref="ObjectDisposedException">The consumer is closed.</exception>
     internal ConsumerTransactions Transactions => closed ? throw new ObjectDisposedException(GetType().FullName) : transactions;

@@ -14,7 +14,8 @@ namespace Moldau.Client.Consuming;
 /// </summary>
 internal sealed class GroupStart(Cluster cluster, ConsumerOptions options)
 {
-    private const string Prefix = "moldau.partitions=";
+    /// <summary>Only digits may follow, because released members parse the rest as a number. An inbox uses leading zeros as its marker.</summary>
+    public const string Prefix = "moldau.partitions=";
 
     private readonly Dictionary<string, int> counts = new(StringComparer.Ordinal);
     private readonly Lock gate = new();
@@ -104,12 +105,7 @@ internal sealed class GroupStart(Cluster cluster, ConsumerOptions options)
         {
             if (
                 each.Metadata?.StartsWith(Prefix, StringComparison.Ordinal) == true
-                && int.TryParse(
-                    each.Metadata.Split(' ')[0].AsSpan(Prefix.Length),
-                    NumberStyles.None,
-                    CultureInfo.InvariantCulture,
-                    out int count
-                )
+                && int.TryParse(each.Metadata.AsSpan(Prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int count)
             )
                 Note(each.Partition.Topic, count);
         }

@@ -91,11 +91,7 @@ internal sealed class OffsetCommitter : IDisposable
                 each with
                 {
                     LeaderEpoch = each.LeaderEpoch >= 0 ? each.LeaderEpoch : assigned.Find(each.Partition)?.EpochAt(each.Offset) ?? -1,
-                    // The application's metadata stays as it is. The marker of an inbox shares the field.
-                    Metadata =
-                        each.Metadata?.StartsWith("moldau.inbox=", StringComparison.Ordinal) == true
-                            ? $"{start.MetadataOf(each.Partition.Topic)} {each.Metadata}".TrimStart()
-                            : each.Metadata ?? start.MetadataOf(each.Partition.Topic),
+                    Metadata = each.Metadata ?? start.MetadataOf(each.Partition.Topic),
                 }
             ),
         ];
