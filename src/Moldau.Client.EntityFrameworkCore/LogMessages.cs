@@ -62,6 +62,13 @@ internal static partial class LogMessages
     [LoggerMessage(511, LogLevel.Warning, "Outbox or inbox of {Context}: {Problem}")]
     public static partial void NotGuaranteed(this ILogger logger, string context, string problem);
 
+    [LoggerMessage(
+        512,
+        LogLevel.Warning,
+        "Outbox of {Context}: the transaction of '{Blocked}' cannot end, as when one of its partitions is offline. The relay continues with the transactional id '{Next}'"
+    )]
+    public static partial void TransactionBlocked(this ILogger logger, string context, string blocked, string next);
+
     [LoggerMessage(520, LogLevel.Debug, "Inbox of group '{Group}': {Partition}, offset {Offset} was handled before")]
     public static partial void DuplicateSkipped(this ILogger logger, string group, TopicPartition partition, long offset);
 

@@ -17,7 +17,8 @@ public sealed class RelayTests(Databases databases) : ShopTest(databases)
 {
     private const int Active = 500,
         LeaseLost = 501,
-        Failed = 502;
+        Failed = 502,
+        Blocked = 512;
 
     [Theory, InlineData(Engine.Sqlite), InlineData(Engine.Postgres)]
     public async Task A_commit_signals_the_relay_also_from_another_instance_with_PostgreSQL(Engine engine)
@@ -314,6 +315,38 @@ public sealed class RelayTests(Databases databases) : ShopTest(databases)
         Task AddAsync(string value) => app.SaveAsync(outbox => keys.Select(key => outbox.Add("stock", key, value)).ToArray());
     }
 
+    [Fact, Trait("category", "full")]
+    public async Task A_partition_that_goes_offline_within_a_transaction_holds_back_only_its_records()
+    {
+        await using Testing.TestKafka cluster = await StartKafkaAsync(new() { Nodes = 3 });
+        await cluster.Client.Admin.Topics.CreateAsync(
+            [new("lost") { Assignment = [[3]] }, new("kept") { Assignment = [[1]] }],
+            cancellation: Cancellation
+        );
+        var crash = new CrashBeforeCommit(() => cluster.Kill(3));
+        await using TestApp app = await TestApp.StartAsync(await Databases.NewAsync(Engine.Sqlite), cluster.BootstrapServers, kafka =>
+            kafka.ConfigureProducer(options => options with { Interceptors = [crash] }).AddOutbox<ShopDb>(Quick)
+        );
+        await AddAsync("1");
+        await app.UntilLoggedAsync(Blocked);
+        await AddAsync("2");
+        await app.UntilStatusAsync(static status => status is { Backlog: 0, Parked: > 0 });
+        Assert.Equal(["1", "2"], (await cluster.ReadAllAsync("kept")).Select(static record => record.Value));
+        // A released relay would fence only the first id. It sends nothing, because the progress has neither token of the row.
+        KafkaOutboxRelay row = Assert.Single(await app.RowsAsync<KafkaOutboxRelay>());
+        Assert.Equal((8, 8), (row.Token.Version, row.PreviousToken.Version));
+        Assert.Equal(7, Progress.Of(row).Token.Version);
+
+        await cluster.StartNodeAsync(3);
+        await TestApp.UntilAsync(async () => (await app.RowsAsync<KafkaOutboxRelay>()) is [{ Token.Version: 7, PreviousToken.Version: 7 }]);
+        await AddAsync("3");
+        await app.DrainAsync();
+        foreach (string topic in (string[])["lost", "kept"])
+            Assert.Equal(["1", "2", "3"], (await cluster.ReadAllAsync(topic)).Select(static record => record.Value));
+
+        Task AddAsync(string value) => app.SaveAsync(outbox => (outbox.Add("lost", "k", value), outbox.Add("kept", "k", value)));
+    }
+
     [Fact]
     public async Task Without_a_signal_the_relay_selects_only_at_its_polling_interval()
     {
@@ -349,6 +382,27 @@ public sealed class RelayTests(Databases databases) : ShopTest(databases)
         listener.Start();
         listener.RecordObservableInstruments();
         return values;
+    }
+
+    /// <summary>Acts once, between the delivery of a record for the topic "lost" and the commit of its transaction.</summary>
+    private sealed class CrashBeforeCommit(Action crash) : IProducerInterceptor
+    {
+        private readonly TaskCompletionSource delivered = new();
+        private int records;
+
+        public ProducerRecord OnSending(ProducerRecord record)
+        {
+            // The third record is the progress, which ends the batch.
+            if ((records > 0 || record.Topic == "lost") && ++records == 3 && delivered.Task.Wait(TestApp.Patience))
+                crash();
+            return record;
+        }
+
+        public void OnCompleted(TopicPartition partition, long firstOffset, int records, KafkaException? failure)
+        {
+            if (partition.Topic == "lost" && failure is null)
+                delivered.TrySetResult();
+        }
     }
 
     /// <summary>Fails all updates of the database from the moment at which a record is sent.</summary>

@@ -7,13 +7,17 @@ using Moldau.Protocol;
 namespace Moldau.Client.EntityFrameworkCore.Sending;
 
 /// <summary>Commits the batches of one session in Kafka, and finds the rows that are refused. Any exception ends its use.</summary>
-internal sealed class BatchSender(OutboxParts parts, ProgressTopic progressTopic) : IAsyncDisposable
+/// <param name="parts">The outbox.</param>
+/// <param name="relayId">The id of the relay.</param>
+/// <param name="token">The token of the last batch, which names the transactional id.</param>
+internal sealed class BatchSender(OutboxParts parts, string relayId, Guid token) : IAsyncDisposable
 {
+    private readonly ProgressTopic progressTopic = new(parts.Client, relayId);
     private readonly Producer producer = new(
         parts.Client,
         parts.Kafka.ProducerOptions with
         {
-            TransactionalId = progressTopic.Name,
+            TransactionalId = SpareId.TransactionalIdOf(relayId, token),
             Acks = Acks.All,
             Idempotence = true,
             // The next session aborts what this one leaves open.
@@ -69,11 +73,14 @@ internal sealed class BatchSender(OutboxParts parts, ProgressTopic progressTopic
         }
     }
 
-    /// <summary>Gives up a batch of which a partition has gone offline meanwhile, so that the next session parks its rows. Thread-safe.</summary>
-    public void ThrowIfOffline()
+    /// <summary>Gives up a slow batch that waits for a partition, so that the next session parks the rows of that partition. Thread-safe.</summary>
+    /// <exception cref="BatchBlockedException">The batch waits for a partition.</exception>
+    public void ThrowIfBlocked()
     {
         if (sending.Select(each => KnownOffline(each.Record)).FirstOrDefault(static error => error is not null) is { } offline)
-            throw new KafkaException(ErrorCode.LeaderNotAvailable, offline);
+            throw new BatchBlockedException(offline);
+        if (producer.RetriedFailure is { Code: ErrorCode.ConcurrentTransactions })
+            throw new BatchBlockedException("the last transaction has not ended, as when one of its partitions takes no writes");
     }
 
     public ValueTask DisposeAsync() => producer.DisposeAsync();

@@ -8,7 +8,7 @@ internal readonly record struct Progress(Guid DatabaseId, long Batch, Guid Token
 {
     private const string Remedy = "OutboxAdmin.ResumeAsync";
 
-    public static Progress Of(KafkaOutboxRelay relay) => new(relay.DatabaseId, relay.Batch, relay.Token);
+    public static Progress Of(KafkaOutboxRelay relay) => new(relay.DatabaseId, relay.Batch, BatchToken.Plain(relay.Token));
 
     /// <exception cref="RelayStoppedException">The text is no progress.</exception>
     public static Progress Parse(string text) =>
@@ -24,7 +24,7 @@ internal readonly record struct Progress(Guid DatabaseId, long Batch, Guid Token
     /// <summary>Returns why the cluster's progress does not belong to a database; null if it is its last batch or the one before.</summary>
     public string? MismatchWith(KafkaOutboxRelay relay)
     {
-        if (Token == relay.Token || Token == relay.PreviousToken)
+        if (Token == BatchToken.Plain(relay.Token) || Token == BatchToken.Plain(relay.PreviousToken))
             return null;
         string topic = $"topic '{ProgressTopic.NameOf(relay.RelayId)}'";
         if (Token == Guid.Empty)

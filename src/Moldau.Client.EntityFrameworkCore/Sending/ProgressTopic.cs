@@ -12,7 +12,7 @@ internal sealed class ProgressTopic(KafkaClient client, string relayId)
 {
     private static readonly Dictionary<string, string> Configs = new() { ["cleanup.policy"] = "compact", ["segment.bytes"] = "16777216" };
 
-    /// <summary>Gets the name, which is also the transactional id.</summary>
+    /// <summary>Gets the name, which is also the first transactional id.</summary>
     public string Name { get; } = NameOf(relayId);
 
     public static string NameOf(string relayId) => $"outbox-{relayId}";

@@ -5,8 +5,9 @@ using Moldau.Client.EntityFrameworkCore.Tables;
 namespace Moldau.Client.EntityFrameworkCore.Sending;
 
 /// <summary>
-/// Sends the outbox from the taking of the lease until the first failure. It stamps rows with a batch number, and commits them together with
-/// the <see cref="Progress"/> in one Kafka transaction. Nothing is repeated here: the next session finds out what has happened (ADR 0045).
+/// Sends the outbox from the taking of the lease until the first failure or switch of the transactional id. It stamps rows with a batch
+/// number, and commits them together with the <see cref="Progress"/> in one Kafka transaction. Nothing is repeated here: the next session
+/// finds out what has happened (ADR 0045).
 /// </summary>
 internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKeeper keeper, CancellationToken cancellation)
 {
@@ -24,6 +25,7 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
 
     private readonly KafkaOutboxRelay relay = lease.Row;
     private readonly ParkedKeys parked = new(parts, lease, keeper, cancellation);
+    private readonly SpareId spare = new(parts, lease, keeper, cancellation);
     private long selectedAt;
 
     /// <param name="sent">Called after each batch.</param>
@@ -40,14 +42,12 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
             );
         relay.RelayId = relayId;
         var topic = new ProgressTopic(parts.Client, relayId);
-        await using var sender = new BatchSender(parts, topic);
+        await using var sender = new BatchSender(parts, relayId, relay.Token);
         Progress committed = await keeper.RunAsync("the start of the relay in Kafka", FenceAsync);
         await ContinueFromAsync(committed);
         parts.Signal.IsRelayHere = true;
         parts.Logger.RelayActive(parts.Database.Name, relayId);
-        if (committed.Token != relay.Token)
-            await SendAsync(sender);
-        await RelayAsync(sender, sent);
+        await RelayUnlessBlockedAsync(sender, isLastSent: committed.Token == BatchToken.Plain(relay.Token), sent);
 
         async Task<Progress> FenceAsync(CancellationToken token)
         {
@@ -79,9 +79,9 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
     // The write also proves that the lease has lasted until after the fencing, so that no successor was fenced and is still sending.
     private async Task ContinueFromAsync(Progress committed)
     {
-        bool adopts = relay.IsResumed && committed.Token != relay.Token;
+        bool adopts = relay.IsResumed && committed.Token != BatchToken.Plain(relay.Token);
         long firstUnsent = committed.DatabaseId == relay.DatabaseId ? Math.Min(committed.Batch + 1, relay.Batch) : relay.Batch;
-        (long batch, Guid token) = adopts ? (Math.Max(relay.Batch, committed.Batch), committed.Token) : (relay.Batch, relay.Token);
+        (long batch, Guid token) = adopts ? (Math.Max(relay.Batch, committed.Batch), BatchToken.Like(relay.Token, committed.Token)) : (relay.Batch, relay.Token);
         int requeued = await lease.WriteAsync(
             set =>
                 set.SetProperty(row => row.RelayId, relay.RelayId)
@@ -98,13 +98,37 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
         await parked.LoadAsync();
     }
 
+    private async Task RelayUnlessBlockedAsync(BatchSender sender, bool isLastSent, Action sent)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task? firstIdIsFree = BatchToken.IsSpare(relay.Token) ? spare.WaitForFirstAsync(over.Token) : null;
+        try
+        {
+            if (!isLastSent)
+                await SendAsync(sender);
+            await RelayAsync(sender, firstIdIsFree, sent);
+            await spare.SwitchAsync();
+        }
+        catch (BatchBlockedException)
+        {
+            await sender.DisposeAsync();
+            if (!await spare.TryLeaveBlockedAsync())
+                throw;
+        }
+        finally
+        {
+            over.Cancel();
+            await (firstIdIsFree ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     // An empty batch confirms the one before it, and renews the lease. It also moves the cluster on, so that a copy of the database is behind
     // by the time that it sees the lease expire.
-    private async Task RelayAsync(BatchSender sender, Action sent)
+    private async Task RelayAsync(BatchSender sender, Task? until, Action sent)
     {
         List<Candidate> selection = [];
         parts.Signal.Committed();
-        while (true)
+        while (until is not { IsCompletedSuccessfully: true })
         {
             int next = 0;
             do
@@ -163,7 +187,8 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
         for (long bytes = 0; next < selection.Count && next - first < BatchRows && bytes < BatchBytes; bytes += selection[next++].Bytes)
             (parked.Contains(selection[next].KeyHash) ? held : sending).Add(selection[next].Id);
         // The number is also the time, by which sent rows are pruned, and which tells an operator how far a restore went back.
-        (long batch, Guid token, Guid previous) = (Math.Max(relay.Batch + 1, parts.NowMs), Guid.CreateVersion7(), relay.Token);
+        (long batch, Guid previous) = (Math.Max(relay.Batch + 1, parts.NowMs), relay.Token);
+        Guid token = BatchToken.Like(previous, Guid.CreateVersion7());
         await lease.WriteAsync(
             set =>
                 set.SetProperty(row => row.Batch, batch)
@@ -190,7 +215,7 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
             Dictionary<long, string> refused = await keeper.RunAsync(
                 "the sending of a batch to Kafka",
                 token => sender.SendAsync(rows, Progress.Of(relay), token),
-                sender.ThrowIfOffline
+                sender.ThrowIfBlocked
             );
             if (refused.Count == 0)
                 return;
