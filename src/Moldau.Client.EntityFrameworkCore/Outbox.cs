@@ -77,7 +77,7 @@ public class Outbox : IOutbox
     )
     {
         KafkaOutboxRecord row = parts.Format.ToRow(record, at, messageId);
-        parts.Served.Check(Db, transaction);
+        await parts.Served.CheckAsync(Db, transaction, cancellation);
         await new PlainCommands(Db, transaction).InsertAsync(row, cancellation);
         await parts.Signal.ExpectAsync(Db, transaction, cancellation);
         return row.MessageId;

@@ -21,6 +21,7 @@ internal sealed class OutboxExtension : IDbContextOptionsExtension
     {
         services.Replace(ServiceDescriptor.Scoped<ICommandBatchPreparer, RecordsLastPreparer>());
         services.AddSingleton<IInterceptor, CommitInterceptor>();
+        services.AddSingleton<IInterceptor, SessionInterceptor>();
         // First, because the reset of the change tracker forgets the unsaved records.
         services.Insert(0, ServiceDescriptor.Scoped<IResettableService, ReturnToPool>());
     }

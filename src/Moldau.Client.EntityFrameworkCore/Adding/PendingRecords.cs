@@ -34,6 +34,7 @@ internal sealed class PendingRecords
     private readonly List<Attempt> attempts = [];
     private bool awaitsCommit;
     private bool isSavedByCommit;
+    private bool needsSessionCheck;
 
     private PendingRecords(DbContext db, OutboxParts parts)
     {
@@ -81,7 +82,15 @@ internal sealed class PendingRecords
 
     public void OnSaving() => attempts.ForEach(static attempt => attempt.HasSaveBegun = true);
 
-    public void OnWriting() => attempts.ForEach(attempt => attempt.WrittenIn = TransactionId);
+    /// <summary>Notes that a save is about to open the connection.</summary>
+    public void OnWriting(bool hasRecords)
+    {
+        attempts.ForEach(attempt => attempt.WrittenIn = TransactionId);
+        needsSessionCheck = hasRecords && parts.Served.NeedsSessionCheck(db);
+    }
+
+    /// <summary>Returns what has to check the session before the first command of the current save; null afterwards.</summary>
+    public ServedDatabases? TakeSessionCheck() => Interlocked.Exchange(ref needsSessionCheck, false) ? parts.Served : null;
 
     public void OnSaveFailed() => attempts.ForEach(static attempt => (attempt.HasSaveFailed, attempt.WrittenIn) = (true, null));
 

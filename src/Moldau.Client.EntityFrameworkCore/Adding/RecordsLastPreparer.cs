@@ -20,8 +20,8 @@ internal sealed class RecordsLastPreparer(CommandBatchPreparerDependencies depen
         IReadOnlyList<List<IReadOnlyModificationCommand>> sorted = base.TopologicalSort(commands);
         if (PendingRecords.Find(current.Context) is not { } pending)
             return sorted;
-        pending.OnWriting();
         List<IReadOnlyModificationCommand> records = [.. sorted.SelectMany(static set => set).Where(IsRecord)];
+        pending.OnWriting(hasRecords: records.Count > 0);
         foreach (List<IReadOnlyModificationCommand> set in sorted)
             set.RemoveAll(IsRecord);
 

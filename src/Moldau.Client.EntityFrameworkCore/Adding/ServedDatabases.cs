@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
+using System.Data;
 using System.Data.Common;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Storage;
 using Moldau.Client.EntityFrameworkCore.Tables;
@@ -10,47 +13,92 @@ namespace Moldau.Client.EntityFrameworkCore.Adding;
 
 /// <summary>
 /// Checks that a relay reads the table to which a record is added. The address of this application's relay needs no query. Any other
-/// address may be a pooler in front of the same database, or a tenant with a relay of its own, so the relay's row decides. Thread-safe.
+/// address may be a pooler in front of the same database, or a tenant with a relay of its own, so the relay's row decides. So it
+/// does for a session that leads to another table at the same address. Thread-safe.
 /// </summary>
 internal sealed class ServedDatabases(Database database)
 {
     /// <summary>Connection strings can contain tokens that change.</summary>
     private const int KnownMax = 10_000;
 
-    private readonly ConcurrentDictionary<(string Connection, IModel Model), bool> known = [];
+    private const int SampleIntervalMs = 1_000;
+
+    private readonly ConcurrentDictionary<(string Connection, IModel Model, long? Table), bool> known = [];
 
     // Without the ambient state of a request, from which applications take the tenant.
     private ExecutionContext? flowOfRelay = ExecutionContext.Capture();
     private string? home;
     private string? homeUser;
+    private long nextSampleAtMs;
+    private volatile bool hasTenants;
 
     /// <summary>Notes the database that the relay gets. Called in the flow that starts the relay.</summary>
     public void Start(DbContext db) => (flowOfRelay, home, homeUser) = (ExecutionContext.Capture(), AddressOf(db), UserOf(db));
 
     public bool IsHome(DbContext db) => AddressOf(db) == home;
 
-    /// <param name="db">The context.</param>
-    /// <param name="plain">The transaction that gets the record, if not the context does.</param>
+    /// <summary>Checks the address of the context's connection.</summary>
     /// <exception cref="InvalidOperationException">No relay serves the database.</exception>
-    public void Check(DbContext db, DbTransaction? plain = null)
+    public void Check(DbContext db)
     {
-        if (!db.Database.IsRelational())
-            return;
+        if (db.Database.IsRelational())
+            Check(db, plain: null, table: null);
+    }
+
+    /// <summary>Checks the address and the session of a transaction that no context knows.</summary>
+    /// <exception cref="InvalidOperationException">No relay serves the table.</exception>
+    public async Task CheckAsync(DbContext db, DbTransaction plain, CancellationToken cancellation) =>
+        Check(db, plain, OutboxTable.DependsOnSession(db) ? await OutboxTable.IdInAsync(db, plain, cancellation) : null);
+
+    /// <summary>Checks the table to which the open connection of a context leads.</summary>
+    /// <exception cref="InvalidOperationException">No relay serves the table.</exception>
+    public void CheckSession(DbContext db, long table) => Check(db, plain: null, table);
+
+    /// <summary>
+    /// Returns whether a save that begins now needs <see cref="CheckSession"/>, which costs a round trip. A connection from the pool has the
+    /// session of its connection string, unless an interceptor changes it. A sample each second covers the hooks of the provider.
+    /// </summary>
+    public bool NeedsSessionCheck(DbContext db)
+    {
+        if (!OutboxTable.DependsOnSession(db))
+            return false;
+        if (hasTenants || (Database.IsPostgres(db) && CanChangeSession(db)))
+            return true;
+        long now = Environment.TickCount64;
+        if (now < Volatile.Read(ref nextSampleAtMs))
+            return false;
+        Volatile.Write(ref nextSampleAtMs, now + SampleIntervalMs);
+        return true;
+    }
+
+    private static bool CanChangeSession(DbContext db) =>
+        db.Database.GetDbConnection().State != ConnectionState.Closed
+        || Transaction.Current is not null
+        || db.GetService<IDbContextOptions>()
+            .FindExtension<CoreOptionsExtension>()
+            ?.Interceptors?.Any(static each => each is IDbConnectionInterceptor or IDbCommandInterceptor or IDbTransactionInterceptor)
+            == true;
+
+    private void Check(DbContext db, DbTransaction? plain, long? table)
+    {
         DbConnection connection = plain?.Connection ?? db.Database.GetDbConnection();
-        (string, IModel) key = (connection.ConnectionString, db.Model);
-        if (known.ContainsKey(key))
+        (string, IModel, long?) key = (connection.ConnectionString, db.Model, table);
+        // Without a table, the insert fails with the database's own error.
+        if (table == 0 || known.ContainsKey(key))
             return;
         string address = AddressOf(db, connection);
         string user = UserOf(db, connection);
-        if (
-            user.Length > 0
-            && user != (homeUser ??= AtHome(static own => UserOf(own)))
-            && !Equals(TableOf(db, plain), AtHome(static own => TableOf(own)))
-        )
-            address += $" of user {user}";
-        if (address != (home ??= AtHome(static own => AddressOf(own))) && !HasRelay(db, plain))
+        if (table is null && user.Length > 0 && user != (homeUser ??= AtHome(static own => UserOf(own))))
+            table = OutboxTable.IdIn(db);
+        if (address == (home ??= AtHome(static own => AddressOf(own))) && table is not null && table != AtHome(OutboxTable.IdIn))
+        {
+            address += $" in the schema that the search path or user {user} selects";
+            hasTenants = true;
+        }
+
+        if (address != home && !HasRelay(db, plain))
             throw new InvalidOperationException(
-                $"no relay serves the outbox in '{address}', so that its records would never be sent: the relay of {database.Name} reads '{home}'. Each database needs a relay: start a host with AddOutbox whose context has this connection string"
+                $"no relay serves the outbox in '{address}', so that its records would never be sent: the relay of {database.Name} reads '{home}'. Each outbox table needs a relay: start a host with AddOutbox whose context leads to this table. If the tenants of a database can share one outbox, name its schema in AddOutboxTables"
             );
         if (known.Count >= KnownMax)
             known.Clear();
@@ -64,30 +112,7 @@ internal sealed class ServedDatabases(Database database)
 
     // Empty unless the user can select the table, as through "$user" in PostgreSQL's search path.
     private static string UserOf(DbContext db, DbConnection? connection = null) =>
-        Database.IsPostgres(db) && db.Model.FindEntityType(typeof(KafkaOutboxRecord)) is { } type && type.GetSchema() is null
-            ? ConnectionStrings.UserOf(connection ?? db.Database.GetDbConnection())
-            : "";
-
-    // Unlike the relay's row, the id of the table needs no grant, and exists before the relay has run.
-    private static object? TableOf(DbContext db, DbTransaction? plain = null)
-    {
-        if (plain is null)
-            db.Database.OpenConnection();
-        try
-        {
-            using DbCommand command = (plain?.Connection ?? db.Database.GetDbConnection()).CreateCommand();
-            command.CommandText = "SELECT to_regclass(quote_ident($1))::oid";
-            DbParameter name = command.CreateParameter();
-            name.Value = db.Model.FindEntityType(typeof(KafkaOutboxRecord))!.GetTableName();
-            command.Parameters.Add(name);
-            return command.ExecuteScalar();
-        }
-        finally
-        {
-            if (plain is null)
-                db.Database.CloseConnection();
-        }
-    }
+        OutboxTable.DependsOnSession(db) ? ConnectionStrings.UserOf(connection ?? db.Database.GetDbConnection()) : "";
 
     private static (string Id, long Batch)? RelayOf(DbContext db, DbTransaction? plain = null)
     {
