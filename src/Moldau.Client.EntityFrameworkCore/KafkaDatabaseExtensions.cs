@@ -35,9 +35,7 @@ public static class KafkaDatabaseExtensions
         services.AddKeyedSingleton(key, (provider, _) =>
             new OutboxParts(PartsOf(provider, kafka.Name, key), options ?? new()) { Root = provider }
         );
-        ContextEvents.Observe();
-        services.AddSingleton(new OutboxRegistration(key));
-        services.TryAddEnumerable(ServiceDescriptor.Singleton(typeof(IDbContextOptionsConfiguration<>), typeof(OutboxConfiguration<>)));
+        Follow(services, key);
         services.AddScoped(provider => OutboxIn<TContext>(provider, Parts(provider)));
         services.TryAddScoped<IOutbox<TContext>>(static provider => provider.GetRequiredService<Outbox<TContext>>());
         services.TryAddScoped<IOutbox>(static provider => provider.GetRequiredService<Outbox>());
@@ -79,7 +77,7 @@ public static class KafkaDatabaseExtensions
     )
         where TContext : DbContext
     {
-        ContextEvents.Observe();
+        Follow(kafka.Services, typeof(TContext));
         object key = new();
         kafka.Services.AddKeyedSingleton(key, (provider, _) => new Inbox(Parts(provider), worker, options ?? new()));
         kafka.Services.AddSingleton<IHostedService>(provider => new InboxPruner(provider.GetRequiredKeyedService<Inbox>(key)));
@@ -92,6 +90,13 @@ public static class KafkaDatabaseExtensions
         return provider => provider.GetRequiredKeyedService<Inbox>(key);
 
         SharedParts Parts(IServiceProvider provider) => PartsOf(provider, kafka.Name, typeof(TContext));
+    }
+
+    private static void Follow(IServiceCollection services, Type context)
+    {
+        ContextEvents.Observe();
+        services.AddSingleton(new OutboxRegistration(context));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton(typeof(IDbContextOptionsConfiguration<>), typeof(OutboxConfiguration<>)));
     }
 
     private static Outbox<TContext> OutboxIn<TContext>(IServiceProvider scope, OutboxParts parts)

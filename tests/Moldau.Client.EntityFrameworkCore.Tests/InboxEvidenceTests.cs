@@ -130,20 +130,78 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
         Assert.Equal(["0 before"], await app.NotesAsync());
     }
 
-    [Fact]
-    public async Task Changes_in_a_disposed_context_are_reported_although_it_has_tracked_another_entity_since()
+    // The contexts for PostgreSQL are pooled.
+    [Theory]
+    [InlineData(Engine.Sqlite, EntityState.Added, true)]
+    [InlineData(Engine.Postgres, EntityState.Added, true)]
+    [InlineData(Engine.Sqlite, EntityState.Modified, false)]
+    [InlineData(Engine.Postgres, EntityState.Modified, false)]
+    public async Task A_second_context_that_is_disposed_with_unsaved_changes_pauses_the_worker(
+        Engine engine,
+        EntityState change,
+        bool alsoChangesOwn
+    )
     {
-        handle = static async (services, value) =>
+        Func<IServiceProvider, string, Task> correct = handle;
+        handle = async (services, value) =>
         {
             await using AsyncServiceScope scope = services.CreateAsyncScope();
             ShopDb second = scope.ServiceProvider.GetRequiredService<ShopDb>();
-            await NoteAsync(second, value);
-            second.Attach(new Note { Id = 7, Text = "unchanged" });
+            if (change == EntityState.Added)
+                await NoteAsync(second, value);
+            second.Attach(new Note { Id = 7, Text = "before" }).Entity.Text = change == EntityState.Modified ? value : "before";
+            await (alsoChangesOwn ? correct(services, value) : Task.CompletedTask);
         };
-        await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Sqlite));
+        await using TestApp app = await StartAsync(await Databases.NewAsync(engine));
         await Kafka.ProduceAsync("orders", "k", "0");
+        await app.UntilLoggedAsync(Paused);
+        Assert.Contains("changes that nobody saves", (await app.HealthAsync("kafka")).Description);
+
+        handle = correct;
         await Kafka.WaitUntilIdleAsync("billing");
-        Assert.Contains(511, app.Events);
+        Assert.Equal(["0"], await app.NotesAsync());
+    }
+
+    [Theory, InlineData(Engine.Sqlite, true), InlineData(Engine.Postgres, false)]
+    public async Task An_entity_that_is_loaded_in_a_second_context_can_be_saved_in_that_of_the_inbox(Engine engine, bool staysOpen)
+    {
+        handle = async (services, value) =>
+        {
+            await using AsyncServiceScope scope = services.CreateAsyncScope();
+            DbContext second = staysOpen ? services.GetRequiredService<DbContext>() : scope.ServiceProvider.GetRequiredService<ShopDb>();
+            Note note = await second.Set<Note>().SingleAsync(Cancellation);
+            note.Text = value;
+            services.GetRequiredService<ShopDb>().Update(note);
+        };
+        await using TestApp app = await StartAsync(await Databases.NewAsync(engine));
+        await app.InScopeAsync(static (db, _) => db.Add(new Note { Text = "before" }).Context.SaveChangesAsync(Cancellation));
+        await Kafka.ProduceAsync("orders", "k", "0");
+        await TestApp.UntilAsync(async () => app.Events.Contains(Paused) || await app.NotesAsync() is ["0"]);
+        Assert.DoesNotContain(app.Events, static id => id is Paused or 511);
+    }
+
+    [Theory, InlineData("Command Timeout=3"), InlineData("Options=-c lock_timeout=100")]
+    public async Task A_query_that_waits_for_a_lock_inside_a_function_makes_no_dead_letter(string limit)
+    {
+        handle = async (services, value) =>
+        {
+            ShopDb db = services.GetRequiredService<ShopDb>();
+            await db.Database.ExecuteSqlAsync($"SELECT pg_advisory_xact_lock(length({value}))", Cancellation);
+            await NoteAsync(db, value);
+        };
+        TestDatabase database = await Databases.NewAsync(Engine.Postgres);
+        await (await TestApp.StartAsync(database, Kafka.BootstrapServers, static _ => { })).DisposeAsync();
+        await using TestApp app = await StartAsync(database with { Connection = $"{database.Connection};{limit}" });
+        await using var owner = new NpgsqlConnection(database.Connection);
+        await owner.OpenAsync(Cancellation);
+        await owner.ExecuteAsync("BEGIN; SELECT pg_advisory_xact_lock(1)");
+        await SurviveAsync(app, async () =>
+        {
+            await TestApp.UntilAsync(async () =>
+                (await app.HealthAsync("kafka")).Description?.Contains("waits for the lock", StringComparison.Ordinal) == true
+            );
+            await owner.ExecuteAsync("ROLLBACK");
+        });
     }
 
     [Fact]
@@ -164,7 +222,7 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public async Task A_second_context_that_saves_or_discards_a_property_is_reported_and_the_worker_goes_on(bool saves)
+    public async Task A_second_context_that_saves_or_serves_as_a_scratch_copy_is_reported_and_the_worker_goes_on(bool saves)
     {
         handle = async (services, value) =>
         {
@@ -176,14 +234,13 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
                 await second.SaveChangesAsync(Cancellation);
             }
             else
-                second.Attach(new Note { Id = 7, Text = "before" }).Entity.Text = value;
+                await NoteAsync(services.GetRequiredService<ShopDb>(), second.Attach(new Note { Id = 7, Text = "" }).Entity.Text = value);
         };
-        // The contexts for PostgreSQL are pooled, and EF Core raises no event when one returns to its pool (docs/reference/outbox.md).
-        await using TestApp app = await StartAsync(await Databases.NewAsync(saves ? Engine.Postgres : Engine.Sqlite));
+        await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Postgres));
         await Kafka.ProduceAsync("orders", "k", "0");
         await Kafka.WaitUntilIdleAsync("billing");
         Assert.Contains(511, app.Events);
-        Assert.Equal(saves ? "0" : "", string.Concat(await app.NotesAsync()));
+        Assert.Equal(["0"], await app.NotesAsync());
     }
 
     [Fact]

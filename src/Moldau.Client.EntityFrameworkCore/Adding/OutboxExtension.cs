@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Update;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Moldau.Client.EntityFrameworkCore.Sending;
+using Moldau.Client.EntityFrameworkCore.Receiving;
 
 namespace Moldau.Client.EntityFrameworkCore.Adding;
 
@@ -30,7 +30,11 @@ internal sealed class OutboxExtension : IDbContextOptionsExtension
 
     private sealed class ReturnToPool(ICurrentDbContext current) : IResettableService
     {
-        public void ResetState() => PendingRecords.Find(current.Context)?.End();
+        public void ResetState()
+        {
+            PendingRecords.Find(current.Context)?.End();
+            HandlerWatch.Current?.OnDisposing(current.Context);
+        }
 
         public Task ResetStateAsync(CancellationToken cancellationToken = default)
         {
@@ -54,7 +58,7 @@ internal sealed class OutboxExtension : IDbContextOptionsExtension
 }
 
 /// <summary>
-/// Extends the options of each context that has an outbox. It is registered as an open generic type, because tests replace the database
+/// Extends the options of each context that has an outbox or inbox. It is an open generic type, because tests replace the database
 /// by removing the registrations of <c>IDbContextOptionsConfiguration</c> for their context, and often expect exactly one.
 /// </summary>
 internal sealed class OutboxConfiguration<TContext>(IEnumerable<OutboxRegistration> outboxes) : IDbContextOptionsConfiguration<TContext>
@@ -67,5 +71,5 @@ internal sealed class OutboxConfiguration<TContext>(IEnumerable<OutboxRegistrati
     }
 }
 
-/// <summary>Represents a call of <c>AddOutbox</c>. The type of the context is the key of its <see cref="OutboxParts"/>.</summary>
+/// <summary>Represents a call of <c>AddOutbox</c> or <c>WithInbox</c>.</summary>
 internal sealed record OutboxRegistration(Type Context);

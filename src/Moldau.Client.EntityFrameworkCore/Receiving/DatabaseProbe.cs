@@ -11,7 +11,7 @@ namespace Moldau.Client.EntityFrameworkCore.Receiving;
 internal sealed class DatabaseProbe(Inbox inbox)
 {
     /// <summary>Returns normally if the failure counts against the record.</summary>
-    /// <exception cref="InboxException">The database also fails a write that has nothing to do with the record.</exception>
+    /// <exception cref="InboxException">The handler has waited for a lock, or a write fails that has nothing to do with the record.</exception>
     /// <exception cref="SuspectedOutageException">Only other records can tell.</exception>
     public async Task ThrowIfOutageAsync(Exception failure, HandlerWatch call, CancellationToken cancellation)
     {
@@ -30,8 +30,10 @@ internal sealed class DatabaseProbe(Inbox inbox)
         }
 
         // The probe meets neither the lock of a row, nor a lock that has just been released.
-        bool isSuspect = hasTimedOut ? call.MayWaitForRows : DatabaseErrors.SuggestsOutage(error);
-        if (isSuspect || DatabaseErrors.IsLockTimeout(error))
+        bool? hasWaited = hasTimedOut && call.Locks is { } locks ? await locks.HasWaitedAsync(cancellation) : null;
+        if (hasWaited == true || DatabaseErrors.IsLockTimeout(error))
+            throw new InboxException($"a handler of group '{inbox.Group}' waits for the lock of another transaction: {error.Message}", failure);
+        if (hasTimedOut ? hasWaited is null || call.IsLastCommandLocking : DatabaseErrors.SuggestsOutage(error))
             throw new SuspectedOutageException(error.Message, failure);
     }
 

@@ -11,13 +11,14 @@ namespace Moldau.Client.EntityFrameworkCore.Receiving;
 /// Watches the contexts that one call of a handler uses. Changes in a second context are outside the inbox's transaction: they are
 /// repeated if it saves them, and lost if it does not. Thread-safe.
 /// </summary>
-internal sealed partial class HandlerWatch(Inbox inbox, DbContext own)
+internal sealed partial class HandlerWatch(Inbox inbox, DbContext own) : IDisposable
 {
     private static readonly AsyncLocal<HandlerWatch?> OfFlow = new();
 
-    private readonly ConcurrentDictionary<DbContextId, (DbContext Db, bool IsChanged)> others = [];
+    private readonly ConcurrentDictionary<DbContextId, SecondContext> others = [];
     private volatile DbTransaction? transaction;
     private volatile InboxException? refusal;
+    private bool hasOwnWritten;
 
     public static HandlerWatch? Current
     {
@@ -30,12 +31,16 @@ internal sealed partial class HandlerWatch(Inbox inbox, DbContext own)
 
     public bool HasCommandFailed { get; private set; }
 
-    /// <summary>Gets whether the last command can wait for a locked row. A plain query in PostgreSQL cannot.</summary>
-    public bool MayWaitForRows => !Database.IsPostgres(own) || Locking().IsMatch(LastCommand);
+    /// <summary>Gets the watch for waits of the inbox's context; null unless the database is PostgreSQL.</summary>
+    public LockWatch? Locks { get; } = Database.IsPostgres(own) ? new LockWatch(inbox.Parts) : null;
+
+    /// <summary>Gets whether the last command writes or locks, and so can also be slow because of the disk or a replica.</summary>
+    public bool IsLastCommandLocking => Locking().IsMatch(LastCommand);
 
     // A context remembers for a second that nobody listens to its commands, also when a pool passes it on to a handler.
     public static bool Needs(string name) =>
         name == RelationalEventId.CommandExecuting.Name
+        || name == RelationalEventId.CommandExecuted.Name
         || name == RelationalEventId.CommandError.Name
         || ((name == CoreEventId.StartedTracking.Name || name == CoreEventId.StateChanged.Name) && Current is not null);
 
@@ -46,8 +51,8 @@ internal sealed partial class HandlerWatch(Inbox inbox, DbContext own)
         try
         {
             await handle();
-            foreach ((DbContextId lease, (DbContext db, bool isChanged)) in others)
-                CheckUnsaved(lease, db, isChanged);
+            foreach ((_, SecondContext other) in others)
+                CheckUnsaved(other);
         }
         catch (Exception) when (refusal is not null)
         {
@@ -66,15 +71,21 @@ internal sealed partial class HandlerWatch(Inbox inbox, DbContext own)
     {
         CommandEventData? command = data.EventId == RelationalEventId.CommandExecuting ? data as CommandEventData : null;
         if (db == own)
-        {
-            LastCommand = command?.Command.CommandText ?? LastCommand;
-            HasCommandFailed |= data is CommandErrorEventData;
-        }
-        else if (transaction is not null && data.EventId != CoreEventId.ContextDisposed)
+            ObserveOwn(data, command);
+        else if (data.EventId == CoreEventId.ContextDisposed)
+            OnDisposing(db);
+        else if (transaction is not null)
             ObserveOther(db, data, command);
-        else if (transaction is not null && others.ContainsKey(db.ContextId))
-            others[db.ContextId] = (db, DiscardsChanges(db));
     }
+
+    /// <summary>Notes that a context is being disposed, or returns to its pool.</summary>
+    public void OnDisposing(DbContext db)
+    {
+        if (transaction is not null && others.TryGetValue(db.ContextId, out SecondContext? other))
+            other.OnDisposing();
+    }
+
+    public void Dispose() => Locks?.Dispose();
 
     [GeneratedRegex(@"\b(INSERT|(?<!(FOR|KEY)\s+)UPDATE|DELETE|MERGE|TRUNCATE)\s", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Writing();
@@ -82,60 +93,68 @@ internal sealed partial class HandlerWatch(Inbox inbox, DbContext own)
     [GeneratedRegex(@"\b(INSERT|UPDATE|DELETE|MERGE|TRUNCATE|SHARE|LOCK|CALL)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Locking();
 
-    // A changed property raises no event until somebody looks for changes, and the disposal is the last chance.
-    private static bool DiscardsChanges(DbContext db)
-    {
-        try
-        {
-            return db.ChangeTracker.HasChanges();
-        }
-        catch (InvalidOperationException)
-        {
-            // An invalid change, as that of a key, must not fail the disposal.
-            return true;
-        }
-    }
+    private static bool Writes(CommandEventData? command) =>
+        command is { CommandSource: not CommandSource.LinqQuery } && Writing().IsMatch(command.Command.CommandText);
 
     private static bool HasOneWriter(DbContext db) => db.Database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite";
+
+    private void ObserveOwn(EventData data, CommandEventData? command)
+    {
+        if (command is not null)
+        {
+            LastCommand = command.Command.CommandText;
+            hasOwnWritten = hasOwnWritten || (transaction is not null && Writes(command));
+            Locks?.OnExecuting();
+        }
+        else if (data is CommandEndEventData)
+        {
+            HasCommandFailed |= data is CommandErrorEventData;
+            // A save goes on while its results are read.
+            if (data is not CommandExecutedEventData { CommandSource: CommandSource.SaveChanges })
+                Locks?.OnEnded();
+        }
+    }
 
     private void ObserveOther(DbContext db, EventData data, CommandEventData? command)
     {
         bool saves = data.EventId == CoreEventId.SaveChangesStarting;
         if (data is EntityEntryEventData { EntityEntry.State: var state })
         {
+            SecondContext other = others.GetOrAdd(db.ContextId, _ => new SecondContext(db, IsTwin(db)));
             // An entity that is loaded later does not settle the earlier changes, as a save does.
-            bool staysChanged = data.EventId == CoreEventId.StartedTracking && others.GetValueOrDefault(db.ContextId).IsChanged;
-            others[db.ContextId] = (db, staysChanged || state is not (EntityState.Unchanged or EntityState.Detached));
+            bool staysChanged = data.EventId == CoreEventId.StartedTracking && other.IsChanged;
+            other.IsChanged = staysChanged || state is not (EntityState.Unchanged or EntityState.Detached);
         }
+        else if (saves && others.TryGetValue(db.ContextId, out SecondContext? saved))
+            saved.WasSaved = true;
 
         // A write may be deliberate. With SQLite it would wait for the inbox's lock, so a save is refused before its first command.
-        bool writes = saves
-            ? db.ChangeTracker.HasChanges()
-            : command is { CommandSource: not CommandSource.LinqQuery } && Writing().IsMatch(command.Command.CommandText);
+        bool writes = saves ? db.ChangeTracker.HasChanges() : Writes(command);
         if (writes && db.Database.IsRelational() && db.Database.CurrentTransaction?.GetDbTransaction() != transaction)
             Object(db, "writes outside the inbox's transaction, which a retry would repeat,", HasOneWriter(db) && IsTwin(db));
     }
 
-    private void CheckUnsaved(DbContextId lease, DbContext db, bool wasChanged)
+    private void CheckUnsaved(SecondContext other)
     {
         const string What = "leaves changes that nobody saves";
-        try
+        if (other.TryListUnsaved() is not { } unsaved)
         {
-            // Other types may be singletons, which only their owner may touch.
-            if (db.ContextId == lease && IsTwin(db))
-            {
-                if (db.ChangeTracker.HasChanges())
-                    Object(db, What, refuses: true);
-                return;
-            }
-        }
-        catch (ObjectDisposedException)
-        {
-            // The handler may have discarded the changes on purpose.
+            if (other.IsChanged)
+                Object(other.Db, What, refuses: false);
+            return;
         }
 
-        if (wasChanged)
-            Object(db, What, refuses: false);
+        if (unsaved.Count == 0)
+            return;
+        // An entity that was loaded there and attached here is saved.
+        var tracked = own.ChangeTracker.Entries().Select(static entry => entry.Entity).ToHashSet(ReferenceEqualityComparer.Instance);
+        unsaved.RemoveAll(change => tracked.Contains(change.Entity));
+        if (unsaved.Count == 0)
+            return;
+        // Loaded entities can serve as a scratch copy for a result that the handler saves in the right context.
+        bool mayBeScratch =
+            unsaved.TrueForAll(static change => change.State == EntityState.Modified) && (hasOwnWritten || own.ChangeTracker.HasChanges());
+        Object(other.Db, What, refuses: other.IsTwin && !(other.IsDisposed && (other.WasSaved || mayBeScratch)));
     }
 
     // Another database cannot take part in the transaction, so that its changes are an effect like any other outside the database.

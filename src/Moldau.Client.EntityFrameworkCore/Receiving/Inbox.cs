@@ -139,7 +139,7 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
 
     private async Task HandleAsync(DbContext db, List<Arrival> fresh, Func<Task> handle, CancellationToken cancellation)
     {
-        var watch = new HandlerWatch(this, db);
+        using var watch = new HandlerWatch(this, db);
         try
         {
             await CommitAsync(db, fresh, watch, handle, cancellation);
@@ -147,6 +147,7 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
         }
         catch (Exception e)
         {
+            watch.Locks?.OnEnded();
             db.ChangeTracker.Clear();
             if (cancellation.IsCancellationRequested)
                 throw;
