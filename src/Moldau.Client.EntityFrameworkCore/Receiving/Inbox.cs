@@ -242,11 +242,14 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
         {
             foreach (Arrival each in arrivals.Where(static each => each.History is { Reached: < 0 }))
                 await each.History!.LoadAsync(each.Own.Offset, cancellation);
-            foreach (
-                var partition in arrivals
-                    .SelectMany(static each => each.Positions)
-                    .GroupBy(static each => each.PartitionId, static each => each.Offset)
-            )
+            List<InboxPosition> unknown = [];
+            foreach (Arrival each in arrivals)
+            {
+                if (each is not { Origin: null, History: { } history } || !await history.TryBeginAsync(db, each.Own, cancellation))
+                    unknown.AddRange(each.Positions);
+            }
+
+            foreach (var partition in unknown.GroupBy(static each => each.PartitionId, static each => each.Offset))
                 marks[partition.Key] = await InboxQueries.FindAsync(db, partition.Key, [.. partition], positions, cancellation);
             // A handler may have failed for lack of earlier records, and a duplicate joins the history.
             if (hasFailed || positions.Count > 0)
@@ -288,7 +291,7 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
     // Returns whether a record of a retry topic was written after its original was done and pruned, as by a worker that was frozen.
     private bool IsPruned(Arrival arrival, Dictionary<long, Marks> marks)
     {
-        long committed = marks[arrival.Own.PartitionId].Committed;
+        long committed = marks.GetValueOrDefault(arrival.Own.PartitionId).Committed;
         if (arrival.Own.Offset < committed)
             throw new InboxException(
                 $"group '{Group}' reads {arrival.Record.Partition} at offset {arrival.Own.Offset}, but has handled it up to {committed}. Unless this worker has just lost the partition, the offsets were reset or have expired, or the log was restored or truncated. To handle the records from here on, call InboxAdmin.ReplayAsync(\"{Group}\", \"{arrival.Record.Partition.Topic}\"). If they are the old ones and shall be skipped, stop the workers and set the committed offset to {committed}"

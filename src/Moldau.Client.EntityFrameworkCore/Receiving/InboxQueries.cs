@@ -71,6 +71,16 @@ internal sealed class InboxQueries
         return marks;
     }
 
+    /// <summary>Returns the offset after the last record of a partition that the database has handled.</summary>
+    public static async Task<long> EndAsync(DbContext db, long partitionId, CancellationToken cancellation)
+    {
+        // The rows first, because the mark is raised before they are pruned.
+        long? last = await db.Rows<KafkaInboxRecord>()
+            .Where(row => row.PartitionId == partitionId)
+            .MaxAsync(static row => (long?)row.Offset, cancellation);
+        return Math.Max(last + 1 ?? 0, (await MarksAsync(db, partitionId, cancellation)).Committed);
+    }
+
     /// <summary>Returns those of some message ids that the table has.</summary>
     public static async Task<HashSet<Guid>> FindAsync(DbContext db, Guid[] ids, CancellationToken cancellation) =>
         ids.Length == 0

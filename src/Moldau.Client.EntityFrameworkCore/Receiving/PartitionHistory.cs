@@ -23,6 +23,10 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
     private Task? loading;
     private long reached = -1;
     private volatile bool isLost;
+    private volatile bool hasTenants;
+
+    // The table had no row from this offset on, and this worker has begun no such record since.
+    private (long PartitionId, long Offset)? untouched;
 
     public Checkpoint Checkpoint { get; } = new(inbox.Group, name);
 
@@ -67,6 +71,27 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
         }
     }
 
+    /// <summary>
+    /// Returns true once for a record that is new without a lookup, as nearly all are. If a zombie handles it meanwhile, the insert fails as
+    /// it would after a lookup.
+    /// </summary>
+    public async ValueTask<bool> TryBeginAsync(DbContext db, InboxPosition position, CancellationToken cancellation)
+    {
+        bool isKnown;
+        lock (gate)
+            isKnown = untouched?.PartitionId == position.PartitionId;
+        long first = isKnown ? 0 : await InboxQueries.EndAsync(db, position.PartitionId, cancellation);
+        lock (gate)
+        {
+            if (untouched is { } known && known.PartitionId == position.PartitionId)
+                first = Math.Max(first, known.Offset);
+            else if (isKnown)
+                return false;
+            untouched = (position.PartitionId, Math.Max(first, position.Offset + 1));
+            return position.Offset >= first && !hasTenants;
+        }
+    }
+
     /// <summary>Notes records whose rows the database has had at one moment.</summary>
     public void Note(IReadOnlyList<InboxPosition> positions)
     {
@@ -101,6 +126,7 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
         bool hasCheckpoint = await HasCheckpointAsync(db);
         if (!hasCheckpoint && await AtHomeAsync(HasCheckpointAsync) && !isLost)
         {
+            hasTenants = true;
             parts.WarnOnce(
                 $"handlers of group '{inbox.Group}' get another database than a new scope does, as for a tenant. Its inbox is not pruned, and its restore is not noticed. Run a worker with a group of its own for each database"
             );
