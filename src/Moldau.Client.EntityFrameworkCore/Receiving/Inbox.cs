@@ -98,10 +98,10 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
     public InboxException Outage(Exception cause) =>
         new($"the database of the inbox of group '{Group}' fails: {(DatabaseErrors.In(cause) ?? cause).Message}", cause);
 
-    private static void Note(IEnumerable<Arrival> handled)
+    private static void Note(IEnumerable<Arrival> handled, bool isOwnCommit)
     {
-        foreach (var partition in handled.GroupBy(static each => each.History, static each => each.Own))
-            partition.Key?.Note([.. partition]);
+        foreach (var partition in handled.GroupBy(static each => each.History))
+            partition.Key?.Note([.. partition.Select(static each => each.Own)], isOwnCommit ? partition.First().Verified : 0);
     }
 
     // Also verifies the histories, so that no record overtakes earlier ones that the database has lost.
@@ -112,6 +112,7 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
         {
             if (each.History is not { } history)
                 continue;
+            each.Verified = history.Notes;
             if (await history.VerifyAsync(db, each.Own.PartitionId, cancellation) is { } found)
                 marks[each.Own.PartitionId] = found;
             else
@@ -143,7 +144,7 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
         try
         {
             await CommitAsync(db, fresh, watch, handle, cancellation);
-            Note(fresh);
+            Note(fresh, isOwnCommit: true);
         }
         catch (Exception e)
         {
@@ -262,7 +263,7 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
         }
 
         CheckHistories(arrivals);
-        Note(arrivals.Where(each => positions.Contains(each.Own)));
+        Note(arrivals.Where(each => positions.Contains(each.Own)), isOwnCommit: false);
         return WithoutDuplicates(arrivals, positions, messages, marks);
     }
 
@@ -310,6 +311,9 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
     {
         /// <summary>Gets or sets the history; null if the partition is not assigned, or the record goes to another database.</summary>
         public PartitionHistory? History { get; set; } = History;
+
+        /// <summary>Gets or sets the <see cref="PartitionHistory.Notes"/> before the last verification.</summary>
+        public long Verified { get; set; }
 
         public InboxPosition[] Positions => Origin is { } origin ? [Own, origin] : [Own];
     }

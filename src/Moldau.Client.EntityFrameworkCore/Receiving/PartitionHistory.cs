@@ -16,12 +16,13 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
     private readonly SharedParts parts = inbox.Parts;
     private readonly Lock gate = new();
     private readonly HashSet<InboxPosition> handled = [];
-    private readonly Queue<InboxPosition> latest = [];
+    private readonly Queue<(InboxPosition Position, long Number)> latest = [];
 
     // Middleware may give the contexts in a handler's flow the database of a tenant.
     private readonly ExecutionContext? flowOfWorker = ExecutionContext.Capture();
     private Task? loading;
     private long reached = -1;
+    private long notes;
     private volatile bool isLost;
     private volatile bool hasTenants;
 
@@ -32,6 +33,9 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
 
     /// <summary>Gets the checkpoint that the database is known to have had; -1 before it is loaded.</summary>
     public long Reached => Volatile.Read(ref reached);
+
+    /// <summary>Gets the number of calls of <see cref="Note"/>.</summary>
+    public long Notes => Volatile.Read(ref notes);
 
     public bool IsLost
     {
@@ -93,14 +97,16 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
     }
 
     /// <summary>Notes records whose rows the database has had at one moment.</summary>
-    public void Note(IReadOnlyList<InboxPosition> positions)
+    /// <param name="positions">The records.</param>
+    /// <param name="verified">The <see cref="Notes"/> that their transaction has verified. A database with these records has those too.</param>
+    public void Note(IReadOnlyList<InboxPosition> positions, long verified)
     {
         lock (gate)
         {
             handled.UnionWith(positions);
             // Handlers get here in another order than they commit, so that the last commit is among as many as there are handlers.
-            latest.Enqueue(positions[^1]);
-            if (latest.Count > inbox.Worker.Handlers)
+            latest.Enqueue((positions[^1], ++notes));
+            while (latest.Count > inbox.Worker.Handlers || latest.Peek().Number <= verified)
                 latest.Dequeue();
         }
     }
@@ -111,7 +117,7 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
     {
         InboxPosition[] expected;
         lock (gate)
-            expected = [.. latest.Where(position => position.PartitionId == partitionId)];
+            expected = [.. latest.Select(static each => each.Position).Where(position => position.PartitionId == partitionId)];
         HashSet<InboxPosition> found = [];
         Marks marks = await InboxQueries.FindAsync(
             db,

@@ -11,12 +11,6 @@ namespace Moldau.Client.EntityFrameworkCore.Sending;
 /// </summary>
 internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKeeper keeper, CancellationToken cancellation)
 {
-    /// <summary>
-    /// The rows of one selection. Each begins at the start of the index, to find late commits, and there passes the dead entries of all rows
-    /// that were sent since the last vacuum. Many batches share that cost.
-    /// </summary>
-    private const int SelectionRows = 100_000;
-
     private const int BatchRows = TableAccess.RowsPerStatement;
     private const int BatchBytes = 2 * 1024 * 1024;
 
@@ -138,7 +132,7 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
                 sent();
             } while (next < selection.Count);
 
-            if (selection.Count == SelectionRows)
+            if (selection.Count == RelayQueries.SelectionRows)
                 parts.Signal.Committed();
             await parked.ReleaseAsync();
             selection = await WaitForRowsAsync(selection.Count > 0 ? ConfirmAfter : parts.Options.LeaseTime / 4);
@@ -155,28 +149,13 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
             if (!await parts.Signal.WaitAsync(wait, cancellation) && UntilPoll() > TimeSpan.Zero)
                 continue;
             selectedAt = parts.Time.GetTimestamp();
-            if (await SelectAsync() is { Count: > 0 } selection)
+            if (await parts.Database.RunAsync(db => RelayQueries.SelectAsync(db, parts.NowMs, cancellation)) is { Count: > 0 } selection)
                 return selection;
         }
 
         return [];
 
         TimeSpan UntilPoll() => parts.Options.PollInterval - parts.Time.GetElapsedTime(selectedAt);
-    }
-
-    // One statement is one snapshot: with a row, it has the earlier ones of its transaction, and those of all transactions before it.
-    private Task<List<Candidate>> SelectAsync()
-    {
-        long now = parts.NowMs;
-        return parts.Database.RunAsync(db =>
-            db.Rows<KafkaOutboxRecord>()
-                .InBatch(KafkaOutboxRecord.Waiting)
-                .Where(row => row.DueAtMs <= now)
-                .InSendingOrder()
-                .Take(SelectionRows)
-                .Select(static row => new Candidate(row.Id, row.KeyHash, row.Bytes))
-                .ToListAsync(cancellation)
-        );
     }
 
     // Forms the next batch, and returns the index of the first candidate after it.
@@ -210,7 +189,7 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
         while (true)
         {
             List<KafkaOutboxRecord> rows = await parts.Database.RunAsync(db =>
-                db.Rows<KafkaOutboxRecord>().InBatch(relay.Batch).InSendingOrder().ToListAsync(cancellation)
+                RelayQueries.ReadAsync(db, relay.Batch, cancellation)
             );
             Dictionary<long, string> refused = await keeper.RunAsync(
                 "the sending of a batch to Kafka",
@@ -223,6 +202,4 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
             await lease.RenewAsync(cancellation);
         }
     }
-
-    private readonly record struct Candidate(long Id, long? KeyHash, int Bytes);
 }
