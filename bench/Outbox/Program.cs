@@ -26,7 +26,9 @@ foreach (string[] part in parts.Where(static part => !IsSetting(part)).Select(st
             "latency" => trials.LatencyAsync(size),
             "wolverine-latency" => trials.WolverineLatencyAsync(size),
             "drain" => trials.DrainAsync(size),
-            _ => throw new ArgumentException($"unknown part '{part[0]}': throughput, moldau-throughput, latency, wolverine-latency or drain"),
+            _ => throw new ArgumentException(
+                $"unknown part '{part[0]}': throughput, moldau-throughput, latency, wolverine-latency or drain"
+            ),
         }
     );
 }

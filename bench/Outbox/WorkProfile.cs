@@ -24,7 +24,9 @@ internal sealed class WorkProfile(Place place, int statements)
         if (statements > 0)
         {
             await using var source = NpgsqlDataSource.Create(place.Database);
-            await using NpgsqlCommand reset = source.CreateCommand("CREATE EXTENSION pg_stat_statements; SELECT pg_stat_statements_reset()");
+            await using NpgsqlCommand reset = source.CreateCommand(
+                "CREATE EXTENSION pg_stat_statements; SELECT pg_stat_statements_reset()"
+            );
             await reset.ExecuteNonQueryAsync();
         }
 
@@ -45,7 +47,9 @@ internal sealed class WorkProfile(Place place, int statements)
         for (bool isFirst = true; await row.ReadAsync(); isFirst = false)
         {
             if (isFirst)
-                Console.WriteLine($"  {row.GetInt64(1) / (double)orders:0.00} statements for each order\n   calls  total ms  max ms  pages/call");
+                Console.WriteLine(
+                    $"  {row.GetInt64(1) / (double)orders:0.00} statements for each order\n   calls  total ms  max ms  pages/call"
+                );
             Console.WriteLine(
                 $"{row.GetInt64(0), 8}{row.GetDouble(2), 10:0}{row.GetDouble(3), 8:0}{row.GetInt64(4) / row.GetInt64(0), 12}  {row.GetString(5)}"
             );

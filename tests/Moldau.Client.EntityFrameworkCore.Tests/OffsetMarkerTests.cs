@@ -11,8 +11,7 @@ public sealed class OffsetMarkerTests
     private static readonly long[] Offsets = [.. Enumerable.Range(0, 25).Select(static n => (long)n), 1L << 40, long.MaxValue - 1000];
 
     [Theory, InlineData(0), InlineData(1), InlineData(10), InlineData(100), InlineData(int.MaxValue)]
-    public void A_member_of_2dbd0536_reads_the_number_of_partitions_beside_the_marker(int partitions) =>
-        Assert.All(Offsets, offset =>
+    public void A_member_of_2dbd0536_reads_the_number_of_partitions_beside_the_marker(int partitions) => Assert.All(Offsets, offset =>
         {
             string start = $"{Prefix}{partitions}";
             CommittedOffset marked = OffsetMarker.Add(At(offset), origin: 7, start);

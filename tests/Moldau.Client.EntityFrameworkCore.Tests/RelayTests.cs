@@ -320,7 +320,22 @@ public sealed class RelayTests(Databases databases) : ShopTest(databases)
     {
         await using Testing.TestKafka cluster = await StartKafkaAsync(new() { Nodes = 3 });
         await cluster.Client.Admin.Topics.CreateAsync(
-            [new("lost") { Assignment = [[3]] }, new("kept") { Assignment = [[1]] }],
+            [
+                new("lost")
+                {
+                    Assignment =
+                    [
+                        [3],
+                    ],
+                },
+                new("kept")
+                {
+                    Assignment =
+                    [
+                        [1],
+                    ],
+                },
+            ],
             cancellation: Cancellation
         );
         var crash = new CrashBeforeCommit(() => cluster.Kill(3));

@@ -67,8 +67,9 @@ public sealed class TenantUserTests(Databases databases) : ShopTest(databases)
 
     private static async Task AddInSessionAsync(TenantDb db, string how, string path)
     {
-        await using IDbContextTransaction? transaction =
-            how is "transaction" or "plain" ? await db.Database.BeginTransactionAsync(Cancellation) : null;
+        await using IDbContextTransaction? transaction = how is "transaction" or "plain"
+            ? await db.Database.BeginTransactionAsync(Cancellation)
+            : null;
         if (transaction is not null)
             await db.Database.GetDbConnection().ExecuteAsync($"SET LOCAL search_path = {path}");
         if (how == "plain")

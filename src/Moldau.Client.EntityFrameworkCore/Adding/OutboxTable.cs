@@ -42,7 +42,8 @@ internal static class OutboxTable
 
     private static string QueryFor(DbContext db)
     {
-        string name = db.GetService<ISqlGenerationHelper>().DelimitIdentifier(db.Model.FindEntityType(typeof(KafkaOutboxRecord))!.GetTableName()!);
+        string name = db.GetService<ISqlGenerationHelper>()
+            .DelimitIdentifier(db.Model.FindEntityType(typeof(KafkaOutboxRecord))!.GetTableName()!);
         string literal = $"'{name.Replace("'", "''", StringComparison.Ordinal)}'";
         return $"SELECT CAST(COALESCE({(Database.IsPostgres(db) ? $"to_regclass({literal})::oid" : $"OBJECT_ID(N{literal})")}, 0) AS bigint)";
     }
@@ -50,5 +51,12 @@ internal static class OutboxTable
     private static IRelationalCommand CommandFor(DbContext db) => db.GetService<IRawSqlCommandBuilder>().Build(QueryFor(db));
 
     private static RelationalCommandParameterObject ParametersFor(DbContext db) =>
-        new(db.GetService<IRelationalConnection>(), null, null, db, db.GetService<IRelationalCommandDiagnosticsLogger>(), CommandSource.Unknown);
+        new(
+            db.GetService<IRelationalConnection>(),
+            null,
+            null,
+            db,
+            db.GetService<IRelationalCommandDiagnosticsLogger>(),
+            CommandSource.Unknown
+        );
 }

@@ -16,24 +16,35 @@ namespace Moldau.Client.EntityFrameworkCore.Adding;
 /// address may be a pooler in front of the same database, or a tenant with a relay of its own, so the relay's row decides. So it
 /// does for a session that leads to another table at the same address. Thread-safe.
 /// </summary>
-internal sealed class ServedDatabases(Database database)
+internal sealed class ServedDatabases(SharedParts parts)
 {
     /// <summary>Connection strings can contain tokens that change.</summary>
     private const int KnownMax = 10_000;
 
-    private const int SampleIntervalMs = 1_000;
-
+    private readonly Database database = parts.Database;
     private readonly ConcurrentDictionary<(string Connection, IModel Model, long? Table), bool> known = [];
 
     // Without the ambient state of a request, from which applications take the tenant.
     private ExecutionContext? flowOfRelay = ExecutionContext.Capture();
     private string? home;
     private string? homeUser;
-    private long nextSampleAtMs;
+    private long homeTable;
+    private long nextSampleAt;
     private volatile bool hasTenants;
 
     /// <summary>Notes the database that the relay gets. Called in the flow that starts the relay.</summary>
     public void Start(DbContext db) => (flowOfRelay, home, homeUser) = (ExecutionContext.Capture(), AddressOf(db), UserOf(db));
+
+    /// <summary>
+    /// Reads the id of the relay's table, unless it is known. Otherwise the first saves would each need a second connection for that, and
+    /// under load could use up the pool.
+    /// </summary>
+    public Task LearnTableAsync(CancellationToken cancellation) =>
+        homeTable != 0
+            ? Task.CompletedTask
+            : database.RunAsync(async db =>
+                homeTable = OutboxTable.DependsOnSession(db) ? await OutboxTable.IdInAsync(db, cancellation) : -1
+            );
 
     public bool IsHome(DbContext db) => AddressOf(db) == home;
 
@@ -64,12 +75,15 @@ internal sealed class ServedDatabases(Database database)
             return false;
         if (hasTenants || (Database.IsPostgres(db) && CanChangeSession(db)))
             return true;
-        long now = Environment.TickCount64;
-        if (now < Volatile.Read(ref nextSampleAtMs))
+        long now = parts.Time.GetTimestamp();
+        if (now < Volatile.Read(ref nextSampleAt))
             return false;
-        Volatile.Write(ref nextSampleAtMs, now + SampleIntervalMs);
+        Volatile.Write(ref nextSampleAt, now + parts.Time.TimestampFrequency);
         return true;
     }
+
+    // A table gets another id when it is created again or restored from a dump.
+    private bool IsHomeTable(long id) => id == homeTable || id == (homeTable = AtHome(OutboxTable.IdIn));
 
     private static bool CanChangeSession(DbContext db) =>
         db.Database.GetDbConnection().State != ConnectionState.Closed
@@ -90,7 +104,7 @@ internal sealed class ServedDatabases(Database database)
         string user = UserOf(db, connection);
         if (table is null && user.Length > 0 && user != (homeUser ??= AtHome(static own => UserOf(own))))
             table = OutboxTable.IdIn(db);
-        if (address == (home ??= AtHome(static own => AddressOf(own))) && table is not null && table != AtHome(OutboxTable.IdIn))
+        if (address == (home ??= AtHome(static own => AddressOf(own))) && table is { } id && !IsHomeTable(id))
         {
             address += $" in the schema that the search path or user {user} selects";
             hasTenants = true;

@@ -32,7 +32,10 @@ internal sealed class DatabaseProbe(Inbox inbox)
         // The probe meets neither the lock of a row, nor a lock that has just been released.
         bool? hasWaited = hasTimedOut && call.Locks is { } locks ? await locks.HasWaitedAsync(cancellation) : null;
         if (hasWaited == true || DatabaseErrors.IsLockTimeout(error))
-            throw new InboxException($"a handler of group '{inbox.Group}' waits for the lock of another transaction: {error.Message}", failure);
+            throw new InboxException(
+                $"a handler of group '{inbox.Group}' waits for the lock of another transaction: {error.Message}",
+                failure
+            );
         if (hasTimedOut ? hasWaited is null || call.IsLastCommandLocking : DatabaseErrors.SuggestsOutage(error))
             throw new SuspectedOutageException(error.Message, failure);
     }

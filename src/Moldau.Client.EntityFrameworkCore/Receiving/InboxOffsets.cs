@@ -47,7 +47,10 @@ internal sealed class InboxOffsets(Inbox inbox) : IOffsetGuard
         {
             foreach (CommittedOffset offset in offsets)
             {
-                if (HistoryOf(offset.Partition) is { } history && await CallAsync(token => history.TryMoveAsync(offset.Offset, token), cancellation))
+                if (
+                    HistoryOf(offset.Partition) is { } history
+                    && await CallAsync(token => history.TryMoveAsync(offset.Offset, token), cancellation)
+                )
                     marked.Add(OffsetMarker.Add(offset, history.Origin, start.MetadataOf(offset.Partition.Topic)));
             }
         }

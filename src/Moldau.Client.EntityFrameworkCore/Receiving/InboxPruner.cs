@@ -77,10 +77,7 @@ internal sealed class InboxPruner(Inbox inbox) : BackgroundService, IHostedLifec
         {
             offset.ThrowIfFailed();
             // An offset that is ahead of the database says nothing about it.
-            if (
-                !OffsetMarker.IsOn(offset)
-                || checkpoints.GetValueOrDefault(new Checkpoint(group, offset.Partition).Id) >= offset.Offset
-            )
+            if (!OffsetMarker.IsOn(offset) || checkpoints.GetValueOrDefault(new Checkpoint(group, offset.Partition).Id) >= offset.Offset)
                 committed[offset.Partition] = offset;
         }
 

@@ -66,7 +66,7 @@ internal sealed class LockWatch(SharedParts parts) : IDisposable
             if (age < statement.NextLook)
                 return;
             statement.NextLook = 2 * age;
-            statement.Look = Task.Run(() => LookAsync(statement, age));
+            statement.Look = parts.Client.Scheduler.Start("look for a lock", () => LookAsync(statement, age));
         }
     }
 

@@ -42,7 +42,8 @@ internal static class OffsetMarker
     private static int ZerosOf(CommittedOffset offset) => 1 + (int)(Math.Max(0, offset.Offset) % ZerosMax);
 
     private static string? OriginTextOf(CommittedOffset offset) =>
-        offset.Metadata?.Split('=', ',') is [Name, var marked, var origin, ..] && marked == offset.Offset.ToString(CultureInfo.InvariantCulture)
+        offset.Metadata?.Split('=', ',') is [Name, var marked, var origin, ..]
+        && marked == offset.Offset.ToString(CultureInfo.InvariantCulture)
             ? origin
             : null;
 }

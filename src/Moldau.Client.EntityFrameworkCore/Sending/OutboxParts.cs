@@ -13,7 +13,7 @@ internal sealed record OutboxParts : SharedParts
         Options = options;
         Format = new RowFormat(shared, options);
         Signal = new CommitSignal(shared);
-        Served = new ServedDatabases(shared.Database);
+        Served = new ServedDatabases(shared);
     }
 
     public OutboxOptions Options { get; }

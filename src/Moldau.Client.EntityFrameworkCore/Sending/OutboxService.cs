@@ -48,7 +48,7 @@ internal sealed class OutboxService(OutboxParts parts, OutboxMonitor monitor) : 
         // Records continue the traces in their headers, and not that in which the host was started.
         Activity.Current = null;
         TimeSpan slowly = parts.Options.LeaseTime / 2;
-        List<Task> loops = [RepeatAsync("measuring the backlog", slowly, _ => monitor.MeasureAsync(stoppingToken), stoppingToken)];
+        List<Task> loops = [RepeatAsync("measuring the backlog", slowly, _ => MeasureAsync(stoppingToken), stoppingToken)];
         if (isPostgres)
             loops.Add(RepeatAsync("notifying the relay", TimeSpan.Zero, _ => parts.Signal.NotifyAsync(stoppingToken), stoppingToken));
         if (parts.Options.RunsRelay)
@@ -71,6 +71,9 @@ internal sealed class OutboxService(OutboxParts parts, OutboxMonitor monitor) : 
 
         Task IfActive(Func<CancellationToken, Task> work) => parts.Signal.IsRelayHere ? work(stoppingToken) : Task.CompletedTask;
     }
+
+    private Task MeasureAsync(CancellationToken stopping) =>
+        Task.WhenAll(parts.Served.LearnTableAsync(stopping), monitor.MeasureAsync(stopping));
 
     private async Task ReleaseAsync()
     {

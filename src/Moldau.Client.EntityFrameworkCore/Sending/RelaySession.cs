@@ -75,7 +75,9 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
     {
         bool adopts = relay.IsResumed && committed.Token != BatchToken.Plain(relay.Token);
         long firstUnsent = committed.DatabaseId == relay.DatabaseId ? Math.Min(committed.Batch + 1, relay.Batch) : relay.Batch;
-        (long batch, Guid token) = adopts ? (Math.Max(relay.Batch, committed.Batch), BatchToken.Like(relay.Token, committed.Token)) : (relay.Batch, relay.Token);
+        (long batch, Guid token) = adopts
+            ? (Math.Max(relay.Batch, committed.Batch), BatchToken.Like(relay.Token, committed.Token))
+            : (relay.Batch, relay.Token);
         int requeued = await lease.WriteAsync(
             set =>
                 set.SetProperty(row => row.RelayId, relay.RelayId)
@@ -188,9 +190,7 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
     {
         while (true)
         {
-            List<KafkaOutboxRecord> rows = await parts.Database.RunAsync(db =>
-                RelayQueries.ReadAsync(db, relay.Batch, cancellation)
-            );
+            List<KafkaOutboxRecord> rows = await parts.Database.RunAsync(db => RelayQueries.ReadAsync(db, relay.Batch, cancellation));
             Dictionary<long, string> refused = await keeper.RunAsync(
                 "the sending of a batch to Kafka",
                 token => sender.SendAsync(rows, Progress.Of(relay), token),
