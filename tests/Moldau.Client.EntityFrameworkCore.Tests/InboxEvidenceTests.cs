@@ -86,9 +86,7 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
         {
             await app.UntilLoggedAsync(CheckpointFailed);
             await Kafka.ProduceAsync("orders", "k", "2");
-            await TestApp.UntilAsync(async () =>
-                (await app.HealthAsync("kafka")).Description?.Contains("reset the group's offsets", StringComparison.Ordinal) == true
-            );
+            await UntilPausedAsync(app, "reset the group's offsets");
             Assert.Empty(await app.NotesAsync());
         }
 
@@ -197,11 +195,37 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
         await owner.ExecuteAsync("BEGIN; SELECT pg_advisory_xact_lock(1)");
         await SurviveAsync(app, async () =>
         {
-            await TestApp.UntilAsync(async () =>
-                (await app.HealthAsync("kafka")).Description?.Contains("waits for the lock", StringComparison.Ordinal) == true
-            );
+            await UntilPausedAsync(app, "waits for the lock");
             await owner.ExecuteAsync("ROLLBACK");
         });
+    }
+
+    [Fact]
+    public async Task The_wait_of_a_save_is_seen_although_the_outbox_checks_the_session_first()
+    {
+        handle = static (services, value) =>
+        {
+            PlainDb db = services.GetRequiredService<PlainDb>();
+            db.Database.SetCommandTimeout(3);
+            db.GetOutbox().Add("invoices", "k", value);
+            return NoteAsync(db, value);
+        };
+        TestDatabase database = await Databases.NewAsync(Engine.Postgres);
+        await using TestApp app = await TestApp.StartAsync<PlainDb>(Kafka.BootstrapServers, kafka =>
+            kafka
+                .AddOutbox<PlainDb>(Quick with { RunsRelay = false })
+                .AddWorker<string, string, Handler>("orders", "billing", static worker => worker.WithInbox<PlainDb>())
+                .Services.AddSingleton(this)
+                .AddDbContext<PlainDb>(db => db.UseNpgsql(database.Connection))
+        );
+        await using var owner = new NpgsqlConnection(database.Connection);
+        await owner.OpenAsync(Cancellation);
+        await owner.ExecuteAsync("""BEGIN; INSERT INTO "Note" SELECT generate_series(1, 1000), 'locked'""");
+        await Kafka.ProduceAsync("orders", "k", "0");
+        await UntilPausedAsync(app, "waits for the lock");
+        await owner.ExecuteAsync("ROLLBACK");
+        await Kafka.WaitUntilIdleAsync("billing");
+        Assert.Equal(["0"], await owner.QueryAsync<string>("""SELECT "Text" FROM "Note";"""));
     }
 
     [Fact]
@@ -324,6 +348,9 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
 
     private static Task NoteAsync(DbContext db, string value) => db.AddRangeAsync(new Note { Text = value });
 
+    private static Task UntilPausedAsync(TestApp app, string reason) =>
+        TestApp.UntilAsync(async () => (await app.HealthAsync("kafka")).Description?.Contains(reason, StringComparison.Ordinal) == true);
+
     private async Task<string?> MetadataAsync() =>
         (await Kafka.Client.Admin.Groups.OffsetsAsync("billing", [new("orders", 0)], Cancellation))[0].Metadata;
 
@@ -361,6 +388,13 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
                 .Services.AddSingleton(this)
                 .AddScoped<DbContext, ShopDb>()
         );
+    }
+
+    /// <summary>A model without a schema, whose tables the session selects.</summary>
+    private sealed class PlainDb(DbContextOptions<PlainDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddOutboxTables().AddInboxTables().Entity<Note>();
     }
 
     private sealed class Handler(IServiceProvider services, InboxEvidenceTests test) : IRecordHandler<string, string>

@@ -100,6 +100,9 @@ internal sealed partial class HandlerWatch(Inbox inbox, DbContext own) : IDispos
 
     private void ObserveOwn(EventData data, CommandEventData? command)
     {
+        // The outbox checks the session after the event of a save's command, which must remain the last one.
+        if (data is CommandEventData { CommandSource: CommandSource.Unknown })
+            return;
         if (command is not null)
         {
             LastCommand = command.Command.CommandText;
