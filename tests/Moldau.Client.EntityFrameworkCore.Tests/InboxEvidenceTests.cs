@@ -13,7 +13,8 @@ namespace Moldau.Client.EntityFrameworkCore.Tests;
 public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases)
 {
     private const int Paused = 310,
-        WentBack = 524;
+        WentBack = 524,
+        CheckpointFailed = 526;
 
     private Func<IServiceProvider, string, Task> handle = static (services, value) =>
         NoteAsync(services.GetRequiredService<ShopDb>(), value);
@@ -50,26 +51,56 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
     }
 
     [Fact]
-    public async Task A_group_that_began_at_the_end_keeps_its_start_also_for_an_empty_database()
+    public async Task An_empty_database_gets_the_records_since_the_first_checkpoint()
     {
         await Kafka.ProduceAsync("orders", "k", "before the group");
+        await ResetAsync(1);
         foreach (bool isFirst in (bool[])[true, false])
         {
-            await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Sqlite), static options =>
-                options with
-                {
-                    OffsetReset = OffsetReset.Latest,
-                }
-            );
-            await Kafka.WaitUntilIdleAsync("billing");
+            await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Sqlite));
             await HandleAsync(app, isFirst ? 0 : 2, 2);
             Assert.Equal(["0", "1"], await app.NotesAsync());
         }
 
-        Assert.Equal(
-            "moldau.partitions=1 moldau.inbox=3,1",
-            (await Kafka.Client.Admin.Groups.OffsetsAsync("billing", [new("orders", 0)], Cancellation))[0].Metadata
-        );
+        Assert.Equal("moldau.inbox=3,1", await MetadataAsync());
+    }
+
+    [Fact]
+    public async Task A_group_that_began_at_the_end_rewinds_for_a_backup_and_pauses_for_an_empty_database()
+    {
+        await Kafka.ProduceAsync("orders", "k", "before the group");
+        TestDatabase database = await Databases.NewAsync(Engine.Sqlite),
+            empty = await Databases.NewAsync(Engine.Sqlite),
+            backup;
+        await using (TestApp app = await StartAsync(database, AtEnd))
+        {
+            await Kafka.WaitUntilIdleAsync("billing");
+            await HandleAsync(app, 0, 1);
+            backup = await Databases.CopyAsync(database);
+            await HandleAsync(app, 1, 2);
+        }
+
+        Assert.Equal("moldau.partitions=00001", await MetadataAsync());
+        await ExpectAsync(backup, "0", "1");
+        await using (TestApp app = await StartAsync(empty, AtEnd))
+        {
+            await app.UntilLoggedAsync(CheckpointFailed);
+            await Kafka.ProduceAsync("orders", "k", "2");
+            await UntilPausedAsync(app, "reset the group's offsets");
+            Assert.Empty(await app.NotesAsync());
+        }
+
+        await ResetAsync(1);
+        await ExpectAsync(empty, "0", "1", "2");
+
+        static ConsumerOptions AtEnd(ConsumerOptions options) => options with { OffsetReset = OffsetReset.Latest };
+
+        async Task ExpectAsync(TestDatabase restored, params string[] notes)
+        {
+            await using TestApp app = await StartAsync(restored, AtEnd);
+            await HandleAsync(app, notes.Length, notes.Length);
+            Assert.Equal(notes, await app.NotesAsync());
+        }
     }
 
     [Theory, InlineData("unsaved"), InlineData("saved"), InlineData("deleted")]
@@ -97,20 +128,104 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
         Assert.Equal(["0 before"], await app.NotesAsync());
     }
 
-    [Fact]
-    public async Task Changes_in_a_disposed_context_are_reported_although_it_has_tracked_another_entity_since()
+    // The contexts for PostgreSQL are pooled.
+    [Theory]
+    [InlineData(Engine.Sqlite, EntityState.Added, true)]
+    [InlineData(Engine.Postgres, EntityState.Added, true)]
+    [InlineData(Engine.Sqlite, EntityState.Modified, false)]
+    [InlineData(Engine.Postgres, EntityState.Modified, false)]
+    public async Task A_second_context_that_is_disposed_with_unsaved_changes_pauses_the_worker(
+        Engine engine,
+        EntityState change,
+        bool alsoChangesOwn
+    )
     {
-        handle = static async (services, value) =>
+        Func<IServiceProvider, string, Task> correct = handle;
+        handle = async (services, value) =>
         {
             await using AsyncServiceScope scope = services.CreateAsyncScope();
             ShopDb second = scope.ServiceProvider.GetRequiredService<ShopDb>();
-            await NoteAsync(second, value);
-            second.Attach(new Note { Id = 7, Text = "unchanged" });
+            if (change == EntityState.Added)
+                await NoteAsync(second, value);
+            second.Attach(new Note { Id = 7, Text = "before" }).Entity.Text = change == EntityState.Modified ? value : "before";
+            await (alsoChangesOwn ? correct(services, value) : Task.CompletedTask);
         };
-        await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Sqlite));
+        await using TestApp app = await StartAsync(await Databases.NewAsync(engine));
         await Kafka.ProduceAsync("orders", "k", "0");
+        await app.UntilLoggedAsync(Paused);
+        Assert.Contains("changes that nobody saves", (await app.HealthAsync("kafka")).Description);
+
+        handle = correct;
         await Kafka.WaitUntilIdleAsync("billing");
-        Assert.Contains(511, app.Events);
+        Assert.Equal(["0"], await app.NotesAsync());
+    }
+
+    [Theory, InlineData(Engine.Sqlite, true), InlineData(Engine.Postgres, false)]
+    public async Task An_entity_that_is_loaded_in_a_second_context_can_be_saved_in_that_of_the_inbox(Engine engine, bool staysOpen)
+    {
+        handle = async (services, value) =>
+        {
+            await using AsyncServiceScope scope = services.CreateAsyncScope();
+            DbContext second = staysOpen ? services.GetRequiredService<DbContext>() : scope.ServiceProvider.GetRequiredService<ShopDb>();
+            Note note = await second.Set<Note>().SingleAsync(Cancellation);
+            note.Text = value;
+            services.GetRequiredService<ShopDb>().Update(note);
+        };
+        await using TestApp app = await StartAsync(await Databases.NewAsync(engine));
+        await app.InScopeAsync(static (db, _) => db.Add(new Note { Text = "before" }).Context.SaveChangesAsync(Cancellation));
+        await Kafka.ProduceAsync("orders", "k", "0");
+        await TestApp.UntilAsync(async () => app.Events.Contains(Paused) || await app.NotesAsync() is ["0"]);
+        Assert.DoesNotContain(app.Events, static id => id is Paused or 511);
+    }
+
+    [Theory, InlineData("Command Timeout=3"), InlineData("Options=-c lock_timeout=100")]
+    public async Task A_query_that_waits_for_a_lock_inside_a_function_makes_no_dead_letter(string limit)
+    {
+        handle = async (services, value) =>
+        {
+            ShopDb db = services.GetRequiredService<ShopDb>();
+            await db.Database.ExecuteSqlAsync($"SELECT pg_advisory_xact_lock(length({value}))", Cancellation);
+            await NoteAsync(db, value);
+        };
+        TestDatabase database = await Databases.NewAsync(Engine.Postgres);
+        await (await TestApp.StartAsync(database, Kafka.BootstrapServers, static _ => { })).DisposeAsync();
+        await using TestApp app = await StartAsync(database with { Connection = $"{database.Connection};{limit}" });
+        await using var owner = new NpgsqlConnection(database.Connection);
+        await owner.OpenAsync(Cancellation);
+        await owner.ExecuteAsync("BEGIN; SELECT pg_advisory_xact_lock(1)");
+        await SurviveAsync(app, async () =>
+        {
+            await UntilPausedAsync(app, "waits for the lock");
+            await owner.ExecuteAsync("ROLLBACK");
+        });
+    }
+
+    [Fact]
+    public async Task The_wait_of_a_save_is_seen_although_the_outbox_checks_the_session_first()
+    {
+        handle = static (services, value) =>
+        {
+            PlainDb db = services.GetRequiredService<PlainDb>();
+            db.Database.SetCommandTimeout(3);
+            db.GetOutbox().Add("invoices", "k", value);
+            return NoteAsync(db, value);
+        };
+        TestDatabase database = await Databases.NewAsync(Engine.Postgres);
+        await using TestApp app = await TestApp.StartAsync<PlainDb>(Kafka.BootstrapServers, kafka =>
+            kafka
+                .AddOutbox<PlainDb>(Quick with { RunsRelay = false })
+                .AddWorker<string, string, Handler>("orders", "billing", static worker => worker.WithInbox<PlainDb>())
+                .Services.AddSingleton(this)
+                .AddDbContext<PlainDb>(db => db.UseNpgsql(database.Connection))
+        );
+        await using var owner = new NpgsqlConnection(database.Connection);
+        await owner.OpenAsync(Cancellation);
+        await owner.ExecuteAsync("""BEGIN; INSERT INTO "Note" SELECT generate_series(1, 1000), 'locked'""");
+        await Kafka.ProduceAsync("orders", "k", "0");
+        await UntilPausedAsync(app, "waits for the lock");
+        await owner.ExecuteAsync("ROLLBACK");
+        await Kafka.WaitUntilIdleAsync("billing");
+        Assert.Equal(["0"], await owner.QueryAsync<string>("""SELECT "Text" FROM "Note";"""));
     }
 
     [Fact]
@@ -131,7 +246,7 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public async Task A_second_context_that_saves_or_discards_a_property_is_reported_and_the_worker_goes_on(bool saves)
+    public async Task A_second_context_that_saves_or_serves_as_a_scratch_copy_is_reported_and_the_worker_goes_on(bool saves)
     {
         handle = async (services, value) =>
         {
@@ -143,14 +258,13 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
                 await second.SaveChangesAsync(Cancellation);
             }
             else
-                second.Attach(new Note { Id = 7, Text = "before" }).Entity.Text = value;
+                await NoteAsync(services.GetRequiredService<ShopDb>(), second.Attach(new Note { Id = 7, Text = "" }).Entity.Text = value);
         };
-        // The contexts for PostgreSQL are pooled, and EF Core raises no event when one returns to its pool (docs/reference/outbox.md).
-        await using TestApp app = await StartAsync(await Databases.NewAsync(saves ? Engine.Postgres : Engine.Sqlite));
+        await using TestApp app = await StartAsync(await Databases.NewAsync(Engine.Postgres));
         await Kafka.ProduceAsync("orders", "k", "0");
         await Kafka.WaitUntilIdleAsync("billing");
         Assert.Contains(511, app.Events);
-        Assert.Equal(saves ? "0" : "", string.Concat(await app.NotesAsync()));
+        Assert.Equal(["0"], await app.NotesAsync());
     }
 
     [Fact]
@@ -234,6 +348,15 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
 
     private static Task NoteAsync(DbContext db, string value) => db.AddRangeAsync(new Note { Text = value });
 
+    private static Task UntilPausedAsync(TestApp app, string reason) =>
+        TestApp.UntilAsync(async () => (await app.HealthAsync("kafka")).Description?.Contains(reason, StringComparison.Ordinal) == true);
+
+    private async Task<string?> MetadataAsync() =>
+        (await Kafka.Client.Admin.Groups.OffsetsAsync("billing", [new("orders", 0)], Cancellation))[0].Metadata;
+
+    private async Task ResetAsync(long offset) =>
+        (await Kafka.Client.Admin.Groups.AlterOffsetsAsync("billing", [new(new("orders", 0), offset)], Cancellation))[0].ThrowIfFailed();
+
     private async Task SurviveAsync(TestApp app, Func<Task> remedy)
     {
         Task handling = HandleAsync(app, 0, 10);
@@ -265,6 +388,13 @@ public sealed class InboxEvidenceTests(Databases databases) : ShopTest(databases
                 .Services.AddSingleton(this)
                 .AddScoped<DbContext, ShopDb>()
         );
+    }
+
+    /// <summary>A model without a schema, whose tables the session selects.</summary>
+    private sealed class PlainDb(DbContextOptions<PlainDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddOutboxTables().AddInboxTables().Entity<Note>();
     }
 
     private sealed class Handler(IServiceProvider services, InboxEvidenceTests test) : IRecordHandler<string, string>

@@ -98,10 +98,10 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
     public InboxException Outage(Exception cause) =>
         new($"the database of the inbox of group '{Group}' fails: {(DatabaseErrors.In(cause) ?? cause).Message}", cause);
 
-    private static void Note(IEnumerable<Arrival> handled)
+    private static void Note(IEnumerable<Arrival> handled, bool isOwnCommit)
     {
-        foreach (var partition in handled.GroupBy(static each => each.History, static each => each.Own))
-            partition.Key?.Note([.. partition]);
+        foreach (var partition in handled.GroupBy(static each => each.History))
+            partition.Key?.Note([.. partition.Select(static each => each.Own)], isOwnCommit ? partition.First().Verified : 0);
     }
 
     // Also verifies the histories, so that no record overtakes earlier ones that the database has lost.
@@ -112,6 +112,7 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
         {
             if (each.History is not { } history)
                 continue;
+            each.Verified = history.Notes;
             if (await history.VerifyAsync(db, each.Own.PartitionId, cancellation) is { } found)
                 marks[each.Own.PartitionId] = found;
             else
@@ -130,21 +131,24 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
     private static void CheckHistories(List<Arrival> arrivals)
     {
         if (arrivals.Find(static each => each.History is { IsLost: true }) is { } lost)
-            throw new InboxException($"the database lacks earlier records of {lost.Record.Partition}, which are handled again first");
+            throw new InboxException(
+                lost.History!.Obstacle ?? $"the database lacks earlier records of {lost.Record.Partition}, which are handled again first"
+            );
         if (arrivals.Find(static each => each.History is { Remembered: > 10 * InboxOffsets.RecordsPerCheckpoint }) is { } ahead)
             throw new InboxException($"the checkpoint of {ahead.Record.Partition} cannot be written: event 526 has the cause");
     }
 
     private async Task HandleAsync(DbContext db, List<Arrival> fresh, Func<Task> handle, CancellationToken cancellation)
     {
-        var watch = new HandlerWatch(this, db);
+        using var watch = new HandlerWatch(this, db);
         try
         {
             await CommitAsync(db, fresh, watch, handle, cancellation);
-            Note(fresh);
+            Note(fresh, isOwnCommit: true);
         }
         catch (Exception e)
         {
+            watch.Locks?.OnEnded();
             db.ChangeTracker.Clear();
             if (cancellation.IsCancellationRequested)
                 throw;
@@ -239,11 +243,14 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
         {
             foreach (Arrival each in arrivals.Where(static each => each.History is { Reached: < 0 }))
                 await each.History!.LoadAsync(each.Own.Offset, cancellation);
-            foreach (
-                var partition in arrivals
-                    .SelectMany(static each => each.Positions)
-                    .GroupBy(static each => each.PartitionId, static each => each.Offset)
-            )
+            List<InboxPosition> unknown = [];
+            foreach (Arrival each in arrivals)
+            {
+                if (each is not { Origin: null, History: { } history } || !await history.TryBeginAsync(db, each.Own, cancellation))
+                    unknown.AddRange(each.Positions);
+            }
+
+            foreach (var partition in unknown.GroupBy(static each => each.PartitionId, static each => each.Offset))
                 marks[partition.Key] = await InboxQueries.FindAsync(db, partition.Key, [.. partition], positions, cancellation);
             // A handler may have failed for lack of earlier records, and a duplicate joins the history.
             if (hasFailed || positions.Count > 0)
@@ -256,7 +263,7 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
         }
 
         CheckHistories(arrivals);
-        Note(arrivals.Where(each => positions.Contains(each.Own)));
+        Note(arrivals.Where(each => positions.Contains(each.Own)), isOwnCommit: false);
         return WithoutDuplicates(arrivals, positions, messages, marks);
     }
 
@@ -285,7 +292,7 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
     // Returns whether a record of a retry topic was written after its original was done and pruned, as by a worker that was frozen.
     private bool IsPruned(Arrival arrival, Dictionary<long, Marks> marks)
     {
-        long committed = marks[arrival.Own.PartitionId].Committed;
+        long committed = marks.GetValueOrDefault(arrival.Own.PartitionId).Committed;
         if (arrival.Own.Offset < committed)
             throw new InboxException(
                 $"group '{Group}' reads {arrival.Record.Partition} at offset {arrival.Own.Offset}, but has handled it up to {committed}. Unless this worker has just lost the partition, the offsets were reset or have expired, or the log was restored or truncated. To handle the records from here on, call InboxAdmin.ReplayAsync(\"{Group}\", \"{arrival.Record.Partition.Topic}\"). If they are the old ones and shall be skipped, stop the workers and set the committed offset to {committed}"
@@ -304,6 +311,9 @@ internal sealed class Inbox(SharedParts parts, WorkerSettings worker, InboxOptio
     {
         /// <summary>Gets or sets the history; null if the partition is not assigned, or the record goes to another database.</summary>
         public PartitionHistory? History { get; set; } = History;
+
+        /// <summary>Gets or sets the <see cref="PartitionHistory.Notes"/> before the last verification.</summary>
+        public long Verified { get; set; }
 
         public InboxPosition[] Positions => Origin is { } origin ? [Own, origin] : [Own];
     }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Moldau.Client.Admin;
+using Moldau.Client.Consuming;
 using Moldau.Client.Hosting.Workers;
 using Moldau.Client.Waiting;
 using Moldau.Protocol;
@@ -39,7 +40,7 @@ internal sealed class InboxOffsets(Inbox inbox) : IOffsetGuard
 
     public void Rewound(TopicPartition partition) => HistoryOf(partition)?.Rewound();
 
-    public async Task<List<CommittedOffset>> MarkAsync(List<CommittedOffset> offsets, CancellationToken cancellation)
+    public async Task<List<CommittedOffset>> MarkAsync(List<CommittedOffset> offsets, GroupStart start, CancellationToken cancellation)
     {
         List<CommittedOffset> marked = [];
         try
@@ -48,9 +49,9 @@ internal sealed class InboxOffsets(Inbox inbox) : IOffsetGuard
             {
                 if (
                     HistoryOf(offset.Partition) is { } history
-                    && await CallAsync(token => history.MarkAsync(offset, token), cancellation) is { } next
+                    && await CallAsync(token => history.TryMoveAsync(offset.Offset, token), cancellation)
                 )
-                    marked.Add(next);
+                    marked.Add(OffsetMarker.Add(offset, history.Origin, start.MetadataOf(offset.Partition.Topic)));
             }
         }
         catch (Exception e)

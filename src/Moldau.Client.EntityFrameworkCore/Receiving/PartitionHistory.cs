@@ -16,25 +16,38 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
     private readonly SharedParts parts = inbox.Parts;
     private readonly Lock gate = new();
     private readonly HashSet<InboxPosition> handled = [];
-    private readonly Queue<InboxPosition> latest = [];
+    private readonly Queue<(InboxPosition Position, long Number)> latest = [];
 
     // Middleware may give the contexts in a handler's flow the database of a tenant.
     private readonly ExecutionContext? flowOfWorker = ExecutionContext.Capture();
     private Task? loading;
-    private long origin;
     private long reached = -1;
+    private long notes;
     private volatile bool isLost;
+    private volatile bool hasTenants;
+
+    // The table had no row from this offset on, and this worker has begun no such record since.
+    private (long PartitionId, long Offset)? untouched;
 
     public Checkpoint Checkpoint { get; } = new(inbox.Group, name);
 
     /// <summary>Gets the checkpoint that the database is known to have had; -1 before it is loaded.</summary>
     public long Reached => Volatile.Read(ref reached);
 
+    /// <summary>Gets the number of calls of <see cref="Note"/>.</summary>
+    public long Notes => Volatile.Read(ref notes);
+
     public bool IsLost
     {
         get => isLost;
         set => isLost = value;
     }
+
+    /// <summary>Gets the group's first checkpoint; null if the marker of its offset has none.</summary>
+    public long? Origin { get; private set; }
+
+    /// <summary>Gets why a partition that has lost records cannot be rewound; null if it can.</summary>
+    public string? Obstacle { get; private set; }
 
     /// <summary>Gets the offset from which the records are read again; null unless the worker was told to rewind.</summary>
     public long? RewindsTo { get; private set; }
@@ -62,15 +75,38 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
         }
     }
 
+    /// <summary>
+    /// Returns true once for a record that is new without a lookup, as nearly all are. If a zombie handles it meanwhile, the insert fails as
+    /// it would after a lookup.
+    /// </summary>
+    public async ValueTask<bool> TryBeginAsync(DbContext db, InboxPosition position, CancellationToken cancellation)
+    {
+        bool isKnown;
+        lock (gate)
+            isKnown = untouched?.PartitionId == position.PartitionId;
+        long first = isKnown ? 0 : await InboxQueries.EndAsync(db, position.PartitionId, cancellation);
+        lock (gate)
+        {
+            if (untouched is { } known && known.PartitionId == position.PartitionId)
+                first = Math.Max(first, known.Offset);
+            else if (isKnown)
+                return false;
+            untouched = (position.PartitionId, Math.Max(first, position.Offset + 1));
+            return position.Offset >= first && !hasTenants;
+        }
+    }
+
     /// <summary>Notes records whose rows the database has had at one moment.</summary>
-    public void Note(IReadOnlyList<InboxPosition> positions)
+    /// <param name="positions">The records.</param>
+    /// <param name="verified">The <see cref="Notes"/> that their transaction has verified. A database with these records has those too.</param>
+    public void Note(IReadOnlyList<InboxPosition> positions, long verified)
     {
         lock (gate)
         {
             handled.UnionWith(positions);
             // Handlers get here in another order than they commit, so that the last commit is among as many as there are handlers.
-            latest.Enqueue(positions[^1]);
-            if (latest.Count > inbox.Worker.Handlers)
+            latest.Enqueue((positions[^1], ++notes));
+            while (latest.Count > inbox.Worker.Handlers || latest.Peek().Number <= verified)
                 latest.Dequeue();
         }
     }
@@ -81,7 +117,7 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
     {
         InboxPosition[] expected;
         lock (gate)
-            expected = [.. latest.Where(position => position.PartitionId == partitionId)];
+            expected = [.. latest.Select(static each => each.Position).Where(position => position.PartitionId == partitionId)];
         HashSet<InboxPosition> found = [];
         Marks marks = await InboxQueries.FindAsync(
             db,
@@ -96,6 +132,7 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
         bool hasCheckpoint = await HasCheckpointAsync(db);
         if (!hasCheckpoint && await AtHomeAsync(HasCheckpointAsync) && !isLost)
         {
+            hasTenants = true;
             parts.WarnOnce(
                 $"handlers of group '{inbox.Group}' get another database than a new scope does, as for a tenant. Its inbox is not pruned, and its restore is not noticed. Run a worker with a group of its own for each database"
             );
@@ -109,16 +146,17 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
         Task<bool> HasCheckpointAsync(DbContext context) => Checkpoint.AtLeast(context, checkpoint).AnyAsync(cancellation);
     }
 
-    /// <summary>Moves the checkpoint to an offset, and returns the offset with its marker; null if the database lacks records.</summary>
-    public async Task<CommittedOffset?> MarkAsync(CommittedOffset next, CancellationToken cancellation)
+    /// <summary>Moves the checkpoint to an offset, unless the database lacks records.</summary>
+    public async Task<bool> TryMoveAsync(long offset, CancellationToken cancellation)
     {
-        await LoadAsync(next.Offset, cancellation);
-        if (!isLost && next.Offset != Reached && !await parts.Database.RunAsync(db => TryMoveAsync(db, next.Offset, cancellation)))
+        await LoadAsync(offset, cancellation);
+        if (!isLost && offset != Reached && !await parts.Database.RunAsync(db => TryMoveAsync(db, offset, cancellation)))
             isLost = true;
-        return isLost ? null : Checkpoint.Mark(next, origin);
+        return !isLost;
     }
 
     /// <summary>Returns the offset from which the database may lack records.</summary>
+    /// <exception cref="InboxException">That offset is unknown.</exception>
     public async Task<long> PrepareRewindAsync(DbContext db, CancellationToken cancellation)
     {
         TopicMetadata topic = (await parts.Client.Admin.Topics.DescribeAsync([name.Topic], cancellation))[0];
@@ -126,7 +164,11 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
         LogRange log = await LogRange.OfAsync(parts.Client, name, cancellation);
         await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync(cancellation);
         Marks marks = await InboxQueries.MarksAsync(db, InboxPosition.IdOf(inbox.Group, name, topic.Id), cancellation);
-        long complete = Math.Max(marks.Committed, await Checkpoint.ReadAsync(db, cancellation) ?? (marks.Committed > 0 ? 0 : origin));
+        long? recorded = await Checkpoint.ReadAsync(db, cancellation) ?? (marks.Committed > 0 ? 0 : Origin);
+        Obstacle = recorded is null
+            ? $"the database has no trace of the records that group '{inbox.Group}' has handled in {name}, and its offset does not tell where the group began. If this database is the right one, stop the workers, and reset the group's offsets to the first records that it needs"
+            : null;
+        long complete = Math.Max(marks.Committed, recorded ?? throw new InboxException(Obstacle!));
         long offset = Math.Max(complete, log.Start);
         await Checkpoint.SetAsync(db, offset, cancellation);
         await transaction.CommitAsync(cancellation);
@@ -160,12 +202,12 @@ internal sealed class PartitionHistory(Inbox inbox, TopicPartition name, Func<To
         CommittedOffset committed = (await parts.Client.Admin.Groups.OffsetsAsync(inbox.Group, [name], cancellation))[0];
         committed.ThrowIfFailed();
         long start = committed.Offset >= 0 ? committed.Offset : position;
-        long? marked = Checkpoint.OriginOf(committed);
-        origin = marked ?? start;
-        if (marked is null)
-            await Checkpoint.SetAsync(db, start, cancellation);
-        else
+        bool isMarked = OffsetMarker.IsOn(committed);
+        Origin = isMarked ? OffsetMarker.OriginOf(committed) : start;
+        if (isMarked)
             isLost = !await Checkpoint.TrySetAsync(db, start, start, cancellation);
+        else
+            await Checkpoint.SetAsync(db, start, cancellation);
         Volatile.Write(ref reached, start);
         return true;
     }

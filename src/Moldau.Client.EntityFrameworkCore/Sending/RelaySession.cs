@@ -5,17 +5,12 @@ using Moldau.Client.EntityFrameworkCore.Tables;
 namespace Moldau.Client.EntityFrameworkCore.Sending;
 
 /// <summary>
-/// Sends the outbox from the taking of the lease until the first failure. It stamps rows with a batch number, and commits them together with
-/// the <see cref="Progress"/> in one Kafka transaction. Nothing is repeated here: the next session finds out what has happened (ADR 0045).
+/// Sends the outbox from the taking of the lease until the first failure or switch of the transactional id. It stamps rows with a batch
+/// number, and commits them together with the <see cref="Progress"/> in one Kafka transaction. Nothing is repeated here: the next session
+/// finds out what has happened (ADR 0045).
 /// </summary>
 internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKeeper keeper, CancellationToken cancellation)
 {
-    /// <summary>
-    /// The rows of one selection. Each begins at the start of the index, to find late commits, and there passes the dead entries of all rows
-    /// that were sent since the last vacuum. Many batches share that cost.
-    /// </summary>
-    private const int SelectionRows = 100_000;
-
     private const int BatchRows = TableAccess.RowsPerStatement;
     private const int BatchBytes = 2 * 1024 * 1024;
 
@@ -24,6 +19,7 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
 
     private readonly KafkaOutboxRelay relay = lease.Row;
     private readonly ParkedKeys parked = new(parts, lease, keeper, cancellation);
+    private readonly SpareId spare = new(parts, lease, keeper, cancellation);
     private long selectedAt;
 
     /// <param name="sent">Called after each batch.</param>
@@ -40,14 +36,12 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
             );
         relay.RelayId = relayId;
         var topic = new ProgressTopic(parts.Client, relayId);
-        await using var sender = new BatchSender(parts, topic);
+        await using var sender = new BatchSender(parts, relayId, relay.Token);
         Progress committed = await keeper.RunAsync("the start of the relay in Kafka", FenceAsync);
         await ContinueFromAsync(committed);
         parts.Signal.IsRelayHere = true;
         parts.Logger.RelayActive(parts.Database.Name, relayId);
-        if (committed.Token != relay.Token)
-            await SendAsync(sender);
-        await RelayAsync(sender, sent);
+        await RelayUnlessBlockedAsync(sender, isLastSent: committed.Token == BatchToken.Plain(relay.Token), sent);
 
         async Task<Progress> FenceAsync(CancellationToken token)
         {
@@ -79,9 +73,11 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
     // The write also proves that the lease has lasted until after the fencing, so that no successor was fenced and is still sending.
     private async Task ContinueFromAsync(Progress committed)
     {
-        bool adopts = relay.IsResumed && committed.Token != relay.Token;
+        bool adopts = relay.IsResumed && committed.Token != BatchToken.Plain(relay.Token);
         long firstUnsent = committed.DatabaseId == relay.DatabaseId ? Math.Min(committed.Batch + 1, relay.Batch) : relay.Batch;
-        (long batch, Guid token) = adopts ? (Math.Max(relay.Batch, committed.Batch), committed.Token) : (relay.Batch, relay.Token);
+        (long batch, Guid token) = adopts
+            ? (Math.Max(relay.Batch, committed.Batch), BatchToken.Like(relay.Token, committed.Token))
+            : (relay.Batch, relay.Token);
         int requeued = await lease.WriteAsync(
             set =>
                 set.SetProperty(row => row.RelayId, relay.RelayId)
@@ -98,13 +94,37 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
         await parked.LoadAsync();
     }
 
+    private async Task RelayUnlessBlockedAsync(BatchSender sender, bool isLastSent, Action sent)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task? firstIdIsFree = BatchToken.IsSpare(relay.Token) ? spare.WaitForFirstAsync(over.Token) : null;
+        try
+        {
+            if (!isLastSent)
+                await SendAsync(sender);
+            await RelayAsync(sender, firstIdIsFree, sent);
+            await spare.SwitchAsync();
+        }
+        catch (BatchBlockedException)
+        {
+            await sender.DisposeAsync();
+            if (!await spare.TryLeaveBlockedAsync())
+                throw;
+        }
+        finally
+        {
+            over.Cancel();
+            await (firstIdIsFree ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     // An empty batch confirms the one before it, and renews the lease. It also moves the cluster on, so that a copy of the database is behind
     // by the time that it sees the lease expire.
-    private async Task RelayAsync(BatchSender sender, Action sent)
+    private async Task RelayAsync(BatchSender sender, Task? until, Action sent)
     {
         List<Candidate> selection = [];
         parts.Signal.Committed();
-        while (true)
+        while (until is not { IsCompletedSuccessfully: true })
         {
             int next = 0;
             do
@@ -114,7 +134,7 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
                 sent();
             } while (next < selection.Count);
 
-            if (selection.Count == SelectionRows)
+            if (selection.Count == RelayQueries.SelectionRows)
                 parts.Signal.Committed();
             await parked.ReleaseAsync();
             selection = await WaitForRowsAsync(selection.Count > 0 ? ConfirmAfter : parts.Options.LeaseTime / 4);
@@ -131,28 +151,13 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
             if (!await parts.Signal.WaitAsync(wait, cancellation) && UntilPoll() > TimeSpan.Zero)
                 continue;
             selectedAt = parts.Time.GetTimestamp();
-            if (await SelectAsync() is { Count: > 0 } selection)
+            if (await parts.Database.RunAsync(db => RelayQueries.SelectAsync(db, parts.NowMs, cancellation)) is { Count: > 0 } selection)
                 return selection;
         }
 
         return [];
 
         TimeSpan UntilPoll() => parts.Options.PollInterval - parts.Time.GetElapsedTime(selectedAt);
-    }
-
-    // One statement is one snapshot: with a row, it has the earlier ones of its transaction, and those of all transactions before it.
-    private Task<List<Candidate>> SelectAsync()
-    {
-        long now = parts.NowMs;
-        return parts.Database.RunAsync(db =>
-            db.Rows<KafkaOutboxRecord>()
-                .InBatch(KafkaOutboxRecord.Waiting)
-                .Where(row => row.DueAtMs <= now)
-                .InSendingOrder()
-                .Take(SelectionRows)
-                .Select(static row => new Candidate(row.Id, row.KeyHash, row.Bytes))
-                .ToListAsync(cancellation)
-        );
     }
 
     // Forms the next batch, and returns the index of the first candidate after it.
@@ -163,7 +168,8 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
         for (long bytes = 0; next < selection.Count && next - first < BatchRows && bytes < BatchBytes; bytes += selection[next++].Bytes)
             (parked.Contains(selection[next].KeyHash) ? held : sending).Add(selection[next].Id);
         // The number is also the time, by which sent rows are pruned, and which tells an operator how far a restore went back.
-        (long batch, Guid token, Guid previous) = (Math.Max(relay.Batch + 1, parts.NowMs), Guid.CreateVersion7(), relay.Token);
+        (long batch, Guid previous) = (Math.Max(relay.Batch + 1, parts.NowMs), relay.Token);
+        Guid token = BatchToken.Like(previous, Guid.CreateVersion7());
         await lease.WriteAsync(
             set =>
                 set.SetProperty(row => row.Batch, batch)
@@ -184,13 +190,11 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
     {
         while (true)
         {
-            List<KafkaOutboxRecord> rows = await parts.Database.RunAsync(db =>
-                db.Rows<KafkaOutboxRecord>().InBatch(relay.Batch).InSendingOrder().ToListAsync(cancellation)
-            );
+            List<KafkaOutboxRecord> rows = await parts.Database.RunAsync(db => RelayQueries.ReadAsync(db, relay.Batch, cancellation));
             Dictionary<long, string> refused = await keeper.RunAsync(
                 "the sending of a batch to Kafka",
                 token => sender.SendAsync(rows, Progress.Of(relay), token),
-                sender.ThrowIfOffline
+                sender.ThrowIfBlocked
             );
             if (refused.Count == 0)
                 return;
@@ -198,6 +202,4 @@ internal sealed class RelaySession(OutboxParts parts, RelayLease lease, LeaseKee
             await lease.RenewAsync(cancellation);
         }
     }
-
-    private readonly record struct Candidate(long Id, long? KeyHash, int Bytes);
 }
